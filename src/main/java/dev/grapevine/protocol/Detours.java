@@ -5,18 +5,18 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.frame.Relayed;
+import dev.grapevine.protocol.step.Capability;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
+import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.topics.DisseminationCore;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,12 +47,10 @@ final class Detours {
     private final String zone;
     private final Set<Origin> linked;
     private final DisseminationCore topics;
+    private final PeerCapabilities capabilities;
 
     /** Where the linked peers stand that have said so. */
     private final Map<Origin, String> zones = new HashMap<>();
-
-    /** Peers that pass frames on: those of the first release do not. */
-    private final TreeSet<Origin> relays = new TreeSet<>();
 
     private final TreeMap<Origin, Detour> detours = new TreeMap<>();
 
@@ -63,18 +61,18 @@ final class Detours {
      * @param linked those to whom there is a link; changed by others
      * @param topics learns of open and closed ways as of links
      */
-    Detours(Member self, Set<Origin> linked, DisseminationCore topics) {
+    Detours(Member self, Set<Origin> linked, DisseminationCore topics, PeerCapabilities capabilities) {
         this.self = self.origin();
         this.zone = self.zone();
         this.linked = linked;
         this.topics = topics;
+        this.capabilities = capabilities;
     }
 
-    /** A peer told what it holds, which only those do who know how to relay. */
-    void heard(Origin peer) {
-        relays.add(peer);
+    /** Makes a linked peer of another zone a candidate relay, once it is known to support that. */
+    void updateZone(Origin peer) {
         String there = zones.get(peer);
-        if (there != null && !zone.isEmpty() && !there.equals(zone)) {
+        if (there != null && !zone.isEmpty() && !there.equals(zone) && capabilities.supports(peer, Capability.RELAY)) {
             topics.otherZone(peer, there);
         }
     }
@@ -84,12 +82,13 @@ final class Detours {
         detours.remove(peer.origin());
         if (!peer.zone().isEmpty()) {
             zones.put(peer.origin(), peer.zone());
+            updateZone(peer.origin());
         }
     }
 
     /** A link is gone, and so are the ways that led over it. */
     void linkDown(Origin peer, Time now, Effects out) {
-        relays.remove(peer);
+
         zones.remove(peer);
         for (Map.Entry<Origin, Detour> each : detours.entrySet()) {
             if (peer.equals(each.getValue().via)) {
@@ -153,10 +152,13 @@ final class Detours {
     }
 
     private @Nullable Origin next(Origin member, Detour detour) {
-        if (relays.isEmpty()) {
+        List<Origin> all = linked.stream()
+                .filter(peer -> capabilities.supports(peer, Capability.RELAY))
+                .toList();
+        if (all.isEmpty()) {
             return null;
         }
-        List<Origin> all = new ArrayList<>(relays);
+
         // Both ends begin with the same one.
         int first = Math.floorMod(self.hashCode() + member.hashCode(), all.size());
         return all.get((first + detour.tries++) % all.size());
@@ -168,6 +170,7 @@ final class Detours {
             detour.tries = 0;
             detour.nextCall = now.nanos();
             topics.linkDown(member, now, out);
+            capabilities.remove(member);
         }
     }
 
@@ -189,6 +192,7 @@ final class Detours {
             if (!detour.isOpen) {
                 detour.isOpen = true;
                 detour.via = from;
+                capabilities.negotiate(sender, relayed.version());
                 detour.nextCall = now.nanos();
                 call(sender, detour, now, out);
                 topics.linkUp(sender, now, out);
@@ -203,7 +207,7 @@ final class Detours {
     }
 
     private void passOn(Relayed relayed, Effects out) {
-        Relayed last = new Relayed(relayed.sender(), List.of(), relayed.lane(), relayed.frame());
+        Relayed last = new Relayed(relayed.sender(), List.of(), relayed.lane(), relayed.frame(), relayed.version());
         for (Origin receiver : relayed.to()) {
             if (linked.contains(receiver) && !receiver.equals(relayed.sender())) {
                 out.add(new Effect.Send(receiver, relayed.lane(), last));
@@ -225,7 +229,7 @@ final class Detours {
     }
 
     private Effect relayed(Origin via, Origin to, Lane lane, DisseminationFrame frame) {
-        return new Effect.Send(via, lane, new Relayed(self, List.of(to), lane, frame));
+        return new Effect.Send(via, lane, new Relayed(self, List.of(to), lane, frame, capabilities.commonVersion(via)));
     }
 
     /** The way to one member. */

@@ -15,6 +15,7 @@ import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.LinkLoss;
+import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.PublishRoom;
 import dev.grapevine.protocol.step.Time;
@@ -56,6 +57,7 @@ public final class NodeCore {
     private final Silences silences;
     private final TreeSet<Origin> linked = new TreeSet<>();
 
+    private final PeerCapabilities capabilities = new PeerCapabilities();
     private final HealthCore health = new HealthCore();
     private final JoinBatch joins;
 
@@ -90,13 +92,24 @@ public final class NodeCore {
         this.overlay = new OverlayCore(self, settings.overlay(), random);
         this.topics = new DisseminationCore(self.origin(), settings.dissemination(), random, origin -> swim.present()
                 .containsKey(origin));
-        this.silences = new Silences(topics, joins, out);
-        this.detours = new Detours(self, linked, topics);
-        this.stores = new AntiEntropyCore(self.origin(), settings.antiEntropy(), random, now);
+        this.silences = new Silences(topics, joins, out, capabilities);
+        this.detours = new Detours(self, linked, topics, capabilities);
+        this.stores = new AntiEntropyCore(self.origin(), settings.antiEntropy(), random, now, capabilities);
         this.rumors =
                 new StoreRumors(settings.rumors(), stores, () -> swim.present().size(), random, now);
         this.frames = new PeerFrames(
-                linked, conduct, step, this::fromSwim, swim, overlay, topics, stores, rumors, detours, silences);
+                linked,
+                conduct,
+                step,
+                this::fromSwim,
+                swim,
+                overlay,
+                topics,
+                stores,
+                rumors,
+                detours,
+                silences,
+                capabilities);
         this.departure = new Departure(
                 stores,
                 peer -> swim.present().containsKey(peer),
@@ -263,6 +276,7 @@ public final class NodeCore {
     private void linkUp(Input.LinkUp up, Time now) {
         Origin peer = up.peer().origin();
         linked.add(peer);
+        capabilities.negotiate(peer, up.version());
         detours.linkUp(up.peer());
         conduct.linkUp(peer, now);
         overlay.linkUp(up.peer(), up.dialled(), now, out);
@@ -299,6 +313,7 @@ public final class NodeCore {
             topics.memberGone(peer, now, out);
             silences.closed(peer, member == null && swim.status(peer) == MemberStatus.DEAD, overlay.isPartial());
         }
+        capabilities.remove(peer);
     }
 
     /** Topics travel between neighbours; after what membership says over a new link. */

@@ -15,6 +15,7 @@ import dev.grapevine.protocol.overlay.OverlayCore;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.AntiEntropyCore;
@@ -36,6 +37,7 @@ final class PeerFrames {
     private final StoreRumors rumors;
     private final Detours detours;
     private final Silences silences;
+    private final PeerCapabilities capabilities;
 
     /**
      * Nothing has come.
@@ -54,7 +56,8 @@ final class PeerFrames {
             AntiEntropyCore stores,
             StoreRumors rumors,
             Detours detours,
-            Silences silences) {
+            Silences silences,
+            PeerCapabilities capabilities) {
         this.linked = linked;
         this.conduct = conduct;
         this.step = step;
@@ -66,6 +69,7 @@ final class PeerFrames {
         this.rumors = rumors;
         this.detours = detours;
         this.silences = silences;
+        this.capabilities = capabilities;
     }
 
     void receive(Input.Received received, Time now, Effects out) {
@@ -101,8 +105,8 @@ final class PeerFrames {
             }
         } else if (frame instanceof StoreList list) {
             stores.receive(peer, list);
-            detours.heard(peer);
-            silences.finishes(peer);
+            capabilities.infer(peer, false);
+            detours.updateZone(peer);
         } else if (frame instanceof Relayed relayed) {
             detours.receive(peer, relayed, swim.present(), now, out);
         } else if (frame instanceof EpidemicFrame rumor) {

@@ -6,8 +6,10 @@ import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.DisseminationFrame.Pushed;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
 import dev.grapevine.protocol.frame.Lane;
+import dev.grapevine.protocol.step.Capability;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
+import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.topics.DisseminationCore;
 import java.util.Iterator;
 import java.util.Map;
@@ -46,12 +48,10 @@ final class Silences {
     private final DisseminationCore topics;
     private final JoinBatch joins;
     private final Effects out;
+    private final PeerCapabilities capabilities;
     private final Map<Origin, Loss> lost = new TreeMap<>();
 
-    /** Peers that say when they have said all. Those of the first release do not. */
-    private final Set<Origin> finishing = new TreeSet<>();
-
-    /** Those of them that have. */
+    /** Peers that have sent their final digest. */
     private final Set<Origin> finished = new TreeSet<>();
 
     /** Members that are suspected. Beyond a full mesh, where most have no link, it is the sign that one may be cut off. */
@@ -67,19 +67,15 @@ final class Silences {
      * @param joins know whom users see
      * @param out where effects go
      */
-    Silences(DisseminationCore topics, JoinBatch joins, Effects out) {
+    Silences(DisseminationCore topics, JoinBatch joins, Effects out, PeerCapabilities capabilities) {
         this.topics = topics;
         this.joins = joins;
         this.out = out;
+        this.capabilities = capabilities;
     }
 
     void linkDown(Origin peer, long now) {
         lost.putIfAbsent(peer, new Loss(now));
-    }
-
-    /** A peer will say so before it closes its link in order. */
-    void finishes(Origin peer) {
-        finishing.add(peer);
     }
 
     /** A peer has said something of topics. What it publishes when it has said all is to be followed by that word again. */
@@ -111,7 +107,7 @@ final class Silences {
     /** Forgets a member that is gone; whether it was to say that it had said all, and did not. */
     private boolean forget(Origin member) {
         boolean hasFinished = finished.remove(member);
-        return finishing.remove(member) && !hasFinished;
+        return capabilities.supports(member, Capability.FINAL_DIGEST) && !hasFinished;
     }
 
     /**

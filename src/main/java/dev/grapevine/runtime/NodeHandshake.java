@@ -62,7 +62,7 @@ final class NodeHandshake implements Handshake {
         if (self == null) {
             throw new IllegalStateException("No hello before the node is bound");
         }
-        return new Hello(cluster, Hello.PROTOCOL_VERSION, Hello.PROTOCOL_VERSION, self);
+        return new Hello(cluster, Hello.MIN_PROTOCOL_VERSION, Hello.PROTOCOL_VERSION, self);
     }
 
     @Override
@@ -86,7 +86,7 @@ final class NodeHandshake implements Handshake {
         if (!remote.cluster().equals(cluster)) {
             return DialFailure.FOREIGN_CLUSTER;
         }
-        if (remote.minVersion() > Hello.PROTOCOL_VERSION || remote.version() < Hello.PROTOCOL_VERSION) {
+        if (remote.minVersion() > Hello.PROTOCOL_VERSION || remote.version() < Hello.MIN_PROTOCOL_VERSION) {
             return DialFailure.WRONG_VERSION;
         }
         DialFailure refusal = verdict.apply(remote.member());

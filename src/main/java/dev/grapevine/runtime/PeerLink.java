@@ -1,9 +1,11 @@
 package dev.grapevine.runtime;
 
+import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.transport.Link;
+import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
@@ -41,6 +43,10 @@ final class PeerLink {
 
     Link link() {
         return link;
+    }
+
+    Input linkUp(@Nullable Address dialled) {
+        return new Input.LinkUp(link.remote().member(), dialled, link.remote().version());
     }
 
     Outbox outbox(Lane lane) {

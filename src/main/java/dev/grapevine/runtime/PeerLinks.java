@@ -142,8 +142,7 @@ final class PeerLinks implements Admission.Room {
                     .concatWith(Mono.defer(link::onClose).flatMap(cause -> Mono.justOrEmpty(ended(peer, cause))));
             if (isWanted.test(origin)) {
                 Mono<Input> retired = replace(origin, peer);
-                return life.startWith(new Input.LinkUp(link.remote().member(), dialled))
-                        .mergeWith(retired);
+                return life.startWith(peer.linkUp(dialled)).mergeWith(retired);
             }
             if (existing != null && !link.dialled()) { // the peer uses it until it hears of the one that stays
                 return life.mergeWith(retire(peer, existing));
@@ -197,7 +196,7 @@ final class PeerLinks implements Admission.Room {
             if (other.origin().equals(origin) && cause != LinkLoss.LOCAL) { // else this side wants no link
                 replaced.remove(other);
                 links.put(origin, other);
-                return new Input.LinkUp(other.link().remote().member(), null); // what was on its way may be lost
+                return other.linkUp(null); // what was on its way may be lost
             }
         }
         observer.linksChanged(links.size());

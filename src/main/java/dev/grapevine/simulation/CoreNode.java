@@ -153,7 +153,7 @@ final class CoreNode extends SimulatedMember implements NodeDoor {
         if (replaced != null) {
             context().network().post(host().thread(), REPLACED_GRACE, replaced.end()::close);
         }
-        step(new Input.LinkUp(end.remote().member(), dialled));
+        step(new Input.LinkUp(end.remote().member(), dialled, end.remote().version()));
         end.listen(link);
         return true;
     }
@@ -178,7 +178,7 @@ final class CoreNode extends SimulatedMember implements NodeDoor {
         if (self == null) {
             throw new IllegalStateException("Node " + index() + " was never started");
         }
-        return new Hello("simulated", Hello.PROTOCOL_VERSION, Hello.PROTOCOL_VERSION, self);
+        return new Hello("simulated", Hello.MIN_PROTOCOL_VERSION, Hello.PROTOCOL_VERSION, self);
     }
 
     @Override

@@ -97,6 +97,9 @@ public final class FrameCodec {
         relayed.to().forEach(receiver -> Values.writeOrigin(writer, receiver));
         writer.writeByte(List.of(LANES).indexOf(relayed.lane()));
         write(relayed.frame());
+        if (relayed.version() > 1) {
+            writer.writeVarint(relayed.version(), "version");
+        }
         writer.close(body);
     }
 
@@ -111,8 +114,9 @@ public final class FrameCodec {
         int inner = in.open("frame");
         Frame frame = lane >= LANES.length || type == FrameType.RELAYED ? null : readBody(type, in);
         in.close(inner);
+        int version = in.remaining() > 0 ? Math.max(1, in.readInt(Integer.MAX_VALUE, "version")) : 1;
         return frame instanceof DisseminationFrame said
-                ? new Relayed(sender, Values.listOf(to), LANES[lane], said)
+                ? new Relayed(sender, Values.listOf(to), LANES[lane], said, version)
                 : null; // as what is not known
     }
 

@@ -1,6 +1,7 @@
 package dev.grapevine.wire;
 
 import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.step.Capability;
 
 /**
  * What a member says of itself before anything else.
@@ -12,8 +13,11 @@ import dev.grapevine.membership.Member;
  */
 public record Hello(String cluster, int minVersion, int version, Member member) {
 
-    /** The version of the protocol that this release speaks. */
-    public static final int PROTOCOL_VERSION = 1;
+    /** The newest protocol version that this release speaks. */
+    public static final int PROTOCOL_VERSION = Capability.LATEST_VERSION;
+
+    /** The oldest protocol version that this release speaks. */
+    public static final int MIN_PROTOCOL_VERSION = 1;
 
     /** Longest name of a cluster, in characters. */
     public static final int MAX_CLUSTER_LENGTH = 128;

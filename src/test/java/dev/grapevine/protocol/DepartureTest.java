@@ -10,6 +10,7 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.antientropy.AntiEntropySettings;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreDigest;
 import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.AntiEntropyCore;
 import java.time.Duration;
@@ -28,8 +29,8 @@ class DepartureTest {
     private static final Origin OTHER = new Origin(new MemberId(0, 3), 1);
     private static final Duration LIMIT = Duration.ofSeconds(10);
 
-    private final AntiEntropyCore stores =
-            new AntiEntropyCore(SELF, AntiEntropySettings.DEFAULT, new SplittableRandom(1), new Time(0, 0));
+    private final AntiEntropyCore stores = new AntiEntropyCore(
+            SELF, AntiEntropySettings.DEFAULT, new SplittableRandom(1), new Time(0, 0), new PeerCapabilities());
     private final Set<Origin> staying = new TreeSet<>(Set.of(PEER, OTHER));
     private final List<Effect> effects = new ArrayList<>();
     private final Departure departure =

@@ -12,6 +12,7 @@ import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.frame.Relayed;
 import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.topics.DisseminationCore;
@@ -35,9 +36,10 @@ class DetoursTest {
     private final TreeSet<Origin> linked = new TreeSet<>(List.of(ANN.origin(), BEN.origin()));
     private final Map<Origin, Member> present =
             new TreeMap<>(Map.of(SELF.origin(), SELF, ANN.origin(), ANN, BEN.origin(), BEN, CLE.origin(), CLE));
+    private final PeerCapabilities capabilities = new PeerCapabilities();
     private final DisseminationCore topics =
             new DisseminationCore(SELF.origin(), DisseminationSettings.DEFAULT, new Random(1), present::containsKey);
-    private final Detours detours = new Detours(SELF, linked, topics);
+    private final Detours detours = new Detours(SELF, linked, topics, capabilities);
     private final List<Effect> effects = new ArrayList<>();
 
     private static Member member(int number) {
@@ -68,13 +70,13 @@ class DetoursTest {
 
     @Test
     void whoHasNoLinkForThreeSecondsIsCalledByWayOfOnePeerAfterTheOtherButNotOfTheFirstRelease() {
-        detours.heard(ANN.origin());
+        capabilities.infer(ANN.origin(), false);
         assertThat(tick(0)).isEmpty();
         assertThat(tick(2.9)).isEmpty();
         assertThat(tick(3)).containsExactly(toCleBy(ANN));
         assertThat(tick(3.5)).isEmpty();
         assertThat(tick(4)).containsExactly(toCleBy(ANN));
-        detours.heard(BEN.origin());
+        capabilities.infer(BEN.origin(), false);
         List<Effect> calls = new ArrayList<>(tick(5));
         calls.addAll(tick(6));
         assertThat(calls).containsExactlyInAnyOrder(toCleBy(ANN), toCleBy(BEN));
@@ -109,5 +111,21 @@ class DetoursTest {
                     .isInstanceOfSatisfying(Effect.Rejected.class, rejected -> assertThat(rejected.reason())
                             .isEqualTo(RejectReason.FORGED_ORIGIN));
         }
+    }
+
+    @Test
+    void aRelayedPeerHasTheVersionOfItsRouteUntilThatCloses() {
+        capabilities.negotiate(ANN.origin(), 2);
+
+        List<Effect> answer = receive(ANN, new Relayed(CLE.origin(), List.of(), Lane.CONTROL, HERE, 2));
+
+        assertThat(answer)
+                .containsExactly(new Effect.Send(
+                        ANN.origin(),
+                        Lane.CONTROL,
+                        new Relayed(SELF.origin(), List.of(CLE.origin()), Lane.CONTROL, HERE, 2)));
+        assertThat(capabilities.commonVersion(CLE.origin())).isEqualTo(2);
+        detours.linkDown(ANN.origin(), at(4), effects::add);
+        assertThat(capabilities.commonVersion(CLE.origin())).isEqualTo(1);
     }
 }

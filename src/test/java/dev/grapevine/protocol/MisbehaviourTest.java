@@ -19,6 +19,7 @@ import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.MemberRumor;
 import dev.grapevine.protocol.frame.MembershipFrame;
 import dev.grapevine.protocol.frame.Way;
+import dev.grapevine.protocol.step.Capability;
 import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
@@ -48,7 +49,7 @@ class MisbehaviourTest {
     MisbehaviourTest() {
         step(new Input.Join(List.of(), true));
         for (Member peer : List.of(EVE, ANN)) {
-            step(new Input.LinkUp(peer, null));
+            step(new Input.LinkUp(peer, null, Capability.LATEST_VERSION));
             receive(peer, new MembershipFrame.Gossip(List.of(new MemberRumor.Alive(peer, 0))));
         }
     }
@@ -191,7 +192,7 @@ class MisbehaviourTest {
         now += 60 * SECOND;
         step(new Input.Tick());
         assertThat(core.judge(EVE)).isNull();
-        step(new Input.LinkUp(EVE, null));
+        step(new Input.LinkUp(EVE, null, Capability.LATEST_VERSION));
         framesUntilClosed(5_000, i -> run(EVE, (1L << 61) + i, 1));
         now += 61 * SECOND;
         step(new Input.Tick());
@@ -203,8 +204,10 @@ class MisbehaviourTest {
         framesUntilClosed(5_000, i -> run(EVE, (1L << 61) + i, 1));
         step(new Input.LinkDown(EVE.origin(), LinkLoss.LOCAL));
 
-        assertThat(step(new Input.LinkUp(EVE, null))).contains(new Effect.Close(EVE.origin()));
-        assertThat(step(new Input.LinkUp(ANN, null))).noneMatch(Effect.Close.class::isInstance);
+        assertThat(step(new Input.LinkUp(EVE, null, Capability.LATEST_VERSION)))
+                .contains(new Effect.Close(EVE.origin()));
+        assertThat(step(new Input.LinkUp(ANN, null, Capability.LATEST_VERSION)))
+                .noneMatch(Effect.Close.class::isInstance);
     }
 
     @Test

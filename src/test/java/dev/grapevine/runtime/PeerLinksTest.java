@@ -10,6 +10,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.observe.GrapevineObserver;
+import dev.grapevine.observe.GrapevineObserver.DropReason;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Operations;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
@@ -117,7 +118,7 @@ class PeerLinksTest {
     void theLifeOfALinkIsUpWhatItBringsAndDown() {
         TestLink link = new TestLink(true);
         StepVerifier.create(links.session(link, PEER.address()))
-                .expectNext(new Input.LinkUp(PEER, PEER.address()))
+                .expectNext(new Input.LinkUp(PEER, PEER.address(), 1))
                 .then(() -> link.frames.next(List.of()))
                 .expectNext(new Input.Received(PEER.origin(), List.of()))
                 .then(link.frames::complete)
@@ -132,7 +133,7 @@ class PeerLinksTest {
     void aLinkThatBreaksItsContractEndsWithoutTakingTheNodeWithIt() {
         TestLink link = new TestLink(true);
         StepVerifier.create(links.session(link, null))
-                .expectNext(new Input.LinkUp(PEER, null))
+                .expectNext(new Input.LinkUp(PEER, null, 1))
                 .then(() -> link.frames.error(new IllegalStateException("no transport should")))
                 .expectNext(new Input.LinkDown(PEER.origin(), LinkLoss.LOCAL))
                 .expectComplete()
@@ -145,7 +146,7 @@ class PeerLinksTest {
         TestLink first = new TestLink(false);
         TestLink second = new TestLink(false);
         StepVerifier.create(Flux.merge(links.session(first, null), links.session(second, null)))
-                .expectNext(new Input.LinkUp(PEER, null), new Input.LinkUp(PEER, null))
+                .expectNext(new Input.LinkUp(PEER, null, 1), new Input.LinkUp(PEER, null, 1))
                 .then(first.frames::complete)
                 .then(() -> first.closed.tryEmitValue(LinkLoss.LOST))
                 .then(() -> assertThat(links.size()).isEqualTo(1))
@@ -201,7 +202,7 @@ class PeerLinksTest {
         links.send(PEER.origin(), Lane.DATA, next);
         links.flush();
         assertThat(sent).containsExactly(waiting, next);
-        assertThat(inputs).containsExactly(new Input.LinkUp(PEER, null));
+        assertThat(inputs).containsExactly(new Input.LinkUp(PEER, null, 1));
     }
 
     @Test
@@ -260,7 +261,7 @@ class PeerLinksTest {
         broken.frames.complete();
         broken.closed.tryEmitValue(LinkLoss.LOST);
         time.advanceTimeBy(Duration.ofMinutes(1));
-        assertThat(inputs).containsExactly(new Input.LinkUp(PEER, null));
+        assertThat(inputs).containsExactly(new Input.LinkUp(PEER, null, 1));
         assertThat(other.onClose().toFuture()).isNotDone();
         assertThat(counts).containsOnly(1);
         links.send(PEER.origin(), Lane.DATA, payload(1000));
@@ -304,7 +305,7 @@ class PeerLinksTest {
         TestLink kept = new TestLink(true);
         links.session(new TestLink(false), null).subscribe();
         StepVerifier.create(links.renewal(kept))
-                .expectNext(new Input.LinkUp(PEER, null))
+                .expectNext(new Input.LinkUp(PEER, null, 1))
                 .thenCancel()
                 .verify(PATIENCE);
         assertThat(kept.onClose().toFuture()).isNotDone();

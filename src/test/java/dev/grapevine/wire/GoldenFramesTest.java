@@ -236,6 +236,7 @@ class GoldenFramesTest {
                 new Verdicts(List.of(VERDICT, new Verdict(new Name("Bücher", new Dot(B, 1)), true, 0))))) {
             frames.put(fileNameOf(frame), List.of(frame));
         }
+        frames.put("relayed-with-version", List.of(new Relayed(A, List.of(B), Lane.CONTROL, StreamDigest.LAST, 2)));
         frames.put("store-digest-with-sum", List.of(new StoreDigest("flags", CONTEXT, false, -2L)));
         frames.put("state-request-for-chunks", List.of(new StateRequest("flags", -9, null, 16)));
         CausalContext forgetful = new CausalContext(

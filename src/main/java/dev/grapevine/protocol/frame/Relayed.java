@@ -12,8 +12,10 @@ import java.util.List;
  *     when it has been passed on
  * @param lane the lane on which it travels, on both links
  * @param frame what is said; a digest of no streams says only that this way is open
+ * @param version the newest protocol version common to sender and relay, in place of a hello between members without a link
  */
-public record Relayed(Origin sender, List<Origin> to, Lane lane, DisseminationFrame frame) implements Frame {
+public record Relayed(Origin sender, List<Origin> to, Lane lane, DisseminationFrame frame, int version)
+        implements Frame {
 
     /** Most members for whom one frame is. */
     public static final int MAX_RECEIVERS = 256;
@@ -21,6 +23,11 @@ public record Relayed(Origin sender, List<Origin> to, Lane lane, DisseminationFr
     /** Copies the list. */
     public Relayed {
         to = List.copyOf(to);
+    }
+
+    /** A frame that advertises no version. */
+    public Relayed(Origin sender, List<Origin> to, Lane lane, DisseminationFrame frame) {
+        this(sender, to, lane, frame, 1);
     }
 
     @Override

@@ -24,8 +24,9 @@ public sealed interface Input {
      * @param peer the peer as it described itself in the handshake
      * @param dialled the address of the {@link Effect.Dial} that led there, which need not be the one that the peer gives
      *     itself; null if the peer opened the connection
+     * @param version the newest protocol version in the peer's hello
      */
-    record LinkUp(Member peer, @Nullable Address dialled) implements Input {}
+    record LinkUp(Member peer, @Nullable Address dialled, int version) implements Input {}
 
     /**
      * The link to a peer is gone.

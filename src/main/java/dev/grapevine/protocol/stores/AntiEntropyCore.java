@@ -17,6 +17,7 @@ import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.Stores.Store;
@@ -64,13 +65,23 @@ public final class AntiEntropyCore {
      * @param settings the bounds
      * @param random source of chance
      */
-    public AntiEntropyCore(Origin self, AntiEntropySettings settings, RandomGenerator random, Time now) {
-        this(self, settings, Forgetting.Limits.DEFAULT, random, now);
+    public AntiEntropyCore(
+            Origin self,
+            AntiEntropySettings settings,
+            RandomGenerator random,
+            Time now,
+            PeerCapabilities capabilities) {
+        this(self, settings, Forgetting.Limits.DEFAULT, random, now, capabilities);
     }
 
     /** A core whose stores name as many origins as a test wants. */
     AntiEntropyCore(
-            Origin self, AntiEntropySettings settings, Forgetting.Limits named, RandomGenerator random, Time now) {
+            Origin self,
+            AntiEntropySettings settings,
+            Forgetting.Limits named,
+            RandomGenerator random,
+            Time now,
+            PeerCapabilities capabilities) {
         this.self = self;
         this.settings = settings;
         this.random = random;
@@ -79,8 +90,8 @@ public final class AntiEntropyCore {
         // The first stamp is not before the start, whatever the first input brings.
         clock.now(now.wallMillis());
         this.writers = new Writers(self);
-        this.stores =
-                new Stores(self, settings, named, random, clock, writers, new Emptied(absentees, named.emptied()));
+        this.stores = new Stores(
+                self, settings, named, random, clock, writers, new Emptied(absentees, named.emptied()), capabilities);
         this.readiness = new Readiness(settings.readyTimeout(), stores);
         this.confirmations = new Confirmations(stores, links);
         this.clocks = new ClocksAhead(settings.maxDrift().toMillis());

@@ -11,11 +11,12 @@ import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreDigest;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreSummary;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.frame.Operation;
+import dev.grapevine.protocol.step.Capability;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
+import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import java.util.List;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** What peers are told of one store, each as it can read it: what was applied here, and the operations that they lack. */
@@ -32,47 +33,31 @@ final class PeerReports {
     private final DotMap map;
     private final OperationLog log;
 
-    /** Peers of the first release, and those known to be of a later one. */
-    private final TreeSet<Origin> first = new TreeSet<>();
-
-    private final TreeSet<Origin> later = new TreeSet<>();
+    private final PeerCapabilities capabilities;
 
     private final PlainContexts plain = new PlainContexts();
 
-    PeerReports(String name, int chunkBytes, DotMap map, OperationLog log) {
+    PeerReports(String name, int chunkBytes, DotMap map, OperationLog log, PeerCapabilities capabilities) {
         this.name = name;
         this.chunkBytes = chunkBytes;
         this.map = map;
         this.log = log;
-    }
-
-    /** A peer has shown whether it is of the first release. */
-    void heard(Origin peer, boolean isFirst) {
-        (isFirst ? first : later).add(peer);
-    }
-
-    boolean isLater(Origin peer) {
-        return later.contains(peer);
-    }
-
-    void linkDown(Origin peer) {
-        first.remove(peer);
-        later.remove(peer);
+        this.capabilities = capabilities;
     }
 
     private CausalContext context(Origin peer) {
         CausalContext context = map.context().toContext();
-        return first.contains(peer) ? plain.of(map, context) : context;
+        return capabilities.lacks(peer, Capability.COMPACT_SYNC) ? plain.of(map, context) : context;
     }
 
     /** What was applied here, as a peer is told. */
     DotSet applied(Origin peer) {
-        return first.contains(peer) ? DotSet.of(context(peer)) : map.context();
+        return capabilities.lacks(peer, Capability.COMPACT_SYNC) ? DotSet.of(context(peer)) : map.context();
     }
 
     /** A chunk as the peer can read it, or null if it cannot. */
     @Nullable StateChunk chunk(Origin peer, StateChunk chunk) {
-        if (!first.contains(peer)) {
+        if (!capabilities.lacks(peer, Capability.COMPACT_SYNC)) {
             return chunk;
         }
         CausalContext context = plain.of(map, chunk.context());
@@ -99,7 +84,7 @@ final class PeerReports {
 
     /** Tells as much as a peer needs to see whether it has applied the same. */
     void compare(Origin peer, Effects out) {
-        if (map.context().origins() > SHORT_CONTEXT && later.contains(peer)) {
+        if (map.context().origins() > SHORT_CONTEXT && capabilities.supports(peer, Capability.COMPACT_SYNC)) {
             StoreSummary summary =
                     new StoreSummary(name, map.context().hash(), map.entries().sum());
             out.add(new Effect.Send(peer, Lane.DATA, summary));

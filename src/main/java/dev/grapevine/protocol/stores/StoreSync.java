@@ -10,7 +10,9 @@ import dev.grapevine.protocol.frame.AntiEntropyFrame.StateChunk;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreDigest;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreSummary;
 import dev.grapevine.protocol.frame.Lane;
+import dev.grapevine.protocol.step.Capability;
 import dev.grapevine.protocol.step.Effects;
+import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.Time;
 import java.util.Collection;
@@ -55,6 +57,7 @@ final class StoreSync {
     private final Comparisons comparisons;
 
     private final PeerReports reports;
+    private final PeerCapabilities capabilities;
     private final Forgetting forgetting;
 
     private long changedAt;
@@ -70,11 +73,13 @@ final class StoreSync {
             StoreReplica replica,
             Forgetting forgetting,
             RandomGenerator random,
-            Time now) {
+            Time now,
+            PeerCapabilities capabilities) {
         this.settings = settings;
+        this.capabilities = capabilities;
         this.replica = replica;
         this.comparisons = new Comparisons(name);
-        this.reports = new PeerReports(name, settings.chunkBytes(), replica.map(), replica.log());
+        this.reports = new PeerReports(name, settings.chunkBytes(), replica.map(), replica.log(), capabilities);
         this.forgetting = forgetting;
         this.rounds = new SyncRounds(settings, random, now);
         this.fetch = new StateFetch(name, settings, replica, random);
@@ -92,7 +97,7 @@ final class StoreSync {
     /** Operations could not be kept: if they came because they were asked for, only the whole state can help. */
     void overflowed(Origin from, Time now, Effects out) {
         if (from.equals(asked) && !fetch.isActive()) {
-            fetch.begin(from, reports.isLater(from), now, out);
+            fetch.begin(from, capabilities.supports(from, Capability.COMPACT_SYNC), now, out);
         }
     }
 
@@ -216,7 +221,7 @@ final class StoreSync {
         comparisons.linkDown(peer);
         divergence.linkDown(peer);
         forgetting.linkDown(peer);
-        reports.linkDown(peer);
+
         boolean wasFetching = fetch.linkDown(peer);
         doubt = doubt != null && doubt.peer.equals(peer) ? null : doubt;
         if (peer.equals(asked) || wasFetching) {
@@ -276,7 +281,7 @@ final class StoreSync {
 
     /** How what is forgotten here stands to what a peer has forgotten. If both know the same of it, it is forgotten here too. */
     private DotSet.Past past(Origin from, DotSet there, boolean ofFirstRelease, Effects out) {
-        reports.heard(from, ofFirstRelease);
+        capabilities.infer(from, ofFirstRelease);
         if (ofFirstRelease) {
             return DotSet.Past.SHARED;
         }
@@ -337,7 +342,7 @@ final class StoreSync {
     /** A peer that was asked has only its state to offer. */
     void offer(Origin from, Time now, Effects out) {
         if (from.equals(asked) && !fetch.isActive()) {
-            fetch.begin(from, reports.isLater(from), now, out);
+            fetch.begin(from, capabilities.supports(from, Capability.COMPACT_SYNC), now, out);
         }
     }
 

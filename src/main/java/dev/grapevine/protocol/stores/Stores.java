@@ -13,6 +13,7 @@ import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.frame.StoreList;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
+import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.Time;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -49,6 +50,7 @@ final class Stores implements Readiness.Stores {
     private final LogBudget logs;
     private final Emptied emptied;
     private final Writers writers;
+    private final PeerCapabilities capabilities;
     private final TreeMap<String, Store> byName = new TreeMap<>();
 
     /** What this member writes as in stores that it opens from now on. */
@@ -63,7 +65,8 @@ final class Stores implements Readiness.Stores {
             RandomGenerator random,
             HybridClock clock,
             Writers writers,
-            Emptied emptied) {
+            Emptied emptied,
+            PeerCapabilities capabilities) {
         this.writer = self;
         this.writers = writers;
         this.settings = settings;
@@ -72,6 +75,7 @@ final class Stores implements Readiness.Stores {
         this.named = named;
         this.random = random;
         this.clock = clock;
+        this.capabilities = capabilities;
     }
 
     /** A store that is open, or null. */
@@ -92,7 +96,7 @@ final class Stores implements Readiness.Stores {
             long grace = TypedValue.isTyped(name) ? random.nextLong(GRACE_MILLIS, 2 * GRACE_MILLIS) : GRACE_MILLIS;
             StoreReplica replica =
                     new StoreReplica(name, writer, writers, grace, applied, settings, clock, logs.open());
-            StoreSync sync = new StoreSync(name, settings, replica, new Forgetting(named), random, now);
+            StoreSync sync = new StoreSync(name, settings, replica, new Forgetting(named), random, now, capabilities);
             long since = before == null ? now.nanos() : before.since();
             store = new Store(replica, sync, new OutgoingTransfers(settings.chunkBytes()), since);
             byName.put(name, store);

@@ -12,6 +12,7 @@ import dev.grapevine.protocol.frame.AntiEntropyFrame.Operations;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StateChunk;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreDigest;
 import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Time;
@@ -95,7 +96,7 @@ final class CoreNetwork {
     }
 
     private AntiEntropyCore core(Origin origin) {
-        return new AntiEntropyCore(origin, settings, named, random.split(), time());
+        return new AntiEntropyCore(origin, settings, named, random.split(), time(), new PeerCapabilities());
     }
 
     private Time time() {

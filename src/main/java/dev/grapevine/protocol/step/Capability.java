@@ -1,0 +1,24 @@
+package dev.grapevine.protocol.step;
+
+/** A protocol feature that peers of older releases lack. To add one, raise {@link #LATEST_VERSION} and list it with that version. */
+public enum Capability {
+    /** Forwards topic frames on behalf of other members. */
+    RELAY(1),
+    /** Sends a final digest before it closes its link in order. */
+    FINAL_DIGEST(1),
+    /** Reads store summaries, range queries and pruned causal contexts. */
+    COMPACT_SYNC(1);
+
+    /** The newest protocol version of this release. */
+    public static final int LATEST_VERSION = 2;
+
+    private final int since;
+
+    Capability(int since) {
+        this.since = since;
+    }
+
+    boolean isIn(int version) {
+        return version >= since;
+    }
+}
