@@ -90,8 +90,13 @@ public final class NodeCore {
         this.shown = step::show;
         this.swim = new SwimCore(self, settings.membership(), random, now);
         this.overlay = new OverlayCore(self, settings.overlay(), random);
-        this.topics = new DisseminationCore(self.origin(), settings.dissemination(), random, origin -> swim.present()
-                .containsKey(origin));
+        this.topics = new DisseminationCore(
+                self.origin(),
+                settings.dissemination(),
+                random,
+                origin -> swim.present().containsKey(origin),
+                capabilities,
+                () -> latest.nanos() - now.nanos());
         this.silences = new Silences(topics, joins, out, capabilities);
         this.detours = new Detours(self, linked, topics, capabilities);
         this.stores = new AntiEntropyCore(self.origin(), settings.antiEntropy(), random, now, capabilities);

@@ -29,7 +29,7 @@ final class DisseminationWire {
         if (frame instanceof Publications publications) {
             writePublications(out, publications);
         } else if (frame instanceof StreamDigest digest) {
-            writeDigest(out, digest.streams());
+            writeDigest(out, digest);
         } else if (frame instanceof StreamQuery query) {
             int body = out.open(FrameType.STREAM_QUERY);
             writeStream(out, query.origin(), query.topic());
@@ -128,7 +128,8 @@ final class DisseminationWire {
         return new Publications(origin, topic, first, PayloadSlices.of(content, count), readWay(in));
     }
 
-    private static void writeDigest(WireWriter out, List<StreamState> streams) {
+    private static void writeDigest(WireWriter out, StreamDigest digest) {
+        List<StreamState> streams = digest.streams();
         int body = out.open(FrameType.STREAM_DIGEST);
         out.writeCount(streams.size(), DisseminationFrame.MAX_STREAMS, "streams");
         for (StreamState stream : streams) {
@@ -141,6 +142,9 @@ final class DisseminationWire {
             writeWay(out, stream.way());
             out.close(block);
         }
+        if (digest.uptimeMillis() > 0) {
+            out.writeVarint(digest.uptimeMillis(), "uptime");
+        }
         out.close(body);
     }
 
@@ -152,7 +156,7 @@ final class DisseminationWire {
             streams[i] = readState(in);
             in.close(block);
         }
-        return new StreamDigest(Values.listOf(streams));
+        return new StreamDigest(Values.listOf(streams), in.remaining() > 0 ? in.readVarint("uptime") : 0);
     }
 
     private static StreamState readState(WireReader in) {

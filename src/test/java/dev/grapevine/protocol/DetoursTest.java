@@ -37,8 +37,13 @@ class DetoursTest {
     private final Map<Origin, Member> present =
             new TreeMap<>(Map.of(SELF.origin(), SELF, ANN.origin(), ANN, BEN.origin(), BEN, CLE.origin(), CLE));
     private final PeerCapabilities capabilities = new PeerCapabilities();
-    private final DisseminationCore topics =
-            new DisseminationCore(SELF.origin(), DisseminationSettings.DEFAULT, new Random(1), present::containsKey);
+    private final DisseminationCore topics = new DisseminationCore(
+            SELF.origin(),
+            DisseminationSettings.DEFAULT,
+            new Random(1),
+            present::containsKey,
+            new PeerCapabilities(),
+            () -> 0);
     private final Detours detours = new Detours(SELF, linked, topics, capabilities);
     private final List<Effect> effects = new ArrayList<>();
 

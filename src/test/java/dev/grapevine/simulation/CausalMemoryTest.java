@@ -8,6 +8,7 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.dissemination.DisseminationSettings;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.frame.StreamName;
+import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.topics.DisseminationCore;
 import java.util.HashSet;
@@ -26,8 +27,13 @@ class CausalMemoryTest {
     private static final long MILLI = 1_000_000;
 
     private final Set<Origin> present = new HashSet<>();
-    private final DisseminationCore core =
-            new DisseminationCore(origin(1), DisseminationSettings.DEFAULT, new SplittableRandom(1), present::contains);
+    private final DisseminationCore core = new DisseminationCore(
+            origin(1),
+            DisseminationSettings.DEFAULT,
+            new SplittableRandom(1),
+            present::contains,
+            new PeerCapabilities(),
+            () -> 0);
 
     private static Origin origin(long number) {
         return new Origin(new MemberId(0, number), 1);

@@ -237,6 +237,9 @@ class GoldenFramesTest {
             frames.put(fileNameOf(frame), List.of(frame));
         }
         frames.put("relayed-with-version", List.of(new Relayed(A, List.of(B), Lane.CONTROL, StreamDigest.LAST, 2)));
+        frames.put(
+                "stream-digest-with-uptime",
+                List.of(new StreamDigest(List.of(new StreamState(A, "chat", 3, 1, 2)), 1_500)));
         frames.put("store-digest-with-sum", List.of(new StoreDigest("flags", CONTEXT, false, -2L)));
         frames.put("state-request-for-chunks", List.of(new StateRequest("flags", -9, null, 16)));
         CausalContext forgetful = new CausalContext(

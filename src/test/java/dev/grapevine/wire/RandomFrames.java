@@ -65,7 +65,7 @@ final class RandomFrames {
                 () -> new OverlayFrame.Shuffle(path(), random.nextInt(7), listOf(this::origin)),
                 () -> new OverlayFrame.ShuffleReply(path(), listOf(this::origin)),
                 this::publications,
-                () -> new DisseminationFrame.StreamDigest(listOf(this::streamState)),
+                () -> new DisseminationFrame.StreamDigest(listOf(this::streamState), 1 + random.nextInt(60_000)),
                 () -> new DisseminationFrame.StreamQuery(origin(), name()),
                 () -> new DisseminationFrame.Pull(origin(), name(), number(), number()),
                 () -> new DisseminationFrame.Unavailable(origin(), name(), number(), number()),

@@ -120,11 +120,17 @@ public sealed interface DisseminationFrame extends Frame {
      * What the sender can tell of streams.
      *
      * @param streams the streams, at most {@value #MAX_STREAMS}
+     * @param uptimeMillis how long the sender has been running, if it has just joined; otherwise 0
      */
-    record StreamDigest(List<StreamState> streams) implements DisseminationFrame {
+    record StreamDigest(List<StreamState> streams, long uptimeMillis) implements DisseminationFrame {
 
         /** Tells of no stream: the sender stops, and has said all. */
         public static final StreamDigest LAST = new StreamDigest(List.of());
+
+        /** A digest without an uptime. */
+        public StreamDigest(List<StreamState> streams) {
+            this(streams, 0);
+        }
 
         @Override
         public int size() {

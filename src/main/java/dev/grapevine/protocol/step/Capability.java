@@ -7,7 +7,9 @@ public enum Capability {
     /** Sends a final digest before it closes its link in order. */
     FINAL_DIGEST(1),
     /** Reads store summaries, range queries and pruned causal contexts. */
-    COMPACT_SYNC(1);
+    COMPACT_SYNC(1),
+    /** Compares the uptime in a digest with its own to find where a new member's streams start. */
+    UPTIME(2);
 
     /** The newest protocol version of this release. */
     public static final int LATEST_VERSION = 2;

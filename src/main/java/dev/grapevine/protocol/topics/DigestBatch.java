@@ -17,12 +17,18 @@ import java.util.List;
 final class DigestBatch {
 
     private final Origin to;
+    private final long uptimeMillis;
     private final Effects out;
     private final Part critical = new Part(Lane.CRITICAL);
     private final Part normal = new Part(Lane.DATA);
     private long sent;
 
     DigestBatch(Origin to, Effects out) {
+        this(to, 0, out);
+    }
+
+    DigestBatch(Origin to, long uptimeMillis, Effects out) {
+        this.uptimeMillis = uptimeMillis;
         this.to = to;
         this.out = out;
     }
@@ -63,7 +69,7 @@ final class DigestBatch {
 
         void end() {
             if (!states.isEmpty()) {
-                StreamDigest digest = new StreamDigest(List.copyOf(states));
+                StreamDigest digest = new StreamDigest(List.copyOf(states), uptimeMillis);
                 out.add(new Effect.Send(to, lane, digest));
                 sent += digest.size();
                 states.clear();

@@ -4,15 +4,18 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.dissemination.DisseminationSettings;
 import dev.grapevine.protocol.frame.DisseminationFrame;
+import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.PublishRoom;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.step.TopicPace;
 import java.util.List;
 import java.util.Set;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 
@@ -38,7 +41,6 @@ import java.util.random.RandomGenerator;
  */
 public final class DisseminationCore implements PublishRoom {
 
-    private final Origin self;
     private final Pacing pacing;
     private final Neighbours neighbours = new Neighbours();
     private final BroadcastTree tree = new BroadcastTree(neighbours);
@@ -51,6 +53,7 @@ public final class DisseminationCore implements PublishRoom {
     private final Incoming incoming;
     private final CausalOrder order;
     private final Departed departed;
+    private final StartOrder startOrder;
     private boolean isPartial;
     private boolean hasRestDue;
     private long restDue;
@@ -62,13 +65,20 @@ public final class DisseminationCore implements PublishRoom {
      * @param settings the bounds
      * @param random for the jitter of digests
      * @param isPresent whether a member is one of the cluster, whom others may speak for
+     * @param capabilities what each peer supports
+     * @param uptimeNanos how long this member has been running at the current step
      */
     public DisseminationCore(
-            Origin self, DisseminationSettings settings, RandomGenerator random, Predicate<Origin> isPresent) {
-        this.self = self;
+            Origin self,
+            DisseminationSettings settings,
+            RandomGenerator random,
+            Predicate<Origin> isPresent,
+            PeerCapabilities capabilities,
+            LongSupplier uptimeNanos) {
+        this.startOrder = new StartOrder(self, neighbours, capabilities, uptimeNanos);
         this.pacing = new Pacing(settings, random);
         this.digests = new TreeDigests(pacing, neighbours, this::state);
-        this.local = new LocalStreams(self, settings, pacing, tree, digests);
+        this.local = new LocalStreams(self, settings, pacing, tree, digests, startOrder);
         this.inbound = new InboundStreams(self, settings, pacing, neighbours, tree, digests, isPresent);
         this.serving = new Serving(self, local, inbound, neighbours);
         this.treeLinks = new TreeLinks(self, isPresent, neighbours, local, inbound, this::state);
@@ -174,7 +184,7 @@ public final class DisseminationCore implements PublishRoom {
         if (before != null) {
             inbound.replaced(before, now.nanos());
         }
-        local.linkUp(peer, wasThere(peer, now), neighbours.presentSince(peer), out);
+        local.linkUp(peer, startOrder.meet(peer, now.nanos()), neighbours.presentSince(peer), out);
         inbound.linkUp(neighbour, now.nanos());
         order.linkUp();
         if (isPartial) {
@@ -187,14 +197,6 @@ public final class DisseminationCore implements PublishRoom {
             });
             batch.end();
         }
-    }
-
-    /**
-     * Whether a member that is met was there when this one joined. It is given what this member published before it had found
-     * anybody, such as right after the start.
-     */
-    private boolean wasThere(Origin member, Time now) {
-        return member.epoch() < self.epoch() && neighbours.meetsFirst(now.nanos());
     }
 
     /**
@@ -247,7 +249,7 @@ public final class DisseminationCore implements PublishRoom {
      */
     public void memberPresent(Origin member, Time now, Effects out) {
         neighbours.present(member, now.nanos());
-        local.memberPresent(member, wasThere(member, now));
+        local.memberPresent(member, startOrder.meet(member, now.nanos()));
         inbound.memberPresent(member, now.nanos(), seen(now, out));
     }
 
@@ -314,7 +316,11 @@ public final class DisseminationCore implements PublishRoom {
      * @param out where effects go
      */
     public void receive(Origin from, DisseminationFrame frame, Time now, Effects out) {
-        incoming.take(from, frame, now, seen(now, out));
+        incoming.take(
+                from,
+                frame instanceof StreamDigest digest ? startOrder.resolve(from, digest) : frame,
+                now,
+                seen(now, out));
         replays.proceed(now.nanos(), out);
     }
 
@@ -395,5 +401,6 @@ public final class DisseminationCore implements PublishRoom {
         replays.tick();
         replays.proceed(now.nanos(), out);
         neighbours.tick(now.nanos());
+        startOrder.tick();
     }
 }

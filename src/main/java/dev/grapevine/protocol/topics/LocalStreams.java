@@ -32,6 +32,7 @@ final class LocalStreams {
     private final ZoneRelays zones;
     private final OwnStreams streams;
     private final Readers readers;
+    private final StartOrder startOrder;
     private long bytesSinceTick;
     private boolean isJudging;
     private long judgedAt;
@@ -45,7 +46,13 @@ final class LocalStreams {
     /** Whether not everybody is linked to everybody. */
     private boolean isPartial;
 
-    LocalStreams(Origin self, DisseminationSettings settings, Pacing pacing, BroadcastTree tree, TreeDigests digests) {
+    LocalStreams(
+            Origin self,
+            DisseminationSettings settings,
+            Pacing pacing,
+            BroadcastTree tree,
+            TreeDigests digests,
+            StartOrder startOrder) {
         this.self = self;
         this.zones = new ZoneRelays(self);
         this.window = new RetainedWindow(settings.retainedBytes());
@@ -56,6 +63,7 @@ final class LocalStreams {
         this.repairs = pacing.repairs();
         this.readers = new Readers(streams, window, repairs);
         this.tree = tree;
+        this.startOrder = startOrder;
         this.digests = digests;
     }
 
@@ -387,8 +395,8 @@ final class LocalStreams {
         judgedAt = now;
     }
 
-    private static long tell(PeerView peer, Collection<LocalStream> told, Effects out) {
-        DigestBatch batch = new DigestBatch(peer.origin(), out);
+    private long tell(PeerView peer, Collection<LocalStream> told, Effects out) {
+        DigestBatch batch = new DigestBatch(peer.origin(), startOrder.uptimeMillisFor(peer.origin()), out);
         told.forEach(stream -> batch.add(stream.lane(), stream.state(peer.start(stream))));
         return batch.end();
     }

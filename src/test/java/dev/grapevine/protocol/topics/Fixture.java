@@ -11,6 +11,7 @@ import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.step.TopicPace;
@@ -42,7 +43,8 @@ final class Fixture {
     }
 
     Fixture(DisseminationSettings settings) {
-        core = new DisseminationCore(SELF, settings, new SplittableRandom(1), present::contains);
+        core = new DisseminationCore(
+                SELF, settings, new SplittableRandom(1), present::contains, new PeerCapabilities(), () -> 0);
     }
 
     /** A member with links to a few of many, who all are present; the links have no length. */

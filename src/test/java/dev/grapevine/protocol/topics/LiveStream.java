@@ -10,6 +10,7 @@ import dev.grapevine.protocol.dissemination.DisseminationSettings;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.Time;
 import java.util.ArrayDeque;
@@ -57,7 +58,13 @@ final class LiveStream {
     }
 
     private static DisseminationCore core(Origin self) {
-        return new DisseminationCore(self, DisseminationSettings.DEFAULT, new SplittableRandom(1), peer -> false);
+        return new DisseminationCore(
+                self,
+                DisseminationSettings.DEFAULT,
+                new SplittableRandom(1),
+                peer -> false,
+                new PeerCapabilities(),
+                () -> 0);
     }
 
     void linkUp() {

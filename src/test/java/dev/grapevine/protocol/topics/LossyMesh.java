@@ -9,6 +9,7 @@ import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.step.TopicPace;
 import java.time.Duration;
@@ -368,7 +369,12 @@ final class LossyMesh {
             this.origin = origin;
             this.index = index;
             this.core = new DisseminationCore(
-                    origin, settings, new SplittableRandom(random.nextLong()), peer -> !gone.contains(peer));
+                    origin,
+                    settings,
+                    new SplittableRandom(random.nextLong()),
+                    peer -> !gone.contains(peer),
+                    new PeerCapabilities(),
+                    () -> 0);
         }
 
         void tick() {

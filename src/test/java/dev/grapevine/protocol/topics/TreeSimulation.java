@@ -10,6 +10,7 @@ import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.overlay.SimulatedOverlay;
 import dev.grapevine.protocol.overlay.ViewSettings;
 import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.Time;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -242,9 +243,12 @@ public final class TreeSimulation {
             this.number = number;
             this.origin = new Origin(new MemberId(0, number), 1);
             this.core = new DisseminationCore(
-                    origin, DisseminationSettings.DEFAULT, new SplittableRandom(random.nextLong()), peer -> nodes.get(
-                                    numberOf(peer))
-                            .isAlive);
+                    origin,
+                    DisseminationSettings.DEFAULT,
+                    new SplittableRandom(random.nextLong()),
+                    peer -> nodes.get(numberOf(peer)).isAlive,
+                    new PeerCapabilities(),
+                    () -> 0);
             core.partial(true, time(), effects::add);
             tickAfter(random.nextLong(TICK));
             overlay.after(random.nextLong(PROBE), this::probe);
