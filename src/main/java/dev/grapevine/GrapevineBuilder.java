@@ -41,6 +41,9 @@ public final class GrapevineBuilder {
     /** How many seeds can be named. */
     public static final int MAX_SEEDS = 256;
 
+    /** The smallest {@linkplain #backlogBytes backlog budget}: 1 MiB. */
+    public static final long MIN_BACKLOG_BYTES = 1 << 20;
+
     private final String cluster;
     private @Nullable String name;
     private Address bind = new Address("0.0.0.0", DEFAULT_PORT);
@@ -56,6 +59,7 @@ public final class GrapevineBuilder {
     private @Nullable Tls tls;
     private LinkLimits links = LinkLimits.DEFAULT;
     private GrapevineObserver observer = GrapevineObserver.NONE;
+    private long backlogBytes = SystemEnvironment.defaultBacklogBytes();
     private boolean daemon;
     private @Nullable Transport transport;
     private @Nullable Environment environment;
@@ -239,6 +243,23 @@ public final class GrapevineBuilder {
     }
 
     /**
+     * Sets how much heap the messages that wait for subscribers may take, over all topics. The default is an eighth of the maximum heap.
+     *
+     * <p>When the budget is exhausted, the subscriber that is furthest behind loses its oldest messages.
+     *
+     * @param bytes at least {@link #MIN_BACKLOG_BYTES}
+     * @return this builder
+     */
+    public GrapevineBuilder backlogBytes(long bytes) {
+        if (bytes < MIN_BACKLOG_BYTES) {
+            throw new IllegalArgumentException(
+                    "backlogBytes must be at least " + MIN_BACKLOG_BYTES + ", but is " + bytes);
+        }
+        this.backlogBytes = bytes;
+        return this;
+    }
+
+    /**
      * Sets the limits of the links. The default is {@link LinkLimits#DEFAULT}. A {@link #transport(Transport)} has its own.
      *
      * @param links the limits
@@ -347,6 +368,7 @@ public final class GrapevineBuilder {
                 id,
                 epoch,
                 settings,
+                backlogBytes,
                 () -> given != null ? given : RSocketTransport.create(limits, cluster, letsTheProcessEnd, security),
                 used,
                 ownEnvironment == null,

@@ -4,6 +4,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.NodeHealth;
 import dev.grapevine.observe.GrapevineObserver;
+import dev.grapevine.observe.GrapevineObserver.DropReason;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
@@ -80,6 +81,7 @@ import org.jspecify.annotations.Nullable;
  *     {@code outcome}: published, delivered, lost, missed</td></tr>
  *   <tr><td>{@code grapevine.dropped}</td><td>counter</td><td>{@code reason}: outbox_full, lagging, no_link;
  *     {@code lane}: control, critical, data, bulk</td></tr>
+ *   <tr><td>{@code grapevine.backlog.messages}, {@code .bytes}</td><td>gauges, what subscribers have yet to take</td><td></td></tr>
  *   <tr><td>{@code grapevine.outbox}</td><td>gauge, bytes that wait for peers</td><td>{@code lane}</td></tr>
  *   <tr><td>{@code grapevine.rejected}</td><td>counter</td><td>{@code reason}: the values of
  *     {@link RejectReason}</td></tr>
@@ -113,6 +115,8 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
     private final List<Timer> roundTrips = new CopyOnWriteArrayList<>();
     private volatile @Nullable JoinState joinState;
     private volatile int links;
+    private volatile long backlogMessages;
+    private volatile long backlogBytes;
     private volatile NodeHealth health = NodeHealth.GOOD;
 
     /** Counts with no further tags and {@link #DEFAULT_MAX_TOPICS}. */
@@ -195,12 +199,25 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
         probes.bindTo(registry, tags, ProbeOutcomes::tagValue);
         protocol.bindTo(registry, tags);
         bindLanes(registry);
+        bindBacklog(registry);
         rejected.bindTo(registry, tags);
         topics.bindTo(registry);
         roundTrips.add(Timer.builder("grapevine.probe.rtt")
                 .tags(tags)
                 .description("Round-trip time of answered direct probes")
                 .register(registry));
+    }
+
+    private void bindBacklog(MeterRegistry registry) {
+        Gauge.builder("grapevine.backlog.messages", this, observer -> observer.backlogMessages)
+                .tags(tags)
+                .description("Messages that subscribers have yet to take")
+                .register(registry);
+        Gauge.builder("grapevine.backlog.bytes", this, observer -> observer.backlogBytes)
+                .tags(tags)
+                .baseUnit("bytes")
+                .description("Heap taken by the messages that subscribers have yet to take")
+                .register(registry);
     }
 
     private void bindLanes(MeterRegistry registry) {
@@ -329,6 +346,12 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
     @Override
     public void framesDropped(DropReason reason, Lane lane, long count) {
         Objects.requireNonNull(dropped.get(lane)).add(reason, count);
+    }
+
+    @Override
+    public void backlogChanged(long messages, long bytes) {
+        backlogMessages = messages;
+        backlogBytes = bytes;
     }
 
     @Override

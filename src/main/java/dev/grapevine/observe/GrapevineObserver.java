@@ -162,6 +162,14 @@ public interface GrapevineObserver {
     default void outboxChanged(Lane lane, long bytes) {}
 
     /**
+     * Reports the node's shared backlog when it has changed, every 50 ms to a second.
+     *
+     * @param messages messages that some subscriber has yet to take, each counted once
+     * @param bytes their approximate heap size
+     */
+    default void backlogChanged(long messages, long bytes) {}
+
+    /**
      * Tells that something from outside was refused.
      *
      * @param reason why

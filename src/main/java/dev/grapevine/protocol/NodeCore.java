@@ -158,6 +158,8 @@ public final class NodeCore {
             swim.dialFailed(failed.address(), failed.cause(), now, fromSwim(now));
         } else if (input instanceof Input.OfReplay replay) {
             topics.replay(replay, now, out);
+        } else if (input instanceof Input.DemandChanged change) {
+            topics.demandChanged(change, now, out);
         } else {
             lifecycle(input, now);
         }

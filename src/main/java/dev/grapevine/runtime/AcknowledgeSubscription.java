@@ -51,6 +51,7 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
     private final LongConsumer givenUp;
     private final BooleanSupplier ending;
     private final Consumer<AcknowledgeSubscription<T>> over;
+    private final @Nullable TopicChannel<?> pacedTopic;
     private final Upstream upstream = new Upstream();
 
     // Guarded by itself, as is all below.
@@ -78,6 +79,7 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
     AcknowledgeSubscription(
             CoreSubscriber<? super Acknowledgeable<T>> actual,
             SubscriberOptions chosen,
+            @Nullable TopicChannel<?> pacedTopic,
             Scheduler delivery,
             LongSupplier nanos,
             LongConsumer givenUp,
@@ -97,6 +99,12 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
         this.givenUp = givenUp;
         this.ending = ending;
         this.over = over;
+        this.pacedTopic = pacedTopic;
+    }
+
+    @Override
+    public @Nullable TopicChannel<?> pacedTopic() {
+        return pacedTopic;
     }
 
     /** As many as there can be if it is longer, which no node lives to see. */
@@ -334,7 +342,7 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
     }
 
     /** A message as it is given once. */
-    private final class Attempt implements Acknowledgeable<T> {
+    private final class Attempt implements Acknowledgeable<T>, FeedbackDetector.Source {
 
         private final Message<T> message;
         private final int largeBytes;
@@ -364,6 +372,11 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
         @Override
         public Delivery<T> delivery() {
             return message;
+        }
+
+        @Override
+        public @Nullable TopicChannel<?> pacedTopic() {
+            return pacedTopic;
         }
 
         @Override

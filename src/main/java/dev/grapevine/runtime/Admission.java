@@ -3,12 +3,13 @@ package dev.grapevine.runtime;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.PublishFlow;
 import dev.grapevine.topic.Priority;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -21,6 +22,8 @@ import reactor.core.scheduler.Scheduler;
  * room in outboxes of their own, and wait for no others; those whose next message is a large one also wait until the peers
  * have fetched enough of those before, and hold up no others. Confined to the node's thread, on which it is made, but for what
  * says otherwise.
+ *
+ * <p>A flow that runs out of credit moves to a queue of its own, which takes turns only while it has credit, so it delays no other topic.
  *
  * <p>Nobody is let go on from within a step of the core: what a publisher then gives would wait for the step's end
  * unseen by the outboxes, and there would seem to be room for all.
@@ -51,6 +54,11 @@ final class Admission {
         default boolean isForStream(String stream) {
             return true;
         }
+
+        /** See {@link dev.grapevine.protocol.step.PublishRoom#credit}. */
+        default long credit(PublishFlow flow) {
+            return Long.MAX_VALUE;
+        }
     }
 
     private final Room room;
@@ -61,14 +69,21 @@ final class Admission {
             new Sessions(Priority.CRITICAL, true),
             new Sessions(Priority.NORMAL, false),
             new Sessions(Priority.NORMAL, true));
-    private final List<Waiting> waiting = new ArrayList<>(sessions);
+    private final List<Waiting<?>> waiting = new ArrayList<>(sessions);
+
+    /** The queues of flows that have run out of credit, until they are empty. */
+    private final Map<PublishFlow, Waiting<?>> throttled = new ConcurrentHashMap<>();
+
+    /** Those that are not in {@link #waiting} because they have no credit now, by stream. */
+    private final Map<String, List<Waiting<?>>> parked = new LinkedHashMap<>();
+
     private final Set<PublishSession> open = new LinkedHashSet<>();
     private final WriteRoom writes;
 
     /** So many streams are remembered to have begun; then anew. */
     private static final int MOST_BEGUN = 8192;
 
-    /** Streams to which this node has published lately. */
+    /** Streams to which this node has published lately, and which had credit left. */
     private final Set<String> begun = ConcurrentHashMap.newKeySet();
 
     private volatile boolean criticalBlocked;
@@ -78,6 +93,7 @@ final class Admission {
     private boolean scheduled;
     private boolean closed;
     private volatile long heldBytes;
+    private volatile long throttledBytes;
 
     /**
      * Nobody waits yet.
@@ -107,7 +123,7 @@ final class Admission {
     }
 
     /** Others wait too. */
-    void add(Waiting others) {
+    void add(Waiting<?> others) {
         waiting.add(others);
     }
 
@@ -128,19 +144,46 @@ final class Admission {
     void leave(PublishSession session, boolean isWaiting) {
         open.remove(session);
         if (isWaiting) {
-            sessions.forEach(queue -> queue.sessions.remove(session));
+            sessions.forEach(queue -> queue.waiters.remove(session));
+            withdraw(session);
+        }
+    }
+
+    /** Removes a cancelled call from the queue of its flow, if it is there. */
+    void withdraw(Waiter waiter) {
+        Waiting<?> queue = throttled.get(waiter.flow());
+        if (queue != null) {
+            queue.waiters.remove(waiter);
+            dropIfEmpty(queue);
+        }
+    }
+
+    /** Whether calls of this flow wait for credit. From any thread. */
+    boolean isThrottled(PublishFlow flow) {
+        return !throttled.isEmpty() && throttled.containsKey(flow);
+    }
+
+    /** Lets the parked flows of a stream try again after the present step. */
+    void creditAvailable(String stream) {
+        List<Waiting<?>> queues = parked.remove(stream);
+        if (queues != null) {
+            waiting.addAll(queues);
         }
     }
 
     /** A session holds so many bytes more than before, or fewer. */
     @SuppressWarnings("NonAtomicVolatileUpdate") // written on the node's thread only
-    void held(long difference) {
-        heldBytes += difference;
+    void held(long difference, boolean wasThrottled) {
+        if (wasThrottled) {
+            throttledBytes += difference;
+        } else {
+            heldBytes += difference;
+        }
     }
 
-    /** Whether sessions hold so much together that each may hold one payload only. From any thread. */
-    boolean isCrowded() {
-        return heldBytes > MAX_HELD_BYTES;
+    /** Whether sessions hold so much together that each may hold one payload only; throttled ones do not crowd others. From any thread. */
+    boolean isCrowded(boolean wasThrottled) {
+        return heldBytes + (wasThrottled ? throttledBytes : 0) > MAX_HELD_BYTES;
     }
 
     /**
@@ -156,7 +199,11 @@ final class Admission {
         if (!commands.accept(new Input.Publish(stream, run))) {
             return Stopped.MESSAGE;
         }
-        begun(stream);
+        if (room.credit(new PublishFlow(stream, false, false)) > 0) {
+            begun(stream);
+        } else {
+            begun.remove(stream);
+        }
         return null;
     }
 
@@ -181,8 +228,8 @@ final class Admission {
     /** Looks whether the next small message need not wait. */
     void look(Priority priority) {
         boolean blocked = !room.isThere(priority, false);
-        for (Waiting queue : waiting) {
-            blocked |= queue.priority == priority && !queue.isLarge && !queue.isEmpty();
+        for (Waiting<?> queue : waiting) {
+            blocked |= queue.flow == null && queue.priority == priority && !queue.isLarge && !queue.isEmpty();
         }
         if (priority == Priority.CRITICAL) {
             criticalBlocked = blocked;
@@ -195,8 +242,8 @@ final class Admission {
     void await(PublishSession session) {
         if (!closed) {
             for (Sessions queue : sessions) {
-                if (queue.priority == session.priority() && queue.isLarge == session.isNextLarge()) {
-                    queue.sessions.add(session);
+                if (queue.priority == session.priority() && queue.isLarge == session.isLarge()) {
+                    queue.waiters.add(session);
                     session.turn(turn());
                 }
             }
@@ -265,9 +312,9 @@ final class Admission {
     private void admit() {
         admitting = true;
         try {
-            Waiting queue = next();
+            Waiting<?> queue = next();
             for (int portions = 0; queue != null && portions < PORTIONS_A_TURN; portions++) {
-                queue.proceed();
+                proceed(queue);
                 queue = next();
             }
             if (queue != null) {
@@ -279,16 +326,60 @@ final class Admission {
         }
     }
 
+    private <W extends Waiter> void proceed(Waiting<W> queue) {
+        PublishFlow flow = queue.first().flow();
+        long credit = room.credit(flow);
+        if (queue.flow == null && (credit <= 0 || isThrottled(flow))) {
+            divert(queue, flow);
+        } else if (credit <= 0) {
+            waiting.remove(queue);
+            parked.computeIfAbsent(flow.stream(), stream -> new ArrayList<>()).add(queue);
+        } else {
+            queue.proceed(credit);
+            dropIfEmpty(queue);
+        }
+    }
+
+    /** Gives a flow its own queue, and moves all throttled calls at the front of a shared queue to theirs. */
+    @SuppressWarnings("unchecked") // a flow consists of one kind of waiter
+    private <W extends Waiter> void divert(Waiting<W> shared, PublishFlow flow) {
+        if (!isThrottled(flow)) {
+            Waiting<W> own = shared.sibling();
+            own.flow = flow;
+            throttled.put(flow, own);
+            waiting.add(own);
+        }
+        // Large calls move one per turn, or they would overtake earlier small ones.
+        do {
+            W first = shared.first();
+            Waiting<W> own = (Waiting<W>) throttled.get(first.flow());
+            if (own == null) {
+                return;
+            }
+            shared.waiters.remove(first);
+            own.waiters.add(first);
+            first.throttled();
+        } while (!shared.isEmpty() && !shared.isLarge);
+    }
+
+    private void dropIfEmpty(Waiting<?> queue) {
+        PublishFlow flow = queue.flow;
+        if (flow != null && queue.isEmpty() && throttled.remove(flow, queue) && !waiting.remove(queue)) {
+            parked.computeIfPresent(
+                    flow.stream(), (stream, queues) -> queues.remove(queue) && queues.isEmpty() ? null : queues);
+        }
+    }
+
     /**
      * Whose turn it is among those that wait and have room: the critical ones', then in the order in which they came, so that
      * neither small messages nor large ones wait for ever while there are always some of the others.
      */
-    private @Nullable Waiting next() {
-        Waiting first = null;
-        for (Waiting queue : waiting) {
+    private @Nullable Waiting<?> next() {
+        Waiting<?> first = null;
+        for (Waiting<?> queue : waiting) {
             if (!queue.isEmpty()
                     && (first == null || queue.isBefore(first))
-                    && room.isThere(queue.priority, queue.isLarge)) {
+                    && room.isThere(queue.priority, queue.first().isLarge())) {
                 first = queue;
             }
         }
@@ -299,63 +390,85 @@ final class Admission {
     void close() {
         closed = true;
         writes.close();
-        waiting.forEach(Waiting::close);
+        parked.values().forEach(waiting::addAll);
+        parked.clear();
+        List.copyOf(waiting).forEach(Waiting::close);
         List<PublishSession> ended = List.copyOf(open);
         open.clear();
         ended.forEach(session -> session.fail(Stopped.error()));
     }
 
+    /** A publish call that waits. */
+    interface Waiter {
+        PublishFlow flow();
+
+        /** Whether its next message is a large one. */
+        boolean isLarge();
+
+        /** When it began to wait, as a number that rises. */
+        long turn();
+
+        /** It waits for credit, which may take long, so it must release what it shares with other topics. */
+        void throttled();
+    }
+
     /** Those who wait for the same room, in the order in which they came. */
-    abstract static class Waiting {
+    abstract static class Waiting<W extends Waiter> {
         final Priority priority;
         final boolean isLarge;
+        final Set<W> waiters = new LinkedHashSet<>();
+
+        /** The throttled flow that owns this queue; null if it is shared. */
+        private @Nullable PublishFlow flow;
 
         Waiting(Priority priority, boolean isLarge) {
             this.priority = priority;
             this.isLarge = isLarge;
         }
 
-        private boolean isBefore(Waiting other) {
-            return priority == other.priority ? turn() < other.turn() : priority == Priority.CRITICAL;
+        private boolean isBefore(Waiting<?> other) {
+            return priority == other.priority ? first().turn() < other.first().turn() : priority == Priority.CRITICAL;
         }
 
-        abstract boolean isEmpty();
+        final boolean isEmpty() {
+            return waiters.isEmpty();
+        }
 
-        /** When the first of them came. */
-        abstract long turn();
+        final W first() {
+            return waiters.iterator().next();
+        }
 
-        /** There is room for the first. */
-        abstract void proceed();
+        /** An empty queue of the same kind. */
+        abstract Waiting<W> sibling();
+
+        /** There is room for the first, and so many bytes of credit. */
+        abstract void proceed(long credit);
 
         /** The node stops, and nobody waits any more. */
         abstract void close();
     }
 
-    private static final class Sessions extends Waiting {
-        private final Deque<PublishSession> sessions = new ArrayDeque<>();
+    private static final class Sessions extends Waiting<PublishSession> {
 
         Sessions(Priority priority, boolean isLarge) {
             super(priority, isLarge);
         }
 
         @Override
-        boolean isEmpty() {
-            return sessions.isEmpty();
+        Sessions sibling() {
+            return new Sessions(priority, isLarge);
         }
 
         @Override
-        long turn() {
-            return sessions.isEmpty() ? Long.MAX_VALUE : sessions.getFirst().turn();
-        }
-
-        @Override
-        void proceed() {
-            sessions.remove().proceed();
+        void proceed(long credit) {
+            PublishSession session = first();
+            waiters.remove(session);
+            session.proceed(credit);
         }
 
         @Override
         void close() {
-            sessions.clear(); // they are failed with those that wait for their sources
+            waiters.clear(); // they are failed with those that wait for their sources
         }
     }
 }

@@ -22,6 +22,7 @@ final class Catalogue {
     private final Replaying replays;
     private final Scheduler delivery;
     private final Acknowledging acknowledging;
+    private final Backlog backlog;
     private final GrapevineObserver observer;
     private final LongSupplier wallMillis;
 
@@ -31,6 +32,7 @@ final class Catalogue {
             Confirming confirming,
             Replaying replays,
             Acknowledging acknowledging,
+            Backlog backlog,
             Environment environment,
             GrapevineObserver observer) {
         this.views = views;
@@ -39,6 +41,7 @@ final class Catalogue {
         this.replays = replays;
         this.delivery = environment.delivery();
         this.acknowledging = acknowledging;
+        this.backlog = backlog;
         this.observer = observer;
         this.wallMillis = environment.wallMillis();
     }
@@ -55,7 +58,16 @@ final class Catalogue {
                 .of(
                         name,
                         used -> new TopicChannel<>(
-                                name, codec, isCausal, submissions, replays, delivery, acknowledging, observer, used));
+                                name,
+                                codec,
+                                isCausal,
+                                submissions,
+                                replays,
+                                delivery,
+                                acknowledging,
+                                observer,
+                                used,
+                                backlog));
         checkFormat("Topic", name, channel.codec().name(), codec.name());
         if (channel.isCausal() != isCausal) {
             throw new IllegalArgumentException("Topic '" + name + "' is open with order " + channel.order()

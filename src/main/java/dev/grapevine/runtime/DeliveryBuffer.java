@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Filled on the node's thread and emptied on the subscriber's, under the buffer's lock, a run at a time.
  */
-final class DeliveryBuffer {
+final class DeliveryBuffer implements DeliveryQueue {
 
     /** Most bytes of large messages: twice the longest that can be, so that when half is free any other has room. */
     static final long MAX_LARGE_BYTES = 128L << 20;
@@ -49,7 +49,8 @@ final class DeliveryBuffer {
      *
      * @return how many messages the subscriber will not get because of it
      */
-    synchronized long offer(Run run) {
+    @Override
+    public synchronized long offer(Run run) {
         if (overflown) {
             return 0;
         }
@@ -92,7 +93,7 @@ final class DeliveryBuffer {
     }
 
     /** How many of the first messages of a run there are before the large ones among them pass a number of bytes. */
-    private static int within(Run run, int most, long bytes) {
+    static int within(Run run, int most, long bytes) {
         long left = bytes;
         for (int i = 0; run.mayBeLarge() && i < most; i++) {
             left -= run.largeBytes(i);
@@ -173,7 +174,7 @@ final class DeliveryBuffer {
                 (a, b) -> cover(a, b));
     }
 
-    private static Run cover(Run earlier, Run later) {
+    static Run cover(Run earlier, Run later) {
         Gap.Reason reason = earlier.gap() == Gap.Reason.LOST && later.gap() == Gap.Reason.LOST
                 ? Gap.Reason.LOST
                 : Gap.Reason.OVERFLOW;
@@ -187,7 +188,8 @@ final class DeliveryBuffer {
      * @param mostLargeBytes how many bytes of large ones at most
      * @return messages, one gap, or null if nothing waits that may be taken
      */
-    synchronized @Nullable Run poll(int most, long mostLargeBytes) {
+    @Override
+    public synchronized @Nullable Run poll(int most, long mostLargeBytes) {
         Run next = runs.peek();
         if (next == null) {
             Run before = takeAny(droppedBefore);
@@ -256,20 +258,24 @@ final class DeliveryBuffer {
     }
 
     /** How many more messages it takes, but one if that is large, until it is half full, or holds one; none if it is. */
-    synchronized int roomToHalf() {
+    @Override
+    public synchronized int replayCapacity() {
         return largeBytes > MAX_LARGE_BYTES / 2 ? 0 : Math.max(0, (capacity + 1) / 2 - messages);
     }
 
-    synchronized boolean isEmpty() {
+    @Override
+    public synchronized boolean isEmpty() {
         return runs.isEmpty() && droppedBefore.isEmpty() && untold.isEmpty() && unheard.isEmpty();
     }
 
     /** Whether the buffer has overflown and its strategy ends the subscription once what waits is delivered. */
-    boolean isOverflown() {
+    @Override
+    public boolean isOverflown() {
         return overflown;
     }
 
-    synchronized void clear() {
+    @Override
+    public synchronized void clear() {
         runs.clear();
         droppedBefore.clear();
         untold.clear();

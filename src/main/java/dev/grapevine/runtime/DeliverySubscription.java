@@ -3,15 +3,17 @@ package dev.grapevine.runtime;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.protocol.step.RejectReason;
+import dev.grapevine.topic.AcknowledgeOptions;
 import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Message;
-import dev.grapevine.topic.Overflow;
 import dev.grapevine.topic.Priority;
+import dev.grapevine.topic.Start;
 import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.SubscriberOverflowException;
 import dev.grapevine.topic.UndecodableHandler;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,12 +36,16 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
     private final int buffer;
     private final boolean showGaps;
     private final UndecodableHandler undecodable;
-    private final DeliveryBuffer normal;
-    private final DeliveryBuffer critical;
+    private final SubscriberOptions options;
+    private final DeliveryQueue normal;
+    private final DeliveryQueue critical;
     private final Codec<T> codec;
     private final LargeRoom room;
     private final AtomicBoolean replayWaits = new AtomicBoolean();
     private volatile long replay;
+
+    /** Counts single messages, since a slow subscriber spends long on one slice. Written by the draining thread only. */
+    private final AtomicLong taken = new AtomicLong();
 
     DeliverySubscription(
             TopicChannel<T> channel,
@@ -55,9 +61,34 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
         this.undecodable = chosen != null ? chosen : channel::logUndecodable;
         this.codec = channel.codec();
         this.room = room;
-        Overflow overflow = options.acknowledge().overflow();
-        this.normal = new DeliveryBuffer(buffer, overflow);
-        this.critical = new DeliveryBuffer(buffer, overflow);
+        this.options = options;
+        // Last, since the event loop sees a cursor as soon as it is open.
+        this.normal = openQueue(Priority.NORMAL);
+        this.critical = openQueue(Priority.CRITICAL);
+    }
+
+    private DeliveryQueue openQueue(Priority priority) {
+        return usesBacklog()
+                ? channel.backlog(priority).open(this, options)
+                : new DeliveryBuffer(buffer, options.acknowledge().overflow());
+    }
+
+    /** Whether messages wait in the node's backlog rather than in a buffer of the subscriber's own. */
+    boolean usesBacklog() {
+        return buffer == AcknowledgeOptions.SHARED_BACKLOG || options.stallTimeout() != null;
+    }
+
+    boolean showsGaps() {
+        return showGaps;
+    }
+
+    long taken() {
+        return taken.get();
+    }
+
+    @Override
+    public @Nullable TopicChannel<?> pacedTopic() {
+        return options.stallTimeout() != null ? channel : null;
     }
 
     String topic() {
@@ -66,12 +97,25 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
 
     /** Adds a run, for when it is woken; on the node's thread. */
     void offer(Priority priority, Run run) {
-        if ((run.isGap() && !showGaps) || isOverflown()) {
+        if (isOverflown() || (!options.ownMessages() && channel.isOwn(run))) {
             return;
         }
-        long missed = (priority == Priority.CRITICAL ? critical : normal).offer(run);
-        if (missed > 0) {
-            channel.observer().subscriberMissed(channel.name(), missed);
+        if (run.isGap() && !showGaps) {
+            if (options.start() == Start.RETAINED) {
+                channel.warnOfHiddenGap(run);
+            }
+            return;
+        }
+        missed((priority == Priority.CRITICAL ? critical : normal).offer(run), DeliveryWarnings.Cause.BUFFER);
+    }
+
+    /** Reports messages that were dropped for this subscriber; on the event loop. */
+    void missed(long count, DeliveryWarnings.Cause cause) {
+        if (count > 0) {
+            channel.observer().subscriberMissed(channel.name(), count);
+            if (!showGaps && (usesBacklog() || !isOverflown())) {
+                channel.warnings().add(channel.name(), cause, count);
+            }
         }
     }
 
@@ -86,13 +130,17 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
 
     /** More is retained for this subscription: says how much it takes, now or once half of its buffer is free. */
     void replayWaits() {
+        if (pacedTopic() != null) {
+            channel.backlog(Priority.NORMAL).replaying();
+        }
         replayWaits.set(true);
         tellRoom();
     }
 
     private void tellRoom() {
         if (replayWaits.get()) {
-            int room = Math.min(normal.roomToHalf(), critical.roomToHalf());
+            int room = Math.min(
+                    normal.replayCapacity(), critical.isEmpty() ? Integer.MAX_VALUE : critical.replayCapacity());
             if (room > 0 && replayWaits.compareAndSet(true, false)) {
                 channel.replays().room(replay, room);
             }
@@ -137,6 +185,7 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
             if (isCancelled()) {
                 return shown;
             }
+            taken.lazySet(taken.getPlain() + 1);
             Bytes payload = run.message(i);
             T value = decode(priority, run, sequence, payload);
             if (value != null) {
@@ -186,6 +235,7 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
     @Override
     void onCancel() {
         channel.remove(this);
+        clear(); // now, since a blocked subscriber must not keep holding publishers back
     }
 
     private boolean isOverflown() {

@@ -19,7 +19,7 @@ import reactor.core.scheduler.Schedulers;
  *
  * @param <T> type of the elements
  */
-abstract class DrainSubscription<T> implements Subscription, Runnable {
+abstract class DrainSubscription<T> implements Subscription, Runnable, FeedbackDetector.Source {
 
     private static final Logger log = LoggerFactory.getLogger(DrainSubscription.class);
 
@@ -75,6 +75,15 @@ abstract class DrainSubscription<T> implements Subscription, Runnable {
 
     final CoreSubscriber<? super T> actual() {
         return actual;
+    }
+
+    @Override
+    public @Nullable TopicChannel<?> pacedTopic() {
+        return null;
+    }
+
+    final boolean hasDemand() {
+        return requested > 0;
     }
 
     final boolean isCancelled() {
@@ -169,6 +178,20 @@ abstract class DrainSubscription<T> implements Subscription, Runnable {
 
     @Override
     public final void run() {
+        TopicChannel<?> paced = pacedTopic();
+        if (paced == null) {
+            drainLoop();
+            return;
+        }
+        TopicChannel<?> outer = FeedbackDetector.mark(paced);
+        try {
+            drainLoop();
+        } finally {
+            FeedbackDetector.mark(outer);
+        }
+    }
+
+    private void drainLoop() {
         int missed = work;
         do {
             try {

@@ -37,6 +37,8 @@ final class EffectDispatcher {
     private final NodeViews views;
     private final Replaying replays;
     private final Acknowledging acknowledging;
+    private final Backlog backlog;
+    private final Admission admission;
     private final NodeLog nodeLog;
     private final GrapevineObserver observer;
     private final Sinks.Many<Address> dials = Sinks.many().unicast().onBackpressureBuffer();
@@ -49,6 +51,8 @@ final class EffectDispatcher {
             NodeViews views,
             Replaying replays,
             Acknowledging acknowledging,
+            Backlog backlog,
+            Admission admission,
             NodeLog nodeLog,
             GrapevineObserver observer) {
         this.self = self;
@@ -57,6 +61,8 @@ final class EffectDispatcher {
         this.views = views;
         this.replays = replays;
         this.acknowledging = acknowledging;
+        this.backlog = backlog;
+        this.admission = admission;
         this.nodeLog = nodeLog;
         this.observer = observer;
     }
@@ -78,13 +84,14 @@ final class EffectDispatcher {
     void tick(Time now) {
         tickedAt = now.nanos();
         acknowledging.tick();
+        backlog.tick();
         nodeLog.tick();
         links.tellBytes();
     }
 
     /** How long the next tick may take to come, as far as this member's own users are concerned; not positive if it is late. */
     long untilTick(Time now) {
-        boolean isTimed = acknowledging.isAny() || nodeLog.isTimed() || links.isAnyFull();
+        boolean isTimed = acknowledging.isAny() || backlog.needsTicks() || nodeLog.isTimed() || links.isAnyFull();
         return isTimed ? tickedAt + USERS_TICK_NANOS - now.nanos() : Long.MAX_VALUE;
     }
 
@@ -151,6 +158,10 @@ final class EffectDispatcher {
             views.offer(gap.topic(), Run.lost(gap));
         } else if (effect instanceof Effect.Unheard unheard) {
             views.offer(unheard);
+        } else if (effect instanceof Effect.CreditAvailable credit) {
+            admission.creditAvailable(credit.stream());
+        } else if (effect instanceof Effect.BackpressureBypassed bypass) {
+            views.topics().bypassed(bypass);
         } else if (effect instanceof Effect.RoundTrip roundTrip) {
             observer.roundTrip(roundTrip.nanos());
         } else if (effect instanceof Effect.Tuned tuned) {

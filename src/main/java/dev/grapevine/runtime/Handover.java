@@ -3,6 +3,7 @@ package dev.grapevine.runtime;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.StreamName;
+import dev.grapevine.protocol.step.PublishFlow;
 import dev.grapevine.topic.Priority;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -87,15 +88,16 @@ final class Handover {
     /**
      * Takes a message over, or leaves it to a call that waits; on the caller's thread.
      *
-     * @param stream the stream's name: the topic's, or that of its critical messages
+     * @param flow has the stream's name: the topic's, or that of its critical messages
      * @return whether it will be published
      */
-    boolean take(String stream, Priority priority, Bytes payload, Admission admission) {
-        PublishCall call = new PublishCall(stream, priority, payload, null);
+    boolean take(PublishFlow flow, Priority priority, Bytes payload, Admission admission) {
+        PublishCall call = new PublishCall(flow, priority, payload, null);
         if (ended
                 || call.isLarge()
                 || waitingCalls(priority).get() > 0
-                || !admission.isClear(stream, priority)
+                || !admission.isClear(flow.stream(), priority)
+                || admission.isThrottled(flow)
                 || underWay.enter(payload.length()) != null) {
             return false;
         }
@@ -113,14 +115,14 @@ final class Handover {
      * A call that waits for the node. Until it is over no message of its priority is taken over: of two calls of one thread the
      * second would pass it. Small messages may pass large ones.
      *
-     * @param stream the stream's name: the topic's, or that of its critical messages
+     * @param flow has the stream's name: the topic's, or that of its critical messages
      * @return completes, or fails, on an answer thread
      */
-    Mono<Void> await(String stream, Priority priority, Bytes payload, Admission admission) {
+    Mono<Void> await(PublishFlow flow, Priority priority, Bytes payload, Admission admission) {
         return Mono.create(caller -> {
-            PublishCall call = new PublishCall(stream, priority, payload, caller);
+            PublishCall call = new PublishCall(flow, priority, payload, caller);
             if (!call.isLarge()) {
-                waitingCalls(priority).incrementAndGet();
+                call.countIn(waitingCalls(priority));
             }
             caller.onCancel(() -> cancel(call, admission));
             send(call, admission);
@@ -149,8 +151,8 @@ final class Handover {
     private void leave(PublishCall call) {
         if (call.isTakenOver()) {
             underWay.leave(call.payload().length());
-        } else if (!call.isLarge()) {
-            waitingCalls(call.priority()).decrementAndGet();
+        } else {
+            call.uncount();
         }
     }
 
@@ -190,7 +192,7 @@ final class Handover {
             }
         }
         while (!takenOver.isEmpty()) {
-            publish(PublishCalls.run(takenOver), admission);
+            publish(PublishCalls.run(takenOver, Long.MAX_VALUE), admission);
         }
         admission.come();
     }

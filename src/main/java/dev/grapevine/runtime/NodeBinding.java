@@ -65,7 +65,8 @@ final class NodeBinding {
         parts.handshake().identify(described, links);
         parts.catalogue().maps().forEach(map -> parts.commands().accept(new Input.OpenStore(map)));
         parts.replays().open(transport.scheduler());
-        loop(begun, described)
+        parts.backlog().open(described.origin(), transport.scheduler());
+        loop(begun, described, admission)
                 .life()
                 .takeUntilOther(status.stopping())
                 // A peer that has been full for too long stops holding up publishers without any event of its own.
@@ -81,7 +82,7 @@ final class NodeBinding {
         parts.observer().tlsChanged(status);
     }
 
-    private NodeLoop loop(Bound begun, Member described) {
+    private NodeLoop loop(Bound begun, Member described, Admission admission) {
         return new NodeLoop(
                 described,
                 config.settings(),
@@ -98,6 +99,8 @@ final class NodeBinding {
                         parts.views(),
                         parts.replays(),
                         parts.acknowledging(),
+                        parts.backlog(),
+                        admission,
                         parts.log(),
                         parts.observer()),
                 seeds(begun.transport()));

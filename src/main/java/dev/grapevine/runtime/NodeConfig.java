@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param id the member's id
  * @param epoch the epoch of this start, or null for the wall clock
  * @param settings settings of the cores
+ * @param backlogBytes budget of the subscriber backlog
  * @param transport makes the transport, when the node binds
  * @param environment time, chance and the threads on which users' code runs
  * @param ownsThreads whether stopping the node disposes the threads of its environment
@@ -46,6 +47,7 @@ public record NodeConfig(
         MemberId id,
         @Nullable Long epoch,
         NodeSettings settings,
+        long backlogBytes,
         Supplier<Transport> transport,
         Environment environment,
         boolean ownsThreads,

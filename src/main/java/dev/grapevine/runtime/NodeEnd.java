@@ -100,6 +100,7 @@ final class NodeEnd {
                     logged("Ending the calls", parts.submissions()::close);
                     logged("Completing the streams", parts.views()::complete);
                     logged("Giving up what was to be given again", parts.acknowledging()::tick);
+                    logged("Reporting lost messages", parts.backlog().warnings()::flush);
                     logged("Ending the log", parts.log()::end);
                 })
                 .subscribeOn(bound.scheduler())
@@ -140,8 +141,19 @@ final class NodeEnd {
                 .then(Mono.defer(this::usersFinished))
                 .subscribeOn(timer)
                 .timeout(USERS_GRACE, usersInterrupted(), timer)
+                .doOnTerminate(this::warnOfBacklog)
                 .then(transport)
                 .publishOn(timer));
+    }
+
+    private void warnOfBacklog() {
+        long messages = parts.backlog().messages();
+        if (messages > 0) {
+            log.warn(
+                    "{} stopped with up to {} messages that subscribers have not taken; they are lost if the process exits now",
+                    cluster(),
+                    messages);
+        }
     }
 
     private static Mono<Void> onThreadOfItsOwn(Function<Scheduler, Mono<Void>> end) {

@@ -25,6 +25,7 @@ record NodeParts(
         Commands commands,
         Replaying replays,
         Acknowledging acknowledging,
+        Backlog backlog,
         Submissions submissions,
         Catalogue catalogue) {
 
@@ -42,6 +43,8 @@ record NodeParts(
         Commands commands = new Commands();
         Replaying replays = new Replaying(commands);
         Acknowledging acknowledging = new Acknowledging(config.environment().nanos());
+        Backlog backlog = new Backlog(
+                config.backlogBytes(), commands, config.environment().nanos(), observer);
         Confirming confirming =
                 new Confirming(commands, () -> List.copyOf(views.members().members()), config.expectedMembers());
         views.confirming(confirming);
@@ -56,8 +59,17 @@ record NodeParts(
                 commands,
                 replays,
                 acknowledging,
+                backlog,
                 submissions,
-                new Catalogue(views, submissions, confirming, replays, acknowledging, config.environment(), observer));
+                new Catalogue(
+                        views,
+                        submissions,
+                        confirming,
+                        replays,
+                        acknowledging,
+                        backlog,
+                        config.environment(),
+                        observer));
     }
 
     boolean hasSeeds() {

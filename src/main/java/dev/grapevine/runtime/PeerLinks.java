@@ -13,6 +13,7 @@ import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.overlay.LinkChoice;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.LinkLoss;
+import dev.grapevine.protocol.step.PublishFlow;
 import dev.grapevine.protocol.step.PublishRoom;
 import dev.grapevine.topic.Priority;
 import dev.grapevine.transport.Link;
@@ -316,6 +317,11 @@ final class PeerLinks implements Admission.Room {
     @Override
     public boolean isForStream(String stream) {
         return core == null || core.mayPublish(stream);
+    }
+
+    @Override
+    public long credit(PublishFlow flow) {
+        return core == null ? Long.MAX_VALUE : core.credit(flow);
     }
 
     /** Tells the observer how much waits, if that has changed since it was told. */

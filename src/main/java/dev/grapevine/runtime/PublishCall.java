@@ -1,38 +1,65 @@
 package dev.grapevine.runtime;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.protocol.step.PublishFlow;
 import dev.grapevine.topic.Priority;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.MonoSink;
 
 /** A single message on its way to the core; claimed once, by the node's thread to be published, or by who takes it back. */
-final class PublishCall {
+final class PublishCall implements Admission.Waiter {
 
-    private final String stream;
+    private final PublishFlow flow;
     private final Priority priority;
     private final Bytes payload;
     private final @Nullable MonoSink<Void> caller;
     private final AtomicBoolean claimed = new AtomicBoolean();
+    private final AtomicReference<@Nullable AtomicInteger> counter = new AtomicReference<>();
     private long turn;
     private @Nullable String refusal;
 
     /**
      * A message that nobody has claimed.
      *
-     * @param stream on which it is published
+     * @param flow has the stream on which it is published
      * @param priority of that stream
      * @param caller waits for it; null if the node has taken the message over, so that its call is over
      */
-    PublishCall(String stream, Priority priority, Bytes payload, @Nullable MonoSink<Void> caller) {
-        this.stream = stream;
+    PublishCall(PublishFlow flow, Priority priority, Bytes payload, @Nullable MonoSink<Void> caller) {
+        this.flow = flow;
         this.priority = priority;
         this.payload = payload;
         this.caller = caller;
     }
 
     String stream() {
-        return stream;
+        return flow.stream();
+    }
+
+    @Override
+    public PublishFlow flow() {
+        return flow;
+    }
+
+    /** Counts the call among those that no later message may overtake, until {@link #uncount()}. */
+    void countIn(AtomicInteger waitingCalls) {
+        waitingCalls.incrementAndGet();
+        counter.set(waitingCalls);
+    }
+
+    void uncount() {
+        AtomicInteger waitingCalls = counter.getAndSet(null);
+        if (waitingCalls != null) {
+            waitingCalls.decrementAndGet();
+        }
+    }
+
+    @Override
+    public void throttled() {
+        uncount();
     }
 
     Priority priority() {
@@ -43,7 +70,8 @@ final class PublishCall {
         return payload;
     }
 
-    boolean isLarge() {
+    @Override
+    public boolean isLarge() {
         return PublishSession.isLarge(payload);
     }
 
@@ -59,8 +87,8 @@ final class PublishCall {
         return claimed.get();
     }
 
-    /** When it began to wait for room, as a number that rises. */
-    long turn() {
+    @Override
+    public long turn() {
         return turn;
     }
 

@@ -1,10 +1,10 @@
 package dev.grapevine.runtime;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.topic.Priority;
 import java.util.ArrayList;
 import java.util.Iterator;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -13,12 +13,11 @@ import java.util.function.Consumer;
  * Single messages whose calls wait for the same room. Those of a stream go on together, as many as a portion of
  * {@code publishAll} holds. Confined to the node's thread.
  */
-final class PublishCalls extends Admission.Waiting {
+final class PublishCalls extends Admission.Waiting<PublishCall> {
 
     private final Admission admission;
     private final Consumer<List<PublishCall>> publish;
     private final Consumer<List<PublishCall>> refuse;
-    private final Set<PublishCall> calls = new LinkedHashSet<>();
 
     /**
      * Nobody waits yet.
@@ -40,50 +39,50 @@ final class PublishCalls extends Admission.Waiting {
 
     void add(PublishCall call) {
         call.turn(admission.turn());
-        calls.add(call);
+        waiters.add(call);
     }
 
     /** A call was cancelled. */
     void remove(PublishCall call) {
-        calls.remove(call);
+        waiters.remove(call);
+        admission.withdraw(call);
     }
 
     @Override
-    boolean isEmpty() {
-        return calls.isEmpty();
+    PublishCalls sibling() {
+        return new PublishCalls(priority, isLarge, admission, publish, refuse);
     }
 
     @Override
-    long turn() {
-        return calls.isEmpty() ? Long.MAX_VALUE : calls.iterator().next().turn();
-    }
-
-    @Override
-    void proceed() {
-        publish.accept(run(calls));
+    void proceed(long credit) {
+        publish.accept(run(waiters, credit));
     }
 
     /**
-     * Takes and claims the first message and those of its stream that follow, past a bounded number of others: to look for them
+     * Takes and claims the first message and those of its flow that follow, past a bounded number of others: to look for them
      * must not take longer than to publish them.
      */
-    static List<PublishCall> run(Set<PublishCall> waiting) {
+    static List<PublishCall> run(Set<PublishCall> waiting, long credit) {
+        PublishCall first = waiting.iterator().next();
+        long left = credit;
         List<PublishCall> run = new ArrayList<>();
         long bytes = 0;
         Iterator<PublishCall> calls = waiting.iterator();
-        for (int looks = 0; calls.hasNext() && looks < PublishSession.PORTION_PAYLOADS; looks++) {
+        for (int looks = 0; calls.hasNext() && left > 0 && looks < PublishSession.PORTION_PAYLOADS; looks++) {
             PublishCall next = calls.next();
             Bytes payload = next.payload();
-            if (!run.isEmpty() && !next.stream().equals(run.get(0).stream())) {
+            if (!next.flow().equals(first.flow())) {
                 continue;
             }
-            if (!run.isEmpty() && bytes + payload.length() > PublishSession.PORTION_BYTES) {
+            if (next.isLarge() != first.isLarge()
+                    || (!run.isEmpty() && bytes + payload.length() > PublishSession.PORTION_BYTES)) {
                 break;
             }
             calls.remove();
             if (next.claim()) { // else it was cancelled or taken back
                 run.add(next);
                 bytes += payload.length();
+                left -= Demand.cost(payload);
             }
         }
         return run;
@@ -91,8 +90,8 @@ final class PublishCalls extends Admission.Waiting {
 
     @Override
     void close() {
-        List<PublishCall> left = new ArrayList<>(calls);
-        calls.clear();
+        List<PublishCall> left = new ArrayList<>(waiters);
+        waiters.clear();
         left.removeIf(call -> !call.claim());
         refuse.accept(left);
     }

@@ -2,6 +2,7 @@ package dev.grapevine.runtime;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.topic.Priority;
+import java.util.function.BooleanSupplier;
 import reactor.core.CoreSubscriber;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -16,6 +17,7 @@ final class PublishMono extends Mono<Void> {
     private final Commands commands;
     private final Admission admission;
     private final Scheduler sources;
+    private final BooleanSupplier feedback;
 
     /**
      * A publish call.
@@ -26,6 +28,7 @@ final class PublishMono extends Mono<Void> {
      * @param commands the way to the core
      * @param admission says when there is room
      * @param sources where the node's thread has the payloads asked for, and cancelled
+     * @param feedback see {@link Publishing#publishAll}
      */
     PublishMono(
             String topic,
@@ -33,17 +36,19 @@ final class PublishMono extends Mono<Void> {
             Flux<Bytes> payloads,
             Commands commands,
             Admission admission,
-            Scheduler sources) {
+            Scheduler sources,
+            BooleanSupplier feedback) {
         this.topic = topic;
         this.priority = priority;
         this.payloads = payloads;
         this.commands = commands;
         this.admission = admission;
         this.sources = sources;
+        this.feedback = feedback;
     }
 
     @Override
     public void subscribe(CoreSubscriber<? super Void> actual) {
-        payloads.subscribe(new PublishSession(topic, priority, actual, commands, admission, sources));
+        payloads.subscribe(new PublishSession(topic, priority, actual, commands, admission, sources, feedback));
     }
 }

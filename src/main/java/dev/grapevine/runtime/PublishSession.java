@@ -1,8 +1,10 @@
 package dev.grapevine.runtime;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.StreamName;
+import dev.grapevine.protocol.step.PublishFlow;
 import dev.grapevine.topic.Priority;
 import java.lang.invoke.VarHandle;
 import java.util.ArrayList;
@@ -10,6 +12,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Subscription;
 import org.slf4j.Logger;
@@ -29,7 +32,7 @@ import reactor.util.context.Context;
  * {@link SourceWindow}, and is never called on the node's thread. Everything else happens there, but for subscription and
  * cancellation.
  */
-final class PublishSession implements CoreSubscriber<Bytes>, Subscription {
+final class PublishSession implements CoreSubscriber<Bytes>, Subscription, Admission.Waiter {
 
     /**
      * Bytes given to the core at a time, unless a single payload is longer: one run, which is one batch. Of several batches
@@ -52,11 +55,13 @@ final class PublishSession implements CoreSubscriber<Bytes>, Subscription {
     private final Commands commands;
     private final Admission admission;
     private final Scheduler sources;
+    private final BooleanSupplier feedback;
     private final SourceWindow window;
     private final Queue<Bytes> arrived =
             Queues.<Bytes>unbounded(SourceWindow.MAX_AHEAD).get();
     private volatile int scheduled;
     private long counted;
+    private volatile boolean wasThrottled;
     private boolean waiting;
     private long turn;
     private @Nullable Throwable failure;
@@ -71,14 +76,16 @@ final class PublishSession implements CoreSubscriber<Bytes>, Subscription {
             CoreSubscriber<? super Void> actual,
             Commands commands,
             Admission admission,
-            Scheduler sources) {
+            Scheduler sources,
+            BooleanSupplier feedback) {
         this.stream = stream(topic, priority);
         this.priority = priority;
         this.actual = actual;
         this.commands = commands;
         this.admission = admission;
         this.sources = sources;
-        this.window = new SourceWindow(admission::isCrowded, this::requestUpstream);
+        this.feedback = feedback;
+        this.window = new SourceWindow(() -> admission.isCrowded(wasThrottled), this::requestUpstream);
     }
 
     /** The stream on which messages of a topic, or of a causal topic's stream, are published. */
@@ -90,8 +97,20 @@ final class PublishSession implements CoreSubscriber<Bytes>, Subscription {
         return priority;
     }
 
-    /** When it began to wait, as a number that rises. */
-    long turn() {
+    @Override
+    public PublishFlow flow() {
+        return new PublishFlow(stream, true, feedback.getAsBoolean());
+    }
+
+    @Override
+    public void throttled() {
+        count(0);
+        wasThrottled = true;
+        count(window.heldBytes());
+    }
+
+    @Override
+    public long turn() {
         return turn;
     }
 
@@ -99,8 +118,8 @@ final class PublishSession implements CoreSubscriber<Bytes>, Subscription {
         turn = number;
     }
 
-    /** Whether the message that it waits with is a large one. */
-    boolean isNextLarge() {
+    @Override
+    public boolean isLarge() {
         return isLarge(arrived.peek());
     }
 
@@ -206,12 +225,12 @@ final class PublishSession implements CoreSubscriber<Bytes>, Subscription {
     }
 
     /** There is room: gives a portion to the core. */
-    void proceed() {
+    void proceed(long credit) {
         waiting = false;
         if (over || cancelled) {
             return;
         }
-        String refusal = admission.publish(stream, portion(), commands);
+        String refusal = admission.publish(stream, portion(credit), commands);
         if (refusal == null) {
             ask();
             ready();
@@ -222,17 +241,20 @@ final class PublishSession implements CoreSubscriber<Bytes>, Subscription {
     }
 
     /** A large message and a small one wait for different room, so they never go together. */
-    private List<Bytes> portion() {
+    private List<Bytes> portion(long credit) {
+        long left = credit;
         List<Bytes> portion = new ArrayList<>();
         long bytes = 0;
-        boolean isLarge = isNextLarge();
+        boolean isLarge = isLarge();
         Bytes next = arrived.peek();
         while (next != null
+                && left > 0
                 && isLarge(next) == isLarge
                 && portion.size() < PORTION_PAYLOADS
                 && (portion.isEmpty() || bytes + next.length() <= PORTION_BYTES)) {
             arrived.poll();
             bytes += next.length();
+            left -= Demand.cost(next);
             portion.add(next);
             next = arrived.peek();
         }
@@ -243,7 +265,7 @@ final class PublishSession implements CoreSubscriber<Bytes>, Subscription {
 
     /** Tells all calls of the node how much this one holds. */
     private void count(long held) {
-        admission.held(held - counted);
+        admission.held(held - counted, wasThrottled);
         counted = held;
     }
 

@@ -2,6 +2,7 @@ package dev.grapevine.runtime;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.topic.Priority;
+import java.util.function.BooleanSupplier;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -14,9 +15,10 @@ interface Publishing {
      * @param topic the topic
      * @param priority how urgent it is
      * @param payload the payload, within the limit
+     * @param feedback whether the call is {@linkplain FeedbackDetector feedback}
      * @return see {@link dev.grapevine.topic.Topic#publish}
      */
-    Mono<Void> publish(String topic, Priority priority, Bytes payload);
+    Mono<Void> publish(String topic, Priority priority, Bytes payload, boolean feedback);
 
     /**
      * Publishes payloads as there is room.
@@ -24,9 +26,10 @@ interface Publishing {
      * @param topic the topic
      * @param priority how urgent they are
      * @param payloads the payloads, within the limit; subscribed to and asked on a delivery thread
+     * @param feedback whether the call is {@linkplain FeedbackDetector feedback}; constant from the first payload on
      * @return see {@link dev.grapevine.topic.Topic#publishAll}
      */
-    Mono<Void> publishAll(String topic, Priority priority, Flux<Bytes> payloads);
+    Mono<Void> publishAll(String topic, Priority priority, Flux<Bytes> payloads, BooleanSupplier feedback);
 
     /**
      * Checks a payload against the limit.

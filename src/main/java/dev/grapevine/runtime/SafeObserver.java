@@ -4,6 +4,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.NodeHealth;
 import dev.grapevine.observe.GrapevineObserver;
+import dev.grapevine.observe.GrapevineObserver.DropReason;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
@@ -118,6 +119,11 @@ final class SafeObserver implements GrapevineObserver {
     @Override
     public void framesDropped(DropReason reason, Lane lane, long count) {
         tell(() -> observer.framesDropped(reason, lane, count));
+    }
+
+    @Override
+    public void backlogChanged(long messages, long bytes) {
+        tell(() -> observer.backlogChanged(messages, bytes));
     }
 
     @Override

@@ -5,12 +5,14 @@ import dev.grapevine.crdt.TypedValue;
 import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.PublishFlow;
 import dev.grapevine.topic.Priority;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
@@ -32,6 +34,7 @@ final class Submissions implements Publishing, Writing {
     private final Environment environment;
     private final UnderWay publishing;
     private final UnderWay critical;
+    private final UnderWay throttled;
     private final UnderWay writing;
     private final Handover handover;
     private final GroupedWrites writes = new GroupedWrites(this::write);
@@ -63,6 +66,7 @@ final class Submissions implements Publishing, Writing {
     Submissions(int maxCalls, long maxBytes, Commands commands, NodeSettings settings, Environment environment) {
         this.publishing = new UnderWay("publish calls", maxCalls, maxBytes);
         this.critical = new UnderWay("critical publish calls", maxCalls, maxBytes);
+        this.throttled = new UnderWay("publish calls held by backpressure", maxCalls, maxBytes);
         this.writing = new UnderWay("writes", maxCalls, maxBytes);
         this.handover = new Handover(commands, environment.answers());
         this.commands = commands;
@@ -140,42 +144,42 @@ final class Submissions implements Publishing, Writing {
     }
 
     @Override
-    public Mono<Void> publish(String topic, Priority priority, Bytes payload) {
+    public Mono<Void> publish(String topic, Priority priority, Bytes payload, boolean feedback) {
         Admission open = admission;
+        PublishFlow flow = new PublishFlow(PublishSession.stream(topic, priority), false, feedback);
+        UnderWay calls = open != null && open.isThrottled(flow) ? throttled : calls(priority);
         if (open != null && open.isHere()) {
             // A subscriber of its own choice, which goes on elsewhere nevertheless: it may block.
-            return calls(priority)
-                    .call(
-                            payload.length(),
-                            () -> handedOver(topic, priority, payload, open)
-                                    ? answered(Mono.empty())
-                                    : waiting(topic, priority, payload, open));
+            return calls.call(
+                    payload.length(),
+                    () -> handover.take(flow, priority, payload, open)
+                            ? answered(Mono.empty())
+                            : waiting(flow, priority, payload, open));
         }
-        return open != null && handedOver(topic, priority, payload, open)
+        return open != null && handover.take(flow, priority, payload, open)
                 ? Mono.empty()
-                : calls(priority).call(payload.length(), () -> waiting(topic, priority, payload, open));
+                : calls.call(payload.length(), () -> waiting(flow, priority, payload, open));
     }
 
-    private boolean handedOver(String topic, Priority priority, Bytes payload, Admission open) {
-        return handover.take(PublishSession.stream(topic, priority), priority, payload, open);
-    }
+    private Mono<Void> waiting(PublishFlow flow, Priority priority, Bytes payload, @Nullable Admission open) {
 
-    private Mono<Void> waiting(String topic, Priority priority, Bytes payload, @Nullable Admission open) {
-        String stream = PublishSession.stream(topic, priority);
         return open != null && !closed
-                ? handover.await(stream, priority, payload, open)
-                : whenOpen(gate -> handover.await(stream, priority, payload, gate));
+                ? handover.await(flow, priority, payload, open)
+                : whenOpen(gate -> handover.await(flow, priority, payload, gate));
     }
 
     @Override
-    public Mono<Void> publishAll(String topic, Priority priority, Flux<Bytes> payloads) {
+    public Mono<Void> publishAll(String topic, Priority priority, Flux<Bytes> payloads, BooleanSupplier feedback) {
         // A source may produce, and its values are encoded, where it is asked: that must not be the node's thread. Nor
         // may
         // what asks for more wait for the thread on which it is subscribed to: some sources stay there until they end.
         Scheduler sources = environment.delivery();
         Flux<Bytes> offThread = payloads.subscribeOn(sources, false);
         return calls(priority)
-                .call(0, () -> whenOpen(gate -> new PublishMono(topic, priority, offThread, commands, gate, sources)));
+                .call(
+                        0,
+                        () -> whenOpen(gate ->
+                                new PublishMono(topic, priority, offThread, commands, gate, sources, feedback)));
     }
 
     private UnderWay calls(Priority priority) {

@@ -29,4 +29,13 @@ public final class SystemEnvironment {
                 System::currentTimeMillis,
                 new SplittableRandom(SEEDS.nextLong()));
     }
+
+    /**
+     * The default budget of a node's subscriber backlog.
+     *
+     * @return an eighth of the maximum heap, in bytes
+     */
+    public static long defaultBacklogBytes() {
+        return Runtime.getRuntime().maxMemory() / 8;
+    }
 }

@@ -4,6 +4,7 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.observe.GrapevineObserver;
+import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.RejectReason;
@@ -17,7 +18,10 @@ import dev.grapevine.topic.Topic;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import org.slf4j.Logger;
@@ -48,7 +52,12 @@ final class TopicChannel<T> implements ShortForms<T> {
     private final List<DeliverySubscription<T>> subscribers = new CopyOnWriteArrayList<>();
     private final List<DeliverySubscription<T>> replaying = new CopyOnWriteArrayList<>();
     private final Set<TopicChannel<?>> subscribed;
+    private final Backlog backlog;
+    private final StreamBacklog normal;
+    private final StreamBacklog critical;
+    private final AtomicInteger pacingSubscribers = new AtomicInteger();
     private volatile boolean completed;
+    private boolean warnedOfBypass;
     private boolean toldOfOtherOrder;
 
     TopicChannel(
@@ -60,7 +69,8 @@ final class TopicChannel<T> implements ShortForms<T> {
             Scheduler delivery,
             Acknowledging acknowledging,
             GrapevineObserver observer,
-            Set<TopicChannel<?>> subscribed) {
+            Set<TopicChannel<?>> subscribed,
+            Backlog backlog) {
         this.name = name;
         this.codec = codec;
         this.isCausal = isCausal;
@@ -70,6 +80,9 @@ final class TopicChannel<T> implements ShortForms<T> {
         this.acknowledging = acknowledging;
         this.observer = observer;
         this.subscribed = subscribed;
+        this.backlog = backlog;
+        this.normal = new StreamBacklog(stream(), backlog);
+        this.critical = new StreamBacklog(StreamName.critical(name), backlog);
     }
 
     @Override
@@ -98,15 +111,45 @@ final class TopicChannel<T> implements ShortForms<T> {
         return observer;
     }
 
+    StreamBacklog backlog(Priority priority) {
+        return priority == Priority.CRITICAL ? critical : normal;
+    }
+
+    DeliveryWarnings warnings() {
+        return backlog.warnings();
+    }
+
+    boolean isOwn(Run run) {
+        return backlog.isOwn(run);
+    }
+
     @Override
     public Mono<Void> publish(T value, Priority priority) {
-        return Mono.defer(() -> publishing.publish(published(priority), priority, encode(value)));
+        return call(feedback -> publishing.publish(published(priority), priority, encode(value), feedback));
     }
 
     @Override
     public Mono<Void> publishAll(Publisher<? extends T> values, Priority priority) {
-        return Mono.defer(() -> publishing.publishAll(
-                published(priority), priority, ForeignSource.<T>flux(values).map(this::encode)));
+        return call(feedback -> {
+            // The source may itself be a subscription to this topic, which shows only once it is subscribed to.
+            AtomicBoolean loops = new AtomicBoolean(feedback);
+            Flux<Bytes> payloads = ForeignSource.<T>flux(values)
+                    .doOnSubscribe(source -> loops.compareAndSet(false, FeedbackDetector.isFedBy(this, source)))
+                    .map(this::encode);
+            return publishing.publishAll(published(priority), priority, payloads, loops::get);
+        });
+    }
+
+    /** Defers a publish call, and passes it whether it is {@linkplain FeedbackDetector feedback}. */
+    private Mono<Void> call(Function<Boolean, Mono<Void>> action) {
+        return new Mono<>() {
+            @Override
+            public void subscribe(CoreSubscriber<? super Void> actual) {
+                Mono.defer(() -> action.apply(
+                                pacingSubscribers.get() > 0 && FeedbackDetector.isFeedback(TopicChannel.this, actual)))
+                        .subscribe(actual);
+            }
+        };
     }
 
     /** Under which name messages are published, but for the mark of critical ones. */
@@ -165,6 +208,13 @@ final class TopicChannel<T> implements ShortForms<T> {
         return new Flux<>() {
             @Override
             public void subscribe(CoreSubscriber<? super Delivery<T>> actual) {
+                if (options.stallTimeout() != null && !addPacingSubscriber()) {
+                    Operators.error(
+                            actual,
+                            new IllegalStateException("Cannot subscribe to '" + name
+                                    + "': a node applies backpressure to at most " + Demand.MAX_TOPICS + " topics"));
+                    return;
+                }
                 DeliverySubscription<T> subscription =
                         new DeliverySubscription<>(TopicChannel.this, actual, options, showGaps, room);
                 // First: a subscriber may cancel as it is given its subscription.
@@ -175,6 +225,8 @@ final class TopicChannel<T> implements ShortForms<T> {
                     replaying.add(subscription);
                     settle();
                 } else {
+                    subscription.clear();
+                    removeIfPacing(subscription);
                     Operators.error(actual, Replaying.tooMany(name));
                     return;
                 }
@@ -199,6 +251,7 @@ final class TopicChannel<T> implements ShortForms<T> {
         AcknowledgeSubscription<T> subscription = new AcknowledgeSubscription<>(
                 actual,
                 options,
+                options.stallTimeout() != null ? this : null,
                 delivery(options),
                 acknowledging.nanos(),
                 count -> observer.subscriberMissed(name, count),
@@ -238,9 +291,53 @@ final class TopicChannel<T> implements ShortForms<T> {
 
     /** Hands a run to every subscriber and tells whom it was given, for them to be woken; on the node's thread. */
     void offer(Priority priority, Run run, Consumer<? super DrainSubscription<?>> given) {
+        if (subscribers.isEmpty()) {
+            return;
+        }
+        backlog(priority).append(run);
         for (DeliverySubscription<T> subscriber : subscribers) {
-            subscriber.offer(priority, run);
-            given.accept(subscriber);
+            if (!subscriber.usesBacklog()) {
+                subscriber.offer(priority, run);
+                given.accept(subscriber);
+            } else if (subscriber.hasDemand()) { // otherwise its next request wakes it
+                given.accept(subscriber);
+            }
+        }
+        if (run.isGap() && !subscribers.stream().allMatch(DeliverySubscription::showsGaps)) {
+            warnOfHiddenGap(run);
+        }
+    }
+
+    void warnOfHiddenGap(Run gap) {
+        if (gap.isOpenEnded()) {
+            warnings().add(name, DeliveryWarnings.Cause.PUBLISHER_GONE, 1);
+        } else {
+            warnings().add(name, DeliveryWarnings.Cause.NETWORK, gap.last() - gap.first() + 1);
+        }
+    }
+
+    void bypassed(Effect.BackpressureBypassed bypass) {
+        backlog(EffectDispatcher.priority(bypass.stream())).bypassed();
+        if (!warnedOfBypass) {
+            warnedOfBypass = true;
+            log.warn(
+                    "Backpressure on topic '{}' does not reach all publishers: {}. Their messages wait in the backlog and are dropped if its budget is exhausted",
+                    Printable.of(name),
+                    bypass.cause());
+        }
+    }
+
+    private synchronized boolean addPacingSubscriber() {
+        if (pacingSubscribers.get() == 0 && !backlog.addBackpressureTopic()) {
+            return false;
+        }
+        pacingSubscribers.incrementAndGet();
+        return true;
+    }
+
+    private synchronized void removeIfPacing(DeliverySubscription<T> subscription) {
+        if (subscription.pacedTopic() != null && pacingSubscribers.decrementAndGet() == 0) {
+            backlog.removeBackpressureTopic();
         }
     }
 
@@ -261,9 +358,11 @@ final class TopicChannel<T> implements ShortForms<T> {
     }
 
     void remove(DeliverySubscription<T> subscription) {
-        subscribers.remove(subscription);
-        if (replaying.remove(subscription)) {
+        if (subscribers.remove(subscription)) {
+            removeIfPacing(subscription);
+        } else if (replaying.remove(subscription)) {
             replays.end(subscription);
+            removeIfPacing(subscription);
         }
         settle();
     }

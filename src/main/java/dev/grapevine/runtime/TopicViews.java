@@ -46,6 +46,13 @@ final class TopicViews {
         subscribed.forEach(topic -> topic.offer(unheard, given));
     }
 
+    void bypassed(Effect.BackpressureBypassed bypass) {
+        TopicChannel<?> topic = topics.find(StreamName.topic(bypass.stream()));
+        if (topic != null) {
+            topic.bypassed(bypass);
+        }
+    }
+
     /** No more will come. */
     void complete() {
         completed = true;

@@ -4,6 +4,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.NodeHealth;
 import dev.grapevine.observe.GrapevineObserver;
+import dev.grapevine.observe.GrapevineObserver.DropReason;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
@@ -127,6 +128,11 @@ final class ClusterObserver implements GrapevineObserver {
     public void framesDropped(DropReason reason, Lane lane, long count) {
         trace.accept("dropped", reason.name() + " " + lane.name() + " " + count);
         next.framesDropped(reason, lane, count);
+    }
+
+    @Override
+    public void backlogChanged(long messages, long bytes) {
+        next.backlogChanged(messages, bytes);
     }
 
     @Override

@@ -2,6 +2,7 @@ package dev.grapevine.simulation;
 
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.protocol.NodeSettings;
+import dev.grapevine.runtime.SystemEnvironment;
 import dev.grapevine.transport.LinkLimits;
 import java.time.Duration;
 import java.util.List;
@@ -23,6 +24,7 @@ public final class SimulatedClusterBuilder {
     NodeSettings settings = NodeSettings.DEFAULT;
     LinkLimits links = LinkLimits.DEFAULT;
     IntFunction<GrapevineObserver> observers = node -> GrapevineObserver.NONE;
+    long backlogBytes = Math.min(64 << 20, SystemEnvironment.defaultBacklogBytes());
     boolean encoding = true;
     String replay = "build the cluster with this seed";
 
@@ -146,6 +148,17 @@ public final class SimulatedClusterBuilder {
      */
     public SimulatedClusterBuilder encoding(boolean encode) {
         encoding = encode;
+        return this;
+    }
+
+    /**
+     * Sets each member's {@linkplain dev.grapevine.GrapevineBuilder#backlogBytes backlog budget}.
+     *
+     * @param bytes default 64 MiB, so that a seed replays on other machines, or an eighth of the heap if that is less
+     * @return this
+     */
+    public SimulatedClusterBuilder backlogBytes(long bytes) {
+        backlogBytes = bytes;
         return this;
     }
 

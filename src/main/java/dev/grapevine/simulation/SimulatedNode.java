@@ -44,6 +44,7 @@ final class SimulatedNode extends SimulatedMember {
                 .memberId(id())
                 .epoch(origin().epoch())
                 .settings(config.settings)
+                .backlogBytes(config.backlogBytes)
                 .observer(observer)
                 .transport(new SimulatedTransport(context().network(), host()))
                 .environment(environment)

@@ -4,6 +4,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.NodeHealth;
 import dev.grapevine.observe.GrapevineObserver;
+import dev.grapevine.observe.GrapevineObserver.DropReason;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
@@ -130,6 +131,11 @@ final class CompositeObserver implements GrapevineObserver {
     @Override
     public void framesDropped(DropReason reason, Lane lane, long count) {
         each(observer -> observer.framesDropped(reason, lane, count));
+    }
+
+    @Override
+    public void backlogChanged(long messages, long bytes) {
+        each(observer -> observer.backlogChanged(messages, bytes));
     }
 
     @Override

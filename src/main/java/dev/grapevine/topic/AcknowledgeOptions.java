@@ -8,7 +8,7 @@ import java.time.Duration;
  * <p>{@link Topic#acknowledgeable(AcknowledgeOptions)} takes them. A time longer than some 146 years means for ever.
  *
  * @param buffer how many messages may wait for this subscriber, 1 to 1,048,576, and as many critical ones besides; default
- *     {@value Topic#DEFAULT_BUFFER}
+ *     {@link #SHARED_BACKLOG}
  * @param overflow what happens when the buffer is full; default {@link Overflow#DROP_OLDEST}
  * @param maxUnacknowledged how many messages may be unanswered or wait to be given again, 1 to 65,536, default 256. Further ones
  *     wait in the buffer. So do messages longer than 48 KiB while 128 MiB of these are unanswered, and all behind them of the
@@ -27,9 +27,15 @@ public record AcknowledgeOptions(
         int maxAttempts,
         Duration retention) {
 
+    /**
+     * The default {@link #buffer()}: messages wait in the node's shared backlog, which is bounded in bytes. The backlog drops the oldest
+     * messages, so with another overflow strategy this value stands for {@value Topic#DEFAULT_BUFFER} messages.
+     */
+    public static final int SHARED_BACKLOG = Integer.MAX_VALUE;
+
     /** The default options. */
     public static final AcknowledgeOptions DEFAULT = new AcknowledgeOptions(
-            Topic.DEFAULT_BUFFER,
+            SHARED_BACKLOG,
             Overflow.DROP_OLDEST,
             256,
             Duration.ofSeconds(30),
@@ -45,6 +51,9 @@ public record AcknowledgeOptions(
      * @throws IllegalArgumentException if a number or time is out of them
      */
     public AcknowledgeOptions {
+        if (buffer == SHARED_BACKLOG && overflow != Overflow.DROP_OLDEST) {
+            buffer = Topic.DEFAULT_BUFFER;
+        }
         check(
                 maxUnacknowledged >= 1 && maxUnacknowledged <= MAX_UNACKNOWLEDGED,
                 "maxUnacknowledged",

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import reactor.core.Scannable;
 import reactor.core.publisher.BaseSubscriber;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -112,7 +113,7 @@ final class Handling<T> {
     }
 
     /** The handler at work on a message as it was given once. */
-    private final class Call extends BaseSubscriber<Object> {
+    private final class Call extends BaseSubscriber<Object> implements Scannable {
 
         private final Acknowledgeable<T> given;
         private final Message<T> message;
@@ -177,6 +178,13 @@ final class Handling<T> {
 
         Mono<Unhandled<T>> ended() {
             return end.asMono().then(Mono.fromSupplier(() -> isHandled() ? null : unhandled()));
+        }
+
+        /** Lets a publish call in the handler find the subscription that waits for it. */
+        @Override
+        @SuppressWarnings("rawtypes")
+        public @Nullable Object scanUnsafe(Attr key) {
+            return Attr.PARENT.equals(key) ? given : null;
         }
 
         @Override

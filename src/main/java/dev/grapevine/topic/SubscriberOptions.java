@@ -1,6 +1,7 @@
 package dev.grapevine.topic;
 
 import java.time.Duration;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import reactor.core.scheduler.Scheduler;
 
@@ -16,13 +17,17 @@ import reactor.core.scheduler.Scheduler;
  *     By default they get one message at a time, up to 10 times, the second time after 200 ms
  * @param maxRedeliveryDelay the longest pause before a message is given again; default 10 s. The pause after the n-th failure is
  *     random, between the shortest pause and 2ⁿ times that, so that members do not try in step
+ * @param stallTimeout see {@link #withBackpressure}; null, the default, for no backpressure
+ * @param ownMessages whether the subscriber receives what its own node publishes; default true
  */
 public record SubscriberOptions(
         Start start,
         @Nullable Scheduler scheduler,
         @Nullable UndecodableHandler undecodable,
         AcknowledgeOptions acknowledge,
-        Duration maxRedeliveryDelay) {
+        Duration maxRedeliveryDelay,
+        @Nullable Duration stallTimeout,
+        boolean ownMessages) {
 
     private static final int MAX_BUFFER = 1 << 20;
 
@@ -39,10 +44,11 @@ public record SubscriberOptions(
     /**
      * Checks the bounds.
      *
-     * @throws IllegalArgumentException if the buffer or a pause is out of them
+     * @throws IllegalArgumentException if the buffer, a pause or the stall timeout is out of them
      */
     public SubscriberOptions {
-        if (acknowledge.buffer() < 1 || acknowledge.buffer() > MAX_BUFFER) {
+        if (acknowledge.buffer() < 1
+                || (acknowledge.buffer() > MAX_BUFFER && acknowledge.buffer() != AcknowledgeOptions.SHARED_BACKLOG)) {
             throw new IllegalArgumentException(
                     "A buffer has 1 to " + MAX_BUFFER + " messages, not " + acknowledge.buffer());
         }
@@ -50,6 +56,56 @@ public record SubscriberOptions(
             throw new IllegalArgumentException("The longest pause, " + maxRedeliveryDelay
                     + ", is shorter than the shortest, " + acknowledge.redeliveryDelay());
         }
+        if (stallTimeout != null && (stallTimeout.isNegative() || stallTimeout.isZero())) {
+            throw new IllegalArgumentException("stallTimeout must be positive, but is " + stallTimeout);
+        }
+    }
+
+    /**
+     * Creates options without backpressure that include the node's own messages.
+     *
+     * @param start see {@link #start()}
+     * @param scheduler see {@link #scheduler()}
+     * @param undecodable see {@link #undecodable()}
+     * @param acknowledge see {@link #acknowledge()}
+     * @param maxRedeliveryDelay see {@link #maxRedeliveryDelay()}
+     */
+    public SubscriberOptions(
+            Start start,
+            @Nullable Scheduler scheduler,
+            @Nullable UndecodableHandler undecodable,
+            AcknowledgeOptions acknowledge,
+            Duration maxRedeliveryDelay) {
+        this(start, scheduler, undecodable, acknowledge, maxRedeliveryDelay, null, true);
+    }
+
+    /**
+     * Returns these options with end-to-end backpressure: every publisher of the topic runs at this subscriber's pace.
+     * {@link Topic#publishAll} requests less from its source and {@link Topic#publish} completes later.
+     *
+     * <p>Backpressure takes precedence over {@link #withBuffer}. It does not reach publishers of release 0.2.0, or remote publishers in
+     * partial-view mode; that is logged once. See {@code docs/backpressure.md}.
+     *
+     * @param stallTimeout how long the subscriber may take no message while publishers wait for it. After that they are released until it
+     *     resumes, and what the node's backlog cannot hold meanwhile becomes a {@link Gap}
+     * @return a changed copy
+     * @throws IllegalArgumentException if the timeout is not positive
+     */
+    public SubscriberOptions withBackpressure(Duration stallTimeout) {
+        Objects.requireNonNull(stallTimeout, "stallTimeout");
+        return new SubscriberOptions(
+                start, scheduler, undecodable, acknowledge, maxRedeliveryDelay, stallTimeout, ownMessages);
+    }
+
+    /**
+     * Returns these options with or without the messages of the subscriber's own node. Excluded messages take no buffer space.
+     *
+     * @param ownMessages false to receive only what other members publish
+     * @return a changed copy
+     */
+    public SubscriberOptions withOwnMessages(boolean ownMessages) {
+        return new SubscriberOptions(
+                start, scheduler, undecodable, acknowledge, maxRedeliveryDelay, stallTimeout, ownMessages);
     }
 
     /**
@@ -59,7 +115,8 @@ public record SubscriberOptions(
      * @return a changed copy
      */
     public SubscriberOptions withStart(Start start) {
-        return new SubscriberOptions(start, scheduler, undecodable, acknowledge, maxRedeliveryDelay);
+        return new SubscriberOptions(
+                start, scheduler, undecodable, acknowledge, maxRedeliveryDelay, stallTimeout, ownMessages);
     }
 
     /**
@@ -69,7 +126,8 @@ public record SubscriberOptions(
      * @return a changed copy
      */
     public SubscriberOptions withScheduler(@Nullable Scheduler scheduler) {
-        return new SubscriberOptions(start, scheduler, undecodable, acknowledge, maxRedeliveryDelay);
+        return new SubscriberOptions(
+                start, scheduler, undecodable, acknowledge, maxRedeliveryDelay, stallTimeout, ownMessages);
     }
 
     /**
@@ -79,11 +137,12 @@ public record SubscriberOptions(
      * @return a changed copy
      */
     public SubscriberOptions withUndecodable(@Nullable UndecodableHandler undecodable) {
-        return new SubscriberOptions(start, scheduler, undecodable, acknowledge, maxRedeliveryDelay);
+        return new SubscriberOptions(
+                start, scheduler, undecodable, acknowledge, maxRedeliveryDelay, stallTimeout, ownMessages);
     }
 
     /**
-     * Returns these options with another buffer and overflow strategy.
+     * Returns these options with a buffer of the subscriber's own, in place of the node's shared backlog and outside its budget.
      *
      * @param buffer how many messages may wait for the subscriber, 1 to 1,048,576, and as many critical ones besides
      * @param overflow what happens when the buffer is full
@@ -138,6 +197,6 @@ public record SubscriberOptions(
     }
 
     private SubscriberOptions with(AcknowledgeOptions other, Duration longest) {
-        return new SubscriberOptions(start, scheduler, undecodable, other, longest);
+        return new SubscriberOptions(start, scheduler, undecodable, other, longest, stallTimeout, ownMessages);
     }
 }

@@ -19,7 +19,7 @@ import reactor.core.scheduler.Scheduler;
  */
 public interface Topic<T> {
 
-    /** Default size of a subscriber's buffer, in messages. */
+    /** A moderate size for an explicit buffer, in messages. Subscribers that choose none use the node's shared backlog. */
     int DEFAULT_BUFFER = 1024;
 
     /**
@@ -34,6 +34,8 @@ public interface Topic<T> {
      *
      * <p>The result completes when the node has taken the message over, not when it has arrived. Where there is room, that is
      * at once. A call that has to wait for room completes on another thread; {@code docs/topics.md#publish} lists the cases.
+     *
+     * <p>A subscriber {@linkplain SubscriberOptions#withBackpressure with backpressure} delays completion until it has capacity.
      *
      * <p>Values go in the order of the calls. A value of at most 48 KiB may pass longer ones that wait for room.
      *
@@ -142,11 +144,11 @@ public interface Topic<T> {
     Topic<T> deliverOn(Scheduler scheduler);
 
     /**
-     * Streams the messages that arrive from now on and silently skips those that are missing: it hides {@linkplain Gap gaps}.
+     * Streams the messages that arrive from now on and skips those that are missing: it hides {@linkplain Gap gaps}.
      *
-     * <p>Use {@link #deliveries()} or {@link #handle} to learn of missing messages. Gaps are also counted and logged.
+     * <p>Use {@link #deliveries()} or {@link #handle} to learn of missing messages. Hidden gaps are counted and logged as warnings.
      *
-     * @return as {@link #messages(int, Overflow)}, with {@link #DEFAULT_BUFFER} and {@link Overflow#DROP_OLDEST} unless
+     * @return as {@link #messages(int, Overflow)}, but messages wait in the node's shared backlog unless
      *     {@linkplain #with options} say otherwise
      */
     default Flux<Message<T>> messages() {

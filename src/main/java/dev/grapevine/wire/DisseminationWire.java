@@ -2,10 +2,13 @@ package dev.grapevine.wire;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.DisseminationFrame.Announcement;
 import dev.grapevine.protocol.frame.DisseminationFrame.Chunk;
 import dev.grapevine.protocol.frame.DisseminationFrame.ChunkRequest;
+import dev.grapevine.protocol.frame.DisseminationFrame.Credit;
+import dev.grapevine.protocol.frame.DisseminationFrame.CreditRequest;
 import dev.grapevine.protocol.frame.DisseminationFrame.Graft;
 import dev.grapevine.protocol.frame.DisseminationFrame.Prune;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
@@ -42,9 +45,36 @@ final class DisseminationWire {
             writeOrigin(out, FrameType.GRAFT, graft.origin());
         } else if (frame instanceof Prune prune) {
             writeOrigin(out, FrameType.PRUNE, prune.origin());
+        } else if (frame instanceof Credit credit) {
+            writeCredit(out, credit);
+        } else if (frame instanceof CreditRequest request) {
+            int body = out.open(FrameType.CREDIT_REQUEST);
+            Values.writeName(out, request.topic());
+            out.close(body);
         } else {
             writeLarge(out, frame);
         }
+    }
+
+    private static void writeCredit(WireWriter out, Credit credit) {
+        int body = out.open(FrameType.CREDIT);
+        Values.writeName(out, credit.topic());
+        out.writeVarint(credit.received(), "received");
+        out.writeVarint(credit.demand().window(), "window");
+        out.writeVarint(credit.demand().leaseMillis(), "lease");
+        out.writeBoolean(credit.demand().strict());
+        out.close(body);
+    }
+
+    static Credit readCredit(WireReader in) {
+        return new Credit(
+                Values.readName(in),
+                in.readVarint("received"),
+                new Demand(in.readVarint("window"), in.readVarint("lease"), in.readBoolean("strict")));
+    }
+
+    static CreditRequest readCreditRequest(WireReader in) {
+        return new CreditRequest(Values.readName(in));
     }
 
     private static void writeLarge(WireWriter out, DisseminationFrame frame) {

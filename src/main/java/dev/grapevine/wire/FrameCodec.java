@@ -176,6 +176,8 @@ public final class FrameCodec {
             case FrameType.ANNOUNCEMENT -> DisseminationWire.readAnnouncement(in);
             case FrameType.CHUNK_REQUEST -> DisseminationWire.readChunkRequest(in);
             case FrameType.CHUNK -> DisseminationWire.readChunk(in);
+            case FrameType.CREDIT -> DisseminationWire.readCredit(in);
+            case FrameType.CREDIT_REQUEST -> DisseminationWire.readCreditRequest(in);
             case FrameType.RELAYED -> readRelayed(in);
             case FrameType.OPERATIONS -> AntiEntropyWire.readOperations(in);
             case FrameType.STORE_DIGEST -> AntiEntropyWire.readDigest(in);

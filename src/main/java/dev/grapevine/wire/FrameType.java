@@ -29,6 +29,8 @@ final class FrameType {
     static final int CHUNK_REQUEST = 0x18;
     static final int CHUNK = 0x19;
     static final int RELAYED = 0x1a;
+    static final int CREDIT = 0x1b;
+    static final int CREDIT_REQUEST = 0x1c;
 
     static final int OPERATIONS = 0x20;
     static final int STORE_DIGEST = 0x21;

@@ -85,7 +85,8 @@ class AcknowledgeTest {
                         missed.add(count);
                     }
                 },
-                new HashSet<>());
+                new HashSet<>(),
+                new Backlog(1L << 30, new Commands(), () -> 0, GrapevineObserver.NONE));
     }
 
     private Flux<String> told(AcknowledgeOptions options) {

@@ -113,13 +113,13 @@ class DeliveryBufferTest {
         DeliveryBuffer buffer = new DeliveryBuffer(1_000, Overflow.DROP_OLDEST);
         assertThat(buffer.offer(messages(A, 1, 3))).isZero();
         assertThat(buffer.offer(large(A, 4, 1))).isZero();
-        assertThat(buffer.roomToHalf()).isEqualTo(496);
+        assertThat(buffer.replayCapacity()).isEqualTo(496);
         assertThat(buffer.offer(large(A, 5, 1))).isZero();
-        assertThat(buffer.roomToHalf()).isZero();
+        assertThat(buffer.replayCapacity()).isZero();
         assertThat(buffer.offer(messages(A, 6, 900))).isZero();
         assertThat(buffer.offer(large(B, 1, 1))).as("the oldest until it fits").isEqualTo(4);
         assertThat(drain(buffer, 999)).containsExactly("A1..4 OVERFLOW", "A5..5", "A6..905", "B1..1");
-        assertThat(buffer.roomToHalf()).isEqualTo(500);
+        assertThat(buffer.replayCapacity()).isEqualTo(500);
     }
 
     @Test

@@ -58,8 +58,18 @@ class EffectDispatcherTest {
     private final NodeViews views = new NodeViews();
     private final Replaying replays = new Replaying(new Commands());
     private final Acknowledging acknowledging = new Acknowledging(() -> 0);
+    private final Backlog backlog = new Backlog(1L << 30, new Commands(), () -> 0, GrapevineObserver.NONE);
     private final EffectDispatcher dispatcher = new EffectDispatcher(
-            SELF, loop, links, views, replays, acknowledging, new NodeLog("c", List.of(), () -> 0, () -> 1), observer);
+            SELF,
+            loop,
+            links,
+            views,
+            replays,
+            acknowledging,
+            backlog,
+            new Admission(links, loop),
+            new NodeLog("c", List.of(), () -> 0, () -> 1),
+            observer);
 
     /** As the transport does, writes at once and flushes at the end of the turn. */
     private final Link peer = new Link() {
@@ -106,7 +116,8 @@ class EffectDispatcherTest {
             Schedulers.immediate(),
             acknowledging,
             observer,
-            new HashSet<>());
+            new HashSet<>(),
+            backlog);
 
     EffectDispatcherTest() {
         views.topics().of("t", subscribed -> channel);

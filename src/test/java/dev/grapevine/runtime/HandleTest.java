@@ -62,7 +62,8 @@ class HandleTest {
                     missed.add(count);
                 }
             },
-            new HashSet<>());
+            new HashSet<>(),
+            new Backlog(1L << 30, new Commands(), () -> 0, GrapevineObserver.NONE));
 
     private void publish(long first, String... words) {
         publish(Priority.NORMAL, first, words);

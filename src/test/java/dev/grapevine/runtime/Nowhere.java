@@ -2,6 +2,7 @@ package dev.grapevine.runtime;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.topic.Priority;
+import java.util.function.BooleanSupplier;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -9,12 +10,12 @@ import reactor.core.publisher.Mono;
 final class Nowhere implements Publishing {
 
     @Override
-    public Mono<Void> publish(String topic, Priority priority, Bytes payload) {
+    public Mono<Void> publish(String topic, Priority priority, Bytes payload, boolean feedback) {
         return Mono.never();
     }
 
     @Override
-    public Mono<Void> publishAll(String topic, Priority priority, Flux<Bytes> payloads) {
+    public Mono<Void> publishAll(String topic, Priority priority, Flux<Bytes> payloads, BooleanSupplier feedback) {
         return Mono.never();
     }
 

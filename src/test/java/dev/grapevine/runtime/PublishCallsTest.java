@@ -76,7 +76,7 @@ class PublishCallsTest {
     }
 
     private Mono<Void> call(String topic, Priority priority, Bytes payload) {
-        return Mono.defer(() -> submissions.publish(topic, priority, payload));
+        return Mono.defer(() -> submissions.publish(topic, priority, payload, false));
     }
 
     private Mono<Void> call(String topic, Object payload) {

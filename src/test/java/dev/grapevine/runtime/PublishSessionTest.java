@@ -54,11 +54,12 @@ class PublishSessionTest {
     }
 
     private PublishMono call(Flux<Bytes> source) {
-        return new PublishMono("t", Priority.NORMAL, source, commands, admission, Schedulers.immediate());
+        return new PublishMono("t", Priority.NORMAL, source, commands, admission, Schedulers.immediate(), () -> false);
     }
 
     private PublishMono critical(Flux<Bytes> source) {
-        return new PublishMono("t", Priority.CRITICAL, source, commands, admission, Schedulers.immediate());
+        return new PublishMono(
+                "t", Priority.CRITICAL, source, commands, admission, Schedulers.immediate(), () -> false);
     }
 
     @Test
@@ -68,7 +69,7 @@ class PublishSessionTest {
         for (int i = 0; i < 400; i++) {
             calls.add(call(Flux.range(0, 1000).map(n -> LONG_PAYLOAD)).subscribe());
         }
-        assertThat(admission.isCrowded()).isTrue();
+        assertThat(admission.isCrowded(false)).isTrue();
         StepVerifier.create(critical(Flux.just(SHORT_PAYLOAD))).verifyComplete();
         assertThat(published).containsExactly(SHORT_PAYLOAD);
         calls.forEach(Disposable::dispose);
@@ -117,9 +118,23 @@ class PublishSessionTest {
         List<String> streams = new ArrayList<>();
         Commands told = new Commands();
         told.flux().subscribe(input -> streams.add(((Input.Publish) input).topic()));
-        new PublishMono("t", Priority.CRITICAL, Flux.just(SHORT_PAYLOAD), told, admission, Schedulers.immediate())
+        new PublishMono(
+                        "t",
+                        Priority.CRITICAL,
+                        Flux.just(SHORT_PAYLOAD),
+                        told,
+                        admission,
+                        Schedulers.immediate(),
+                        () -> false)
                 .subscribe();
-        new PublishMono("t", Priority.NORMAL, Flux.just(SHORT_PAYLOAD), told, admission, Schedulers.immediate())
+        new PublishMono(
+                        "t",
+                        Priority.NORMAL,
+                        Flux.just(SHORT_PAYLOAD),
+                        told,
+                        admission,
+                        Schedulers.immediate(),
+                        () -> false)
                 .subscribe();
         assertThat(streams).containsExactly(StreamName.critical("t"), "t");
     }
@@ -139,7 +154,8 @@ class PublishSessionTest {
                         Flux.range(0, 1000).map(i -> payload),
                         counted,
                         admission,
-                        Schedulers.immediate())
+                        Schedulers.immediate(),
+                        () -> false)
                 .subscribe();
         room = true;
         admission.resume();
@@ -210,7 +226,7 @@ class PublishSessionTest {
 
         assertThat(given).hasValue(200_000);
         assertThat(published).hasSize(200_000);
-        assertThat(admission.isCrowded()).isFalse();
+        assertThat(admission.isCrowded(false)).isFalse();
     }
 
     @Test
@@ -220,9 +236,9 @@ class PublishSessionTest {
         for (int i = 0; i < 100; i++) {
             calls.add(call(Flux.range(0, 1000).map(n -> LONG_PAYLOAD)).subscribe());
         }
-        assertThat(admission.isCrowded()).isTrue();
+        assertThat(admission.isCrowded(false)).isTrue();
         calls.forEach(Disposable::dispose);
-        assertThat(admission.isCrowded()).isFalse();
+        assertThat(admission.isCrowded(false)).isFalse();
     }
 
     @Test
@@ -246,7 +262,7 @@ class PublishSessionTest {
         Scheduler sources = Schedulers.fromExecutor(elsewhere::add);
         TestPublisher<Bytes> source = TestPublisher.create();
         for (int i = 0; i < 2; i++) {
-            new PublishMono("t", Priority.NORMAL, source.flux(), commands, admission, sources)
+            new PublishMono("t", Priority.NORMAL, source.flux(), commands, admission, sources, () -> false)
                     .subscribe(ignored -> {}, error -> {});
         }
         source.assertMaxRequested(0);
@@ -281,7 +297,8 @@ class PublishSessionTest {
                             source.asFlux(),
                             counted,
                             new Admission((priority, isLarge) -> true, node),
-                            Schedulers.immediate())
+                            Schedulers.immediate(),
+                            () -> false)
                     .subscribe();
 
             long end = System.nanoTime() + STRESS_NANOS;

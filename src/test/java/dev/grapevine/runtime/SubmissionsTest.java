@@ -54,7 +54,7 @@ class SubmissionsTest {
             Submissions early = new Submissions(1000, 1 << 20, commands, NodeSettings.DEFAULT, on(threads));
             List<Mono<Void>> calls = new ArrayList<>();
             for (int i = 0; i < 1000; i++) {
-                Mono<Void> call = early.publish("t", Priority.NORMAL, Bytes.utf8(String.valueOf(i)))
+                Mono<Void> call = early.publish("t", Priority.NORMAL, Bytes.utf8(String.valueOf(i)), false)
                         .cache();
                 call.subscribe();
                 calls.add(call);
@@ -77,16 +77,19 @@ class SubmissionsTest {
     @Test
     void callsBeyondTheLimitFailUntilOneOfThoseUnderWayIsOver() {
         commands.flux().subscribe(accepted::add);
-        Disposable first = submissions.publish("t", Priority.NORMAL, PAYLOAD).subscribe();
-        submissions.publishAll("t", Priority.NORMAL, Flux.just(PAYLOAD)).subscribe();
-        StepVerifier.create(submissions.publish("t", Priority.NORMAL, PAYLOAD))
+        Disposable first =
+                submissions.publish("t", Priority.NORMAL, PAYLOAD, false).subscribe();
+        submissions
+                .publishAll("t", Priority.NORMAL, Flux.just(PAYLOAD), () -> false)
+                .subscribe();
+        StepVerifier.create(submissions.publish("t", Priority.NORMAL, PAYLOAD, false))
                 .verifyErrorMessage("More than 2 publish calls are under way: wait for some to complete");
         submissions.write("m", PAYLOAD, PAYLOAD).subscribe();
         submissions.write("m", PAYLOAD, null).subscribe();
         StepVerifier.create(submissions.write("m", PAYLOAD, null))
                 .verifyErrorMessage("More than 2 writes wait for the node to be started");
         first.dispose();
-        StepVerifier.create(submissions.publish("t", Priority.NORMAL, Bytes.utf8("y")))
+        StepVerifier.create(submissions.publish("t", Priority.NORMAL, Bytes.utf8("y"), false))
                 .then(() -> submissions.open(admission))
                 .verifyComplete();
         assertThat(accepted)
@@ -103,7 +106,8 @@ class SubmissionsTest {
         submissions.open(admission);
         submissions.endWrites();
         StepVerifier.create(submissions.write("m", PAYLOAD, PAYLOAD)).verifyErrorMessage("The node has stopped");
-        StepVerifier.create(submissions.publish("t", Priority.NORMAL, PAYLOAD)).verifyComplete();
+        StepVerifier.create(submissions.publish("t", Priority.NORMAL, PAYLOAD, false))
+                .verifyComplete();
         assertThat(accepted).containsExactly(new Input.Publish("t", List.of(PAYLOAD)));
     }
 
@@ -158,12 +162,12 @@ class SubmissionsTest {
                 new Submissions(2, 10, commands, NodeSettings.DEFAULT, on(Schedulers.fromExecutor(answers::add)));
         commands.flux().subscribe(accepted::add);
         counted.open(admission);
-        counted.publish("t", Priority.NORMAL, PAYLOAD).subscribe();
-        counted.publish("t", Priority.NORMAL, PAYLOAD).subscribe();
-        StepVerifier.create(counted.publish("t", Priority.NORMAL, PAYLOAD))
+        counted.publish("t", Priority.NORMAL, PAYLOAD, false).subscribe();
+        counted.publish("t", Priority.NORMAL, PAYLOAD, false).subscribe();
+        StepVerifier.create(counted.publish("t", Priority.NORMAL, PAYLOAD, false))
                 .verifyErrorMessage("More than 2 publish calls are under way: wait for some to complete");
         answers.forEach(Runnable::run);
-        counted.publish("t", Priority.NORMAL, PAYLOAD).subscribe();
+        counted.publish("t", Priority.NORMAL, PAYLOAD, false).subscribe();
         assertThat(accepted).hasSize(3);
     }
 
@@ -181,9 +185,9 @@ class SubmissionsTest {
             commands.flux().subscribe(accepted::add);
             node.schedule(() -> counted.open(new Admission((priority, isLarge) -> true, node)));
             // Only the node knows whether there may be a stream of that name, which the first has to ask.
-            StepVerifier.create(counted.publish("t", Priority.NORMAL, PAYLOAD)
+            StepVerifier.create(counted.publish("t", Priority.NORMAL, PAYLOAD, false)
                             .then(Mono.fromSupplier(answers::get))
-                            .flatMap(before -> counted.publish("t", Priority.NORMAL, PAYLOAD)
+                            .flatMap(before -> counted.publish("t", Priority.NORMAL, PAYLOAD, false)
                                     .then(Mono.fromSupplier(() -> answers.get() - before))))
                     .expectNext(0)
                     .expectComplete()
@@ -211,11 +215,12 @@ class SubmissionsTest {
                 },
                 Schedulers.immediate()));
 
-        StepVerifier.create(submissions.publish("t", Priority.NORMAL, PAYLOAD)).verifyComplete();
-        StepVerifier.create(submissions.publish("u", Priority.NORMAL, PAYLOAD))
+        StepVerifier.create(submissions.publish("t", Priority.NORMAL, PAYLOAD, false))
+                .verifyComplete();
+        StepVerifier.create(submissions.publish("u", Priority.NORMAL, PAYLOAD, false))
                 .verifyErrorMessage("This node publishes to as many topics as it may (maxStreams): not to 'u'");
         PublisherProbe<Bytes> source = PublisherProbe.of(Flux.just(PAYLOAD).concatWith(Mono.never()));
-        StepVerifier.create(submissions.publishAll("u", Priority.NORMAL, source.flux()))
+        StepVerifier.create(submissions.publishAll("u", Priority.NORMAL, source.flux(), () -> false))
                 .verifyError(IllegalStateException.class);
         source.assertWasCancelled();
         assertThat(accepted).hasSize(1);
@@ -224,11 +229,11 @@ class SubmissionsTest {
     @Test
     void criticalCallsHaveALimitOfTheirOwn() {
         commands.flux().subscribe(accepted::add);
-        submissions.publish("t", Priority.NORMAL, PAYLOAD).subscribe();
-        submissions.publish("t", Priority.NORMAL, PAYLOAD).subscribe();
-        submissions.publish("t", Priority.CRITICAL, PAYLOAD).subscribe();
-        submissions.publish("t", Priority.CRITICAL, PAYLOAD).subscribe();
-        StepVerifier.create(submissions.publish("t", Priority.CRITICAL, PAYLOAD))
+        submissions.publish("t", Priority.NORMAL, PAYLOAD, false).subscribe();
+        submissions.publish("t", Priority.NORMAL, PAYLOAD, false).subscribe();
+        submissions.publish("t", Priority.CRITICAL, PAYLOAD, false).subscribe();
+        submissions.publish("t", Priority.CRITICAL, PAYLOAD, false).subscribe();
+        StepVerifier.create(submissions.publish("t", Priority.CRITICAL, PAYLOAD, false))
                 .verifyErrorMessage("More than 2 critical publish calls are under way: wait for some to complete");
         submissions.open(admission);
         assertThat(accepted).hasSize(4);
@@ -238,16 +243,16 @@ class SubmissionsTest {
     void callsThatHoldMoreBytesThanTheLimitFailUntilSomeAreOver() {
         commands.flux().subscribe(accepted::add);
         Disposable first = submissions
-                .publish("t", Priority.NORMAL, Bytes.wrap(new byte[6]))
+                .publish("t", Priority.NORMAL, Bytes.wrap(new byte[6]), false)
                 .subscribe();
-        StepVerifier.create(submissions.publish("t", Priority.NORMAL, Bytes.wrap(new byte[5])))
+        StepVerifier.create(submissions.publish("t", Priority.NORMAL, Bytes.wrap(new byte[5]), false))
                 .verifyErrorMessage("More than 10 bytes of publish calls are under way: wait for some to complete");
         submissions.write("m", Bytes.wrap(new byte[3]), Bytes.wrap(new byte[4])).subscribe();
         StepVerifier.create(submissions.write("m", Bytes.wrap(new byte[4]), null))
                 .verifyErrorMessage("More than 10 bytes of writes wait for the node to be started");
         first.dispose();
         submissions.open(admission);
-        StepVerifier.create(submissions.publish("t", Priority.NORMAL, Bytes.wrap(new byte[10])))
+        StepVerifier.create(submissions.publish("t", Priority.NORMAL, Bytes.wrap(new byte[10]), false))
                 .verifyComplete();
         StepVerifier.create(submissions.write("m", Bytes.wrap(new byte[10]), null))
                 .verifyComplete();
@@ -259,7 +264,7 @@ class SubmissionsTest {
         commands.flux().subscribe(accepted::add);
         submissions.open(admission);
         room = false;
-        StepVerifier.create(submissions.publish("t", Priority.NORMAL, PAYLOAD))
+        StepVerifier.create(submissions.publish("t", Priority.NORMAL, PAYLOAD, false))
                 .then(() -> assertThat(accepted).isEmpty())
                 .then(submissions::close)
                 .verifyErrorMessage("The node has stopped");
@@ -272,8 +277,8 @@ class SubmissionsTest {
         submissions.open(admission);
         room = false;
         Disposable cancelled =
-                submissions.publish("t", Priority.NORMAL, PAYLOAD).subscribe();
-        submissions.publish("t", Priority.NORMAL, Bytes.utf8("y")).subscribe();
+                submissions.publish("t", Priority.NORMAL, PAYLOAD, false).subscribe();
+        submissions.publish("t", Priority.NORMAL, Bytes.utf8("y"), false).subscribe();
         cancelled.dispose();
         room = true;
         admission.resume();
@@ -285,7 +290,7 @@ class SubmissionsTest {
         commands.flux().subscribe().dispose();
         submissions.open(admission);
         StepVerifier.create(submissions.write("m", PAYLOAD, PAYLOAD)).verifyErrorMessage("The node has stopped");
-        StepVerifier.create(submissions.publish("t", Priority.NORMAL, PAYLOAD))
+        StepVerifier.create(submissions.publish("t", Priority.NORMAL, PAYLOAD, false))
                 .verifyErrorMessage("The node has stopped");
     }
 
@@ -306,7 +311,7 @@ class SubmissionsTest {
         Flux<Bytes> numbers = Flux.range(0, count)
                 .map(i -> Bytes.wrap(ByteBuffer.allocate(4).putInt(i).array()));
         try {
-            StepVerifier.create(real.publishAll("t", Priority.NORMAL, numbers))
+            StepVerifier.create(real.publishAll("t", Priority.NORMAL, numbers, () -> false))
                     .expectComplete()
                     .verify(Duration.ofSeconds(30));
         } finally {
@@ -414,7 +419,7 @@ class SubmissionsTest {
         }
 
         Mono<Void> publish(Priority priority, Bytes payload) {
-            return Mono.defer(() -> submissions.publish("t", priority, payload));
+            return Mono.defer(() -> submissions.publish("t", priority, payload, false));
         }
 
         void run() {
@@ -445,7 +450,7 @@ class SubmissionsTest {
         ByHand node = new ByHand();
         StepVerifier.create(node.publish(Bytes.utf8("a"))).verifyComplete();
         assertThat(node.submissions
-                        .publishAll("t", Priority.NORMAL, Flux.just(Bytes.utf8("b"), Bytes.utf8("c")))
+                        .publishAll("t", Priority.NORMAL, Flux.just(Bytes.utf8("b"), Bytes.utf8("c")), () -> false)
                         .toFuture())
                 .isNotDone();
         assertThat(node.isOverAtOnce(Bytes.utf8("d"))).isTrue();
@@ -467,7 +472,7 @@ class SubmissionsTest {
         room = false;
         node.run();
         room = true;
-        node.submissions.publish("another", Priority.CRITICAL, PAYLOAD).subscribe(); // a step
+        node.submissions.publish("another", Priority.CRITICAL, PAYLOAD, false).subscribe(); // a step
         node.run();
         assertThat(node.published()).filteredOn(call -> !call.equals("x")).isEqualTo(calls);
     }
@@ -477,7 +482,7 @@ class SubmissionsTest {
         ByHand node = new ByHand();
         assertThat(node.isOverAtOnce(Bytes.wrap(new byte[64 << 10]))).isFalse();
         assertThat(node.isOverAtOnce(PAYLOAD)).isTrue();
-        node.submissions.publish("another", Priority.NORMAL, PAYLOAD).subscribe();
+        node.submissions.publish("another", Priority.NORMAL, PAYLOAD, false).subscribe();
         assertThat(node.isOverAtOnce(PAYLOAD)).isFalse();
         assertThat(node.isOverAtOnce(Priority.CRITICAL, PAYLOAD)).isTrue();
         node.run();
@@ -487,13 +492,17 @@ class SubmissionsTest {
     @Test
     void theFirstCallToATopicWaitsForTheNodeWhichMayPublishToNoMore() {
         ByHand node = new ByHand();
-        assertThat(node.submissions.publish("another", Priority.NORMAL, PAYLOAD).toFuture())
+        assertThat(node.submissions
+                        .publish("another", Priority.NORMAL, PAYLOAD, false)
+                        .toFuture())
                 .isNotDone();
         node.run();
-        assertThat(node.submissions.publish("another", Priority.NORMAL, PAYLOAD).toFuture())
+        assertThat(node.submissions
+                        .publish("another", Priority.NORMAL, PAYLOAD, false)
+                        .toFuture())
                 .isDone();
         assertThat(node.submissions
-                        .publish("another", Priority.CRITICAL, PAYLOAD)
+                        .publish("another", Priority.CRITICAL, PAYLOAD, false)
                         .toFuture())
                 .as("another stream")
                 .isNotDone();
@@ -644,7 +653,7 @@ class SubmissionsTest {
             AtomicInteger over = new AtomicInteger();
             CountDownLatch failed = new CountDownLatch(1);
             Thread caller = new Thread(() -> {
-                Mono<Void> call = Mono.defer(() -> real.publish("t", Priority.NORMAL, PAYLOAD));
+                Mono<Void> call = Mono.defer(() -> real.publish("t", Priority.NORMAL, PAYLOAD, false));
                 while (call.then(Mono.fromRunnable(over::incrementAndGet))
                         .thenReturn(true)
                         .onErrorReturn(false)

@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -70,7 +71,8 @@ class TopicChannelTest {
                         rejected.add(reason);
                     }
                 },
-                new HashSet<>());
+                new HashSet<>(),
+                new Backlog(1L << 30, new Commands(), () -> 0, GrapevineObserver.NONE));
     }
 
     private static Run words(long first, String... words) {
@@ -227,12 +229,13 @@ class TopicChannelTest {
     void aFatalErrorOfACodecEndsThePublishCallWithIt(Throwable thrown) {
         Publishing publishing = new Publishing() {
             @Override
-            public Mono<Void> publish(String topic, Priority priority, Bytes payload) {
-                return publishAll(topic, priority, Flux.just(payload));
+            public Mono<Void> publish(String topic, Priority priority, Bytes payload, boolean feedback) {
+                return publishAll(topic, priority, Flux.just(payload), () -> feedback);
             }
 
             @Override
-            public Mono<Void> publishAll(String topic, Priority priority, Flux<Bytes> payloads) {
+            public Mono<Void> publishAll(
+                    String topic, Priority priority, Flux<Bytes> payloads, BooleanSupplier feedback) {
                 return payloads.then();
             }
 

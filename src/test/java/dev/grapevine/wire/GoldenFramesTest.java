@@ -29,9 +29,12 @@ import dev.grapevine.protocol.frame.AntiEntropyFrame.StateOutline;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StateRequest;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreDigest;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreSummary;
+import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.DisseminationFrame.Announcement;
 import dev.grapevine.protocol.frame.DisseminationFrame.Chunk;
 import dev.grapevine.protocol.frame.DisseminationFrame.ChunkRequest;
+import dev.grapevine.protocol.frame.DisseminationFrame.Credit;
+import dev.grapevine.protocol.frame.DisseminationFrame.CreditRequest;
 import dev.grapevine.protocol.frame.DisseminationFrame.Graft;
 import dev.grapevine.protocol.frame.DisseminationFrame.Prune;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
@@ -197,6 +200,8 @@ class GoldenFramesTest {
                 new Unavailable(A, "chat", 1, Long.MAX_VALUE),
                 new Graft(A),
                 new Prune(B),
+                new Credit("chat", 130, new Demand(65_536, 30_000, true)),
+                new CreditRequest("chat"),
                 new Announcement(A, "chat", 7, 4 << 20, new Way(2, 900)),
                 new ChunkRequest(A, "chat", 7, 49_152, 49_152),
                 new Chunk(A, "chat", 7, 98_304, Bytes.utf8("the end")),

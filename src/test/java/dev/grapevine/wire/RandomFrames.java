@@ -12,7 +12,10 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.AntiEntropyFrame;
+import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.DisseminationFrame;
+import dev.grapevine.protocol.frame.DisseminationFrame.Credit;
+import dev.grapevine.protocol.frame.DisseminationFrame.CreditRequest;
 import dev.grapevine.protocol.frame.EpidemicFrame;
 import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.Lane;
@@ -71,6 +74,8 @@ final class RandomFrames {
                 () -> new DisseminationFrame.Unavailable(origin(), name(), number(), number()),
                 () -> new DisseminationFrame.Graft(origin()),
                 () -> new DisseminationFrame.Prune(origin()),
+                () -> new Credit(name(), number(), new Demand(number(), number(), random.nextBoolean())),
+                () -> new CreditRequest(name()),
                 () -> new DisseminationFrame.Announcement(origin(), name(), number(), random.nextInt(1 << 30), way()),
                 () -> new DisseminationFrame.ChunkRequest(
                         origin(), name(), number(), random.nextInt(1 << 30), random.nextInt(1 << 20)),

@@ -4,6 +4,8 @@ import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.DisseminationFrame.Chunk;
+import dev.grapevine.protocol.frame.DisseminationFrame.Credit;
+import dev.grapevine.protocol.frame.DisseminationFrame.CreditRequest;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.frame.DisseminationFrame.Pull;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
@@ -149,7 +151,11 @@ public final class ConductCore {
         }
         if (frame instanceof DisseminationFrame topics) {
             standing.questions.spoke(topics);
-            boolean isContent = frame instanceof Publications || frame instanceof Chunk;
+            // Flow control grows with the traffic, so no fixed rate fits it.
+            boolean isContent = frame instanceof Publications
+                    || frame instanceof Chunk
+                    || frame instanceof Credit
+                    || frame instanceof CreditRequest;
             if (!isContent && !standing.small.take(cost(topics), now.nanos())) {
                 standing.offence = "digests and requests without end";
             }

@@ -301,4 +301,30 @@ public sealed interface DisseminationFrame extends Frame {
             return 64 + Sizes.text(topic) + bytes.length();
         }
     }
+
+    /**
+     * Limits how far the receiver's own stream may run ahead of the sender. Replaces the previous credit, so it can be repeated.
+     *
+     * @param topic the stream's {@linkplain StreamName name}
+     * @param received the last sequence that the sender has received or given up; 0 if none
+     * @param demand how much may be published beyond it
+     */
+    record Credit(String topic, long received, Demand demand) implements DisseminationFrame {
+        @Override
+        public int size() {
+            return 40 + Sizes.text(topic);
+        }
+    }
+
+    /**
+     * Asks for the current {@link Credit}, as TCP's zero-window probe does.
+     *
+     * @param topic the {@linkplain StreamName name} of the sender's stream
+     */
+    record CreditRequest(String topic) implements DisseminationFrame {
+        @Override
+        public int size() {
+            return 8 + Sizes.text(topic);
+        }
+    }
 }

@@ -9,7 +9,9 @@ public enum Capability {
     /** Reads store summaries, range queries and pruned causal contexts. */
     COMPACT_SYNC(1),
     /** Compares the uptime in a digest with its own to find where a new member's streams start. */
-    UPTIME(2);
+    UPTIME(2),
+    /** Publishes no more than its peers grant credit for. */
+    FLOW_CONTROL(2);
 
     /** The newest protocol version of this release. */
     public static final int LATEST_VERSION = 2;

@@ -182,6 +182,21 @@ public sealed interface Effect {
     record Deliver(String topic, Origin origin, long first, List<Bytes> payloads) implements Effect {}
 
     /**
+     * Publishers that wait for {@linkplain PublishRoom#credit credit} may have some again.
+     *
+     * @param stream the stream's name
+     */
+    record CreditAvailable(String stream) implements Effect {}
+
+    /**
+     * Messages for a subscriber with backpressure come from a publisher that cannot be limited.
+     *
+     * @param stream the stream's name
+     * @param cause the reason, for the log
+     */
+    record BackpressureBypassed(String stream, String cause) implements Effect {}
+
+    /**
      * Messages that will never come.
      *
      * @param topic the topic, or the {@linkplain dev.grapevine.protocol.frame.StreamName name} of its critical stream

@@ -6,6 +6,7 @@ import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.Frame;
 import java.util.List;
 import java.util.Map;
@@ -93,6 +94,14 @@ public sealed interface Input {
      * @param payloads the messages in their order, each within the payload limit
      */
     record Publish(String topic, List<Bytes> payloads) implements Input {}
+
+    /**
+     * The demand of this member's subscribers has changed.
+     *
+     * @param stream the stream's name
+     * @param demand the limit for all its publishers together
+     */
+    record DemandChanged(String stream, Demand demand) implements Input {}
 
     /** What subscriptions that began at the retained window want. */
     sealed interface OfReplay extends Input permits Replay, ReplayRoom, ReplayEnd {}

@@ -27,4 +27,12 @@ public interface PublishRoom {
      * @return false while a peer is at it
      */
     boolean isLargeFetched(long nanos);
+
+    /**
+     * How much the subscribers of all members allow a flow to publish now.
+     *
+     * @param flow the calls that ask
+     * @return bytes, which one message may exceed; if not positive, wait for {@link Effect.CreditAvailable}
+     */
+    long credit(PublishFlow flow);
 }

@@ -3,13 +3,18 @@ package dev.grapevine.protocol.topics;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.dissemination.DisseminationSettings;
+import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.DisseminationFrame;
+import dev.grapevine.protocol.frame.DisseminationFrame.Credit;
+import dev.grapevine.protocol.frame.DisseminationFrame.CreditRequest;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
+import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.PeerCapabilities;
+import dev.grapevine.protocol.step.PublishFlow;
 import dev.grapevine.protocol.step.PublishRoom;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.step.TopicPace;
@@ -18,6 +23,7 @@ import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 
 /**
  * Topics: what a member publishes reaches every member, in order, each message at most once; what a link lost is repaired
@@ -54,6 +60,8 @@ public final class DisseminationCore implements PublishRoom {
     private final CausalOrder order;
     private final Departed departed;
     private final StartOrder startOrder;
+    private final CreditIssuer issuer;
+    private final CreditLedger ledger;
     private boolean isPartial;
     private boolean hasRestDue;
     private long restDue;
@@ -86,6 +94,8 @@ public final class DisseminationCore implements PublishRoom {
         this.incoming = new Incoming(self, local, inbound, serving, treeLinks, replays);
         this.order = new CausalOrder(self, inbound, isPresent, settings);
         this.departed = inbound.table().departed();
+        this.issuer = new CreditIssuer(self, neighbours, capabilities, this::lastReceived);
+        this.ledger = new CreditLedger(settings.maxStreams(), local::last);
     }
 
     /**
@@ -134,6 +144,7 @@ public final class DisseminationCore implements PublishRoom {
             treeLinks.partial(partial);
             replays.partial(partial);
             order.partial(partial);
+            issuer.partial(partial, now.nanos(), out);
         }
     }
 
@@ -150,6 +161,37 @@ public final class DisseminationCore implements PublishRoom {
      */
     public void publish(String topic, List<Bytes> payloads, Time now, Effects out) {
         local.publish(topic, order.seal(topic, payloads, now.nanos()), now.nanos(), seen(now, out));
+        ledger.published(topic, payloads, now.nanos());
+    }
+
+    /** Applies the demand of local subscribers to all publishers of a stream, this member included. */
+    public void demandChanged(Input.DemandChanged change, Time now, Effects out) {
+        issuer.demandChanged(change.stream(), change.demand(), now.nanos(), out);
+        // Even a pause releases the feedback flows, of either priority.
+        streamsOfTopic(change.stream()).forEach(stream -> out.add(new Effect.CreditAvailable(stream)));
+    }
+
+    @Override
+    public long credit(PublishFlow flow) {
+        if (flow.feedback()
+                && streamsOfTopic(flow.stream())
+                        .anyMatch(stream -> issuer.demand(stream).isPaused())) {
+            return Long
+                    .MAX_VALUE; // a subscriber that holds publishers back never waits for credit, so no cycle can form
+        }
+        Demand own = issuer.demand(flow.stream());
+        boolean applies = !own.isUnlimited() && (own.strict() || flow.bulk());
+        return Math.min(applies ? own.window() : Long.MAX_VALUE, ledger.credit(flow));
+    }
+
+    private static Stream<String> streamsOfTopic(String stream) {
+        String topic = StreamName.topic(stream);
+        return StreamName.isCausal(stream) ? Stream.of(stream) : Stream.of(topic, StreamName.critical(topic));
+    }
+
+    private long lastReceived(Origin publisher, String name) {
+        InboundStream stream = inbound.table().find(publisher, name);
+        return stream == null ? 0 : stream.last();
     }
 
     /**
@@ -187,6 +229,7 @@ public final class DisseminationCore implements PublishRoom {
         local.linkUp(peer, startOrder.meet(peer, now.nanos()), neighbours.presentSince(peer), out);
         inbound.linkUp(neighbour, now.nanos());
         order.linkUp();
+        issuer.linkUp(peer, now.nanos(), out);
         if (isPartial) {
             digests.forget(neighbour.slot());
             DigestBatch batch = new DigestBatch(peer, out);
@@ -218,6 +261,7 @@ public final class DisseminationCore implements PublishRoom {
      */
     public void linkDown(Origin peer, Time now, Effects out) {
         local.linkDown(peer);
+        issuer.linkDown(peer);
         Neighbour neighbour = neighbours.linkDown(peer);
         if (neighbour != null) {
             local.edges().forget(neighbour.slot());
@@ -264,9 +308,10 @@ public final class DisseminationCore implements PublishRoom {
      */
     public void memberGone(Origin member, Time now, Effects out) {
         local.memberGone(member);
+        ledger.memberGone(member, out);
         inbound.table().memberGone(member, now.nanos(), seen(now, out));
         replays.memberGone();
-        order.memberGone(now.nanos(), given(out));
+        order.memberGone(now.nanos(), delivered(now, out));
     }
 
     /**
@@ -316,17 +361,27 @@ public final class DisseminationCore implements PublishRoom {
      * @param out where effects go
      */
     public void receive(Origin from, DisseminationFrame frame, Time now, Effects out) {
-        incoming.take(
-                from,
-                frame instanceof StreamDigest digest ? startOrder.resolve(from, digest) : frame,
-                now,
-                seen(now, out));
+        if (frame instanceof Credit credit) {
+            ledger.granted(from, credit, now.nanos(), out);
+        } else if (frame instanceof CreditRequest request) {
+            issuer.requested(from, request.topic(), now.nanos(), out);
+        } else {
+            incoming.take(
+                    from,
+                    frame instanceof StreamDigest digest ? startOrder.resolve(from, digest) : frame,
+                    now,
+                    seen(now, out));
+        }
         replays.proceed(now.nanos(), out);
     }
 
     /** What subscribers are given of a step's effects: in causal order where that is wanted, and to who caught up too. */
     private Effects seen(Time now, Effects out) {
-        return order.watch(now.nanos(), given(out));
+        return order.watch(now.nanos(), delivered(now, out));
+    }
+
+    private Effects delivered(Time now, Effects out) {
+        return issuer.watch(now.nanos(), given(out));
     }
 
     private Effects given(Effects out) {
@@ -348,7 +403,7 @@ public final class DisseminationCore implements PublishRoom {
      * @return nanoseconds, not positive for at once
      */
     public long untilTick(Time now) {
-        return inbound.isIdle() && digests.isIdle() && replays.isIdle() && order.isIdle()
+        return inbound.isIdle() && digests.isIdle() && replays.isIdle() && order.isIdle() && ledger.isIdle()
                 ? local.untilTick(now.nanos())
                 : 0;
     }
@@ -396,11 +451,12 @@ public final class DisseminationCore implements PublishRoom {
         local.tick(now.nanos(), out);
         inbound.tick(now.nanos(), seen(now, out));
         digests.tick(now.nanos(), out);
-        order.tick(now.nanos(), given(out));
+        order.tick(now.nanos(), delivered(now, out));
         departed.tick(now.nanos()).forEach(given(out)::add);
         replays.tick();
         replays.proceed(now.nanos(), out);
         neighbours.tick(now.nanos());
         startOrder.tick();
+        ledger.tick(now.nanos(), out);
     }
 }

@@ -139,6 +139,10 @@ final class LocalStreams {
         return streams.find(topic);
     }
 
+    long last(String topic) {
+        return streams.last(topic);
+    }
+
     private static int endOfRun(List<Bytes> payloads, int from) {
         int end = from + 1;
         int most = Math.min(payloads.size(), from + DisseminationFrame.MAX_PAYLOADS);

@@ -51,6 +51,12 @@ final class OwnStreams {
         return awake.get(topic);
     }
 
+    /** The last sequence published to a stream, or 0 if it is unknown. */
+    long last(String topic) {
+        LocalStream stream = awake.get(topic);
+        return stream != null ? stream.last() : resting.last(topic);
+    }
+
     /** Whether a stream rests that came at least so far: nothing of it is retained. */
     boolean hasRested(String topic, long sequence) {
         return !awake.containsKey(topic) && sequence <= resting.last(topic);
