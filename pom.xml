@@ -5,7 +5,7 @@
 
   <groupId>dev.grapevine</groupId>
   <artifactId>grapevine</artifactId>
-  <version>0.2.0-SNAPSHOT</version>
+  <version>0.3.0-SNAPSHOT</version>
   <packaging>jar</packaging>
 
   <name>Grapevine</name>

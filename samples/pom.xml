@@ -6,7 +6,7 @@
        It is nobody's parent: each sample's pom can be copied out as it stands. -->
   <groupId>dev.grapevine.samples</groupId>
   <artifactId>samples</artifactId>
-  <version>0.2.0-SNAPSHOT</version>
+  <version>0.3.0-SNAPSHOT</version>
   <packaging>pom</packaging>
 
   <properties>
