@@ -53,9 +53,12 @@
     <sample.main/>
     <sample.arguments/>
     <sample.jvm/>
-    <!-- What the API is compared with, and whose instances have to understand ours. It is built from the git history. -->
-    <grapevine.released>33c9fbe59afe</grapevine.released>
+    <!-- The latest release (0.2.0) and the oldest supported one (0.1.0), built from the git history for the
+         API comparisons and the rolling-upgrade tests. -->
+    <grapevine.released>22d8f589ceeb</grapevine.released>
     <grapevine.released.jars>${project.basedir}/target-released/${grapevine.released}</grapevine.released.jars>
+    <grapevine.oldest>33c9fbe59afe</grapevine.oldest>
+    <grapevine.oldest.jars>${project.basedir}/target-released/${grapevine.oldest}</grapevine.oldest.jars>
     <!-- Whether the build fails where that history is not there, rather than leave these comparisons out. -->
     <grapevine.released.required>false</grapevine.released.required>
     <!-- What it counts makes simulations slower by a third: -Djacoco.skip=false for the report. -->
@@ -571,6 +574,7 @@
           <argLine>@{jacoco.agent} ${test.jvm}</argLine>
           <systemPropertyVariables>
             <grapevine.released.jars>${grapevine.released.jars}</grapevine.released.jars>
+            <grapevine.oldest.jars>${grapevine.oldest.jars}</grapevine.oldest.jars>
           </systemPropertyVariables>
           <excludes>
             <exclude>**/*BlockHoundTest.java</exclude>
@@ -754,7 +758,7 @@
         <version>3.1.0</version>
         <executions>
           <execution>
-            <!-- Builds the released version if that was not done yet. Where it cannot be built what needs it is left out. -->
+            <!-- Builds both releases once. If the git history lacks one, the API comparisons are skipped. -->
             <id>released</id>
             <phase>process-test-classes</phase>
             <goals>
@@ -769,9 +773,19 @@
                   <arg value="${maven.home}/bin/mvn"/>
                   <arg value="-Dmaven.repo.local=${settings.localRepository}"/>
                 </exec>
+                <exec executable="${project.basedir}/.ci/released" osfamily="unix" failonerror="true">
+                  <arg value="${grapevine.oldest}"/>
+                  <arg value="${grapevine.oldest.jars}"/>
+                  <arg value="${grapevine.released.required}"/>
+                  <arg value="${maven.home}/bin/mvn"/>
+                  <arg value="-Dmaven.repo.local=${settings.localRepository}"/>
+                </exec>
                 <condition property="japicmp.skip">
                   <not>
-                    <available file="${grapevine.released.jars}"/>
+                    <and>
+                      <available file="${grapevine.released.jars}"/>
+                      <available file="${grapevine.oldest.jars}"/>
+                    </and>
                   </not>
                 </condition>
               </target>
@@ -784,6 +798,65 @@
         <groupId>com.github.siom79.japicmp</groupId>
         <artifactId>japicmp-maven-plugin</artifactId>
         <version>0.27.0</version>
+        <configuration>
+          <newVersion>
+            <file>
+              <path>${project.build.directory}/${project.build.finalName}.jar</path>
+            </file>
+          </newVersion>
+          <parameter>
+            <includes>
+              <include>dev.grapevine</include>
+              <include>dev.grapevine.bytes</include>
+              <include>dev.grapevine.cache</include>
+              <include>dev.grapevine.codec</include>
+              <include>dev.grapevine.discovery</include>
+              <include>dev.grapevine.membership</include>
+              <include>dev.grapevine.micrometer</include>
+              <include>dev.grapevine.observe</include>
+              <include>dev.grapevine.replicated</include>
+              <include>dev.grapevine.simulation</include>
+              <include>dev.grapevine.spring</include>
+              <include>dev.grapevine.spring.cache</include>
+              <include>dev.grapevine.spring.event</include>
+              <include>dev.grapevine.test</include>
+              <include>dev.grapevine.tls</include>
+              <include>dev.grapevine.topic</include>
+              <include>dev.grapevine.transport</include>
+              <!-- Types of other packages that those name in their signatures; PublicApiTest compares. -->
+              <include>dev.grapevine.protocol.NodeSettings</include>
+              <include>dev.grapevine.protocol.antientropy.AntiEntropySettings</include>
+              <include>dev.grapevine.protocol.dissemination.DisseminationSettings</include>
+              <include>dev.grapevine.protocol.frame.Frame</include>
+              <include>dev.grapevine.protocol.frame.Lane</include>
+              <include>dev.grapevine.protocol.membership.MembershipSettings</include>
+              <include>dev.grapevine.protocol.overlay.OverlaySettings</include>
+              <include>dev.grapevine.protocol.overlay.ViewSettings</include>
+              <include>dev.grapevine.protocol.rumor.Direction</include>
+              <include>dev.grapevine.protocol.rumor.RumorSettings</include>
+              <include>dev.grapevine.protocol.rumor.StopRule</include>
+              <include>dev.grapevine.protocol.rumor.Strategy</include>
+              <include>dev.grapevine.protocol.step.DialFailure</include>
+              <include>dev.grapevine.protocol.step.Filling</include>
+              <include>dev.grapevine.protocol.step.JoinState</include>
+              <include>dev.grapevine.protocol.step.LinkLoss</include>
+              <include>dev.grapevine.protocol.step.Pace</include>
+              <include>dev.grapevine.protocol.step.ProtocolEvent</include>
+              <include>dev.grapevine.protocol.step.RejectReason</include>
+              <include>dev.grapevine.protocol.step.Time</include>
+              <include>dev.grapevine.protocol.step.TopicPace</include>
+              <include>dev.grapevine.protocol.step.Tuning</include>
+              <include>dev.grapevine.protocol.tuning.TuningSettings</include>
+              <include>dev.grapevine.runtime.Environment</include>
+              <include>dev.grapevine.transport.rsocket.RSocketTransport</include>
+              <include>dev.grapevine.wire.Hello</include>
+            </includes>
+            <includeExclusively>true</includeExclusively>
+            <onlyModified>true</onlyModified>
+            <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
+            <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
+          </parameter>
+        </configuration>
         <executions>
           <execution>
             <id>released-api</id>
@@ -797,63 +870,20 @@
                   <path>${grapevine.released.jars}/grapevine.jar</path>
                 </file>
               </oldVersion>
-              <newVersion>
+            </configuration>
+          </execution>
+          <execution>
+            <id>oldest-api</id>
+            <phase>verify</phase>
+            <goals>
+              <goal>cmp</goal>
+            </goals>
+            <configuration>
+              <oldVersion>
                 <file>
-                  <path>${project.build.directory}/${project.build.finalName}.jar</path>
+                  <path>${grapevine.oldest.jars}/grapevine.jar</path>
                 </file>
-              </newVersion>
-              <parameter>
-                <includes>
-                  <include>dev.grapevine</include>
-                  <include>dev.grapevine.bytes</include>
-                  <include>dev.grapevine.cache</include>
-                  <include>dev.grapevine.codec</include>
-                  <include>dev.grapevine.discovery</include>
-                  <include>dev.grapevine.membership</include>
-                  <include>dev.grapevine.micrometer</include>
-                  <include>dev.grapevine.observe</include>
-                  <include>dev.grapevine.replicated</include>
-                  <include>dev.grapevine.simulation</include>
-                  <include>dev.grapevine.spring</include>
-                  <include>dev.grapevine.spring.cache</include>
-                  <include>dev.grapevine.spring.event</include>
-                  <include>dev.grapevine.test</include>
-                  <include>dev.grapevine.tls</include>
-                  <include>dev.grapevine.topic</include>
-                  <include>dev.grapevine.transport</include>
-                  <!-- Types of other packages that those name in their signatures; PublicApiTest compares. -->
-                  <include>dev.grapevine.protocol.NodeSettings</include>
-                  <include>dev.grapevine.protocol.antientropy.AntiEntropySettings</include>
-                  <include>dev.grapevine.protocol.dissemination.DisseminationSettings</include>
-                  <include>dev.grapevine.protocol.frame.Frame</include>
-                  <include>dev.grapevine.protocol.frame.Lane</include>
-                  <include>dev.grapevine.protocol.membership.MembershipSettings</include>
-                  <include>dev.grapevine.protocol.overlay.OverlaySettings</include>
-                  <include>dev.grapevine.protocol.overlay.ViewSettings</include>
-                  <include>dev.grapevine.protocol.rumor.Direction</include>
-                  <include>dev.grapevine.protocol.rumor.RumorSettings</include>
-                  <include>dev.grapevine.protocol.rumor.StopRule</include>
-                  <include>dev.grapevine.protocol.rumor.Strategy</include>
-                  <include>dev.grapevine.protocol.step.DialFailure</include>
-                  <include>dev.grapevine.protocol.step.Filling</include>
-                  <include>dev.grapevine.protocol.step.JoinState</include>
-                  <include>dev.grapevine.protocol.step.LinkLoss</include>
-                  <include>dev.grapevine.protocol.step.Pace</include>
-                  <include>dev.grapevine.protocol.step.ProtocolEvent</include>
-                  <include>dev.grapevine.protocol.step.RejectReason</include>
-                  <include>dev.grapevine.protocol.step.Time</include>
-                  <include>dev.grapevine.protocol.step.TopicPace</include>
-                  <include>dev.grapevine.protocol.step.Tuning</include>
-                  <include>dev.grapevine.protocol.tuning.TuningSettings</include>
-                  <include>dev.grapevine.runtime.Environment</include>
-                  <include>dev.grapevine.transport.rsocket.RSocketTransport</include>
-                  <include>dev.grapevine.wire.Hello</include>
-                </includes>
-                <includeExclusively>true</includeExclusively>
-                <onlyModified>true</onlyModified>
-                <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
-                <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
-              </parameter>
+              </oldVersion>
             </configuration>
           </execution>
         </executions>

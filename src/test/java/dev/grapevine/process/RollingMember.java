@@ -35,7 +35,7 @@ import reactor.core.publisher.Mono;
 
 /**
  * A member that publishes and writes all the time and keeps account of what comes. It is compiled with this version and runs
- * with the released one too, so it may use only what that one has.
+ * with the releases too, so it may use only what 0.1.0 has.
  *
  * <p>Accounts are {@code name=number} pairs. A stream is named by its topic, priority and publisher, and its number is the
  * last sequence that came or was announced as missing; {@code entries:} and a member's name stand for how many entries
@@ -69,7 +69,7 @@ final class RollingMember {
     /** Equal maps give equal numbers. */
     static final String CONTENT = "content";
 
-    /** How many lives of this version have been counted; only members of this version know. */
+    /** How many members have started. Members of 0.1.0 neither count nor report it. */
     static final String LIVES = "lives";
 
     /** How often a link took the place of another to the same member, or a further one was opened. */
@@ -165,7 +165,7 @@ final class RollingMember {
         }
     }
 
-    /** What the released version has not, in a class that is not loaded there. */
+    /** What 0.1.0 lacks, in a class that is not loaded there. */
     private static final class Later {
 
         static boolean isHere() {

@@ -13,18 +13,22 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Instances of the released version and of this one as one cluster, which publish and write all the time. Each process is a
+ * Instances of a released version and of this one as one cluster, which publish and write all the time. Each process is a
  * life with a name of its own.
  */
 @Timeout(240)
 class RollingUpgradeProcessTest {
 
-    /** The folder with the released version and what it needs; the build makes it. */
+    /** The property that names the folder with the jars of the latest release. The build creates the folder. */
     private static final String RELEASED = "grapevine.released.jars";
+
+    /** The same for release 0.1.0. */
+    private static final String OLDEST = "grapevine.oldest.jars";
 
     private static final Duration SETTLED = Duration.ofSeconds(60);
     private static final int MEMBERS = 3;
@@ -42,14 +46,37 @@ class RollingUpgradeProcessTest {
 
     @Test
     void membersAreReplacedOneByOneByThisVersionAndBackAndNobodyDiesAndNothingIsLostUntold() throws Exception {
-        String released = released();
+        upgradeAndRollBack(classPath(RELEASED), this::stop);
+        // Members of both versions increment the counter when they start.
+        RollingAccounts.awaitAllHave(Map.of(RollingMember.LIVES, 3L * MEMBERS + 1), cluster.members.values(), SETTLED);
+        assertAllHaveTheSameInTheEnd();
+        cluster.assertOnlyTheseDied();
+    }
+
+    @Test
+    @Tag("full")
+    void membersOfTheOldestReleaseAreReplacedByThisVersionAndBack() throws Exception {
+        upgradeAndRollBack(classPath(OLDEST), this::drainAndStop);
+        // Release 0.1.0 has kept a counter for which it has no type.
+        RollingAccounts.awaitAllHave(
+                Map.of(RollingMember.LIVES, MEMBERS + 1L), List.of(cluster.members.get("last0")), SETTLED);
+        assertAllHaveTheSameInTheEnd();
+        cluster.assertOnlyTheseDied();
+    }
+
+    private interface Shutdown {
+        void stop(String name) throws InterruptedException;
+    }
+
+    /** Upgrades all members, rolls them all back, and upgrades one again so that the cluster ends with both versions. */
+    private void upgradeAndRollBack(String released, Shutdown releasedShutdown) throws Exception {
         String current = System.getProperty("java.class.path");
         for (int i = 0; i < MEMBERS; i++) {
             launch(released, "released", i);
         }
         awaitTogether();
         for (int i = 0; i < MEMBERS; i++) {
-            stop("released" + i);
+            releasedShutdown.stop("released" + i);
             launch(current, "current", i);
             awaitTogether();
         }
@@ -58,14 +85,9 @@ class RollingUpgradeProcessTest {
             launch(released, "returned", i);
             awaitTogether();
         }
-        stop("returned0");
+        releasedShutdown.stop("returned0");
         launch(current, "last", 0);
         awaitTogether();
-        // The released version has kept a counter for which it has no type.
-        RollingAccounts.awaitAllHave(
-                Map.of(RollingMember.LIVES, MEMBERS + 1L), List.of(cluster.members.get("last0")), SETTLED);
-        assertAllHaveTheSameInTheEnd();
-        cluster.assertOnlyTheseDied();
     }
 
     private void launch(String classPath, String version, int place) throws IOException {
@@ -77,14 +99,14 @@ class RollingUpgradeProcessTest {
                 List.of());
     }
 
-    /**
-     * Stops a member amid its work; those that stay must get all that it published and wrote. One of the released version rests
-     * before, since it hands nothing over.
-     */
+    /** Release 0.1.0 hands nothing over when it stops, so the others must receive everything first. */
+    private void drainAndStop(String name) throws InterruptedException {
+        awaitAllHave(RollingAccounts.ask(cluster.members.get(name), RollingMember.REST));
+        stop(name);
+    }
+
+    /** Stops a member amid its work; those that stay must get all that it published and wrote. */
     private void stop(String name) throws InterruptedException {
-        if (!name.startsWith("current")) {
-            awaitAllHave(RollingAccounts.ask(cluster.members.get(name), RollingMember.REST));
-        }
         MemberProcess leaving = cluster.members.remove(name);
         Map<String, Long> published = RollingAccounts.ask(leaving, RollingMember.STOP);
         assertThat(leaving.endsWithin(SETTLED)).as("%s ends", name).isTrue();
@@ -94,7 +116,7 @@ class RollingUpgradeProcessTest {
     }
 
     /**
-     * Waits until everybody sees and hears everybody, and has what those wrote that have ended: the released version hands
+     * Waits until everybody sees and hears everybody, and has what those wrote that have ended: release 0.1.0 hands
      * nothing over when it stops, so the next may only go then.
      */
     private void awaitTogether() throws InterruptedException {
@@ -126,10 +148,10 @@ class RollingUpgradeProcessTest {
         RollingAccounts.awaitAllHave(numbers, cluster.members.values(), SETTLED);
     }
 
-    /** The class path of a member of the released version. */
-    private static String released() throws URISyntaxException {
-        String jars = System.getProperty(RELEASED, "");
-        assumeTrue(Files.exists(Path.of(jars, "grapevine.jar")), "The released version was not built: no " + RELEASED);
+    /** The class path of a member of a released version. */
+    private static String classPath(String property) throws URISyntaxException {
+        String jars = System.getProperty(property, "");
+        assumeTrue(Files.exists(Path.of(jars, "grapevine.jar")), "The released version was not built: no " + property);
         Path tests = Path.of(RollingMember.class
                 .getProtectionDomain()
                 .getCodeSource()
