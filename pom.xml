@@ -44,6 +44,11 @@
     <grapevine.tests.skip>${skipTests}</grapevine.tests.skip>
     <!-- The executions with a class path or JVM of their own; switched off when -Dtest names single tests. -->
     <grapevine.special-tests.skip>${grapevine.tests.skip}</grapevine.special-tests.skip>
+    <!-- The short run: no tests tagged "full", and fewer seeds (see TestScale). -Pfull and -Dtest lift both limits. -->
+    <grapevine.excluded-tags>full</grapevine.excluded-tags>
+    <grapevine.full>false</grapevine.full>
+    <!-- Test output goes to surefire-reports/*-output.txt. Failures and their stack traces stay on the console. -->
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- For a build inside this build, which must not compile again what stands in the build directory. -->
     <grapevine.main.skip>false</grapevine.main.skip>
     <!-- The samples are built together with the library, and only they are run. -->
@@ -572,9 +577,13 @@
           <skipTests>${grapevine.tests.skip}</skipTests>
           <trimStackTrace>false</trimStackTrace>
           <argLine>@{jacoco.agent} ${test.jvm}</argLine>
+          <excludedGroups>${grapevine.excluded-tags}</excludedGroups>
           <systemPropertyVariables>
+            <grapevine.full>${grapevine.full}</grapevine.full>
             <grapevine.released.jars>${grapevine.released.jars}</grapevine.released.jars>
             <grapevine.oldest.jars>${grapevine.oldest.jars}</grapevine.oldest.jars>
+            <!-- Otherwise every Spring web application waits two seconds when it closes. Nodes do not use this setting. -->
+            <reactor.netty.ioShutdownQuietPeriod>0</reactor.netty.ioShutdownQuietPeriod>
           </systemPropertyVariables>
           <excludes>
             <exclude>**/*BlockHoundTest.java</exclude>
@@ -999,6 +1008,14 @@
 
   <profiles>
     <profile>
+      <!-- mvn verify -Pfull: every test, with all seeds. -->
+      <id>full</id>
+      <properties>
+        <grapevine.excluded-tags/>
+        <grapevine.full>true</grapevine.full>
+      </properties>
+    </profile>
+    <profile>
       <!-- mvn -Pbench [-Dbench.args="Fanout -f 1"]: compiles src/jmh/java on top of the tests and runs it. -->
       <id>bench</id>
       <properties>
@@ -1230,6 +1247,9 @@
       </activation>
       <properties>
         <grapevine.special-tests.skip>true</grapevine.special-tests.skip>
+        <!-- A named test runs as it does with -Pfull. -->
+        <grapevine.excluded-tags/>
+        <grapevine.full>true</grapevine.full>
       </properties>
     </profile>
     <profile>

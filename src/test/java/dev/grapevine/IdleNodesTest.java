@@ -9,10 +9,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 
 /** What whole nodes hold over RSocket on loopback while nothing happens. */
+@Tag("full")
 class IdleNodesTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

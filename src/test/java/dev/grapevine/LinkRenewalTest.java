@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import reactor.core.publisher.Flux;
@@ -156,6 +157,7 @@ class LinkRenewalTest extends SecureNodes {
     }
 
     @Test
+    @Tag("full")
     void whoseAuthorityIsNotTrustedAnyMoreLosesItsLinks() {
         X509Bundle old = Certificates.authority("old");
         X509Bundle own = Certificates.signed(ROOT, "all");
@@ -178,6 +180,7 @@ class LinkRenewalTest extends SecureNodes {
     }
 
     @Test
+    @Tag("full")
     void filesThatCannotBeUsedAreWarnedOfOnceAndThoseFromBeforeStayInUse(@TempDir Path folder) throws IOException {
         try (Log log = new Log("dev.grapevine.transport.rsocket.TlsUpkeep", Level.INFO)) {
             Path certificate = folder.resolve("tls.crt");

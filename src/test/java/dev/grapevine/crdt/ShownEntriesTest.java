@@ -3,6 +3,7 @@ package dev.grapevine.crdt;
 import static dev.grapevine.crdt.TypedValue.FOR_EVER;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.TestScale;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.clock.Dot;
 import dev.grapevine.clock.HybridTimestamp;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.Test;
 /** What readers see of a typed store. */
 class ShownEntriesTest {
 
-    private static final int SEEDS = Integer.getInteger("grapevine.simulation.seeds", 500);
+    private static final int SEEDS = TestScale.seeds(500);
     private static final Bytes KEY = Bytes.utf8("k");
 
     private static Bytes value(String text, long timeToLive) {

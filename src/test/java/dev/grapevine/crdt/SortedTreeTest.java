@@ -2,6 +2,7 @@ package dev.grapevine.crdt;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.TestScale;
 import dev.grapevine.bytes.Bytes;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -16,7 +17,7 @@ class SortedTreeTest {
 
     @Test
     void everyVersionBehavesAsASortedMapAndStaysAsItWas() {
-        for (long seed = 0; seed < 100; seed++) {
+        for (long seed = 0; seed < TestScale.seeds(100); seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             SortedTree<Integer> tree = SortedTree.empty();
             TreeMap<Bytes, Integer> model = new TreeMap<>();
@@ -61,7 +62,7 @@ class SortedTreeTest {
 
     @Test
     void overRandomChangesTheTreeStaysBalancedAndItsSumIsThatOfItsEntries() {
-        for (long seed = 0; seed < 50; seed++) {
+        for (long seed = 0; seed < TestScale.seeds(50); seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             SortedTree<Integer> tree = SortedTree.summing(SortedTreeTest::hash);
             int keys = 1 + random.nextInt(300);
@@ -87,7 +88,7 @@ class SortedTreeTest {
                 return value % 10 == 0 ? Long.MAX_VALUE : value;
             }
         };
-        for (long seed = 0; seed < 50; seed++) {
+        for (long seed = 0; seed < TestScale.seeds(50); seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             SortedTree<Integer> tree = SortedTree.summing(measure);
             int keys = 1 + random.nextInt(300);
@@ -114,7 +115,7 @@ class SortedTreeTest {
 
     @Test
     void manyChangesAtOnceAreAsIfMadeOneByOne() {
-        for (long seed = 0; seed < 2000; seed++) {
+        for (long seed = 0; seed < TestScale.seeds(2000); seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             SortedTree<Integer> together = SortedTree.summing(SortedTreeTest::hash);
             SortedTree<Integer> oneByOne = together;
@@ -141,7 +142,7 @@ class SortedTreeTest {
 
     @Test
     void theChangesBetweenTwoVersionsAreTheKeysWhoseValuesDiffer() {
-        for (long seed = 0; seed < 200; seed++) {
+        for (long seed = 0; seed < TestScale.seeds(200); seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             SortedTree<Integer> before = SortedTree.empty();
             for (int step = 0; step < 500; step++) {

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -73,6 +74,7 @@ class KillAndStallProcessTest {
     }
 
     @Test
+    @Tag("full")
     void fiveThatStartAtOnceFindEachOtherAndSurvivorsKnowOneAndThenTwoKilledTogetherDeadAtOnce() throws Exception {
         cluster.launchAtOnce(5);
         String address = cluster.members.get("m3").address;
@@ -88,6 +90,7 @@ class KillAndStallProcessTest {
     }
 
     @Test
+    @Tag("full")
     void aProcessThatStandsStillForThreeSecondsIsNotRemovedAndRemovesNobody() throws Exception {
         cluster.launchAtOnce(3);
         ProcessCluster.stopFor(Duration.ofSeconds(3), cluster.members.get("m1"));
@@ -101,6 +104,7 @@ class KillAndStallProcessTest {
      * dead; what holds is that nobody else is, by anybody, and that it is back in the same life.
      */
     @Test
+    @Tag("full")
     void aProcessThatStandsStillForTenSecondsMayDieButRemovesNobodyAndIsBackInTheSameLife() throws Exception {
         cluster.launchAtOnce(5);
         MemberProcess stopped = cluster.members.get("m1");

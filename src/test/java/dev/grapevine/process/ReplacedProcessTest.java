@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -16,6 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * one reports ready, and nobody waits for its end. Every entry is there afterwards, and every write that was completed meanwhile.
  */
 @Timeout(300)
+@Tag("full")
 class ReplacedProcessTest {
 
     private static final int ENTRIES = 200_000;

@@ -14,12 +14,14 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Processes that publish and write all the time, and are replaced one by one until all have TLS, and back. */
 @Timeout(240)
+@Tag("full")
 class SecuringProcessTest {
 
     private static final Duration SETTLED = Duration.ofSeconds(60);

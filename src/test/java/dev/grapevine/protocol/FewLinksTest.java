@@ -2,6 +2,7 @@ package dev.grapevine.protocol;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.TestScale;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
@@ -14,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What membership promises where the links are few: many more members than a full mesh may have. */
@@ -67,6 +69,7 @@ class FewLinksTest {
     }
 
     @Test
+    @Tag("full")
     void allAgreeOverAFewLinksEachAndACrashOfFivePerCentIsKnownToAllInASecond() {
         long seed = 1;
         CoreNetwork network = converged(seed, MEMBERS);
@@ -92,7 +95,7 @@ class FewLinksTest {
 
     @Test
     void membersThatStartAtOnceShowAllLabelsInSeconds() {
-        for (long seed = 1; seed <= 3; seed++) {
+        for (long seed = 1; seed <= TestScale.seeds(3); seed++) {
             CoreNetwork network = new CoreNetwork(seed, SMALL_MESH);
             network.label(name -> Map.of("name", name));
             network.start(100, SEEDS);
@@ -107,8 +110,9 @@ class FewLinksTest {
     }
 
     @Test
+    @Tag("full")
     void membersThatStartOneAfterAnotherWhileTheMeshGivesWayToFewLinksAgreeSoon() {
-        for (long seed = 1; seed <= 2; seed++) {
+        for (long seed = 1; seed <= TestScale.seeds(2); seed++) {
             CoreNetwork network =
                     new CoreNetwork(seed, NodeSettings.DEFAULT.withOverlay(overlay -> overlay.withMaxPeers(150)));
             network.startWithin(Duration.ofSeconds(5), 300, SEEDS);
@@ -140,6 +144,7 @@ class FewLinksTest {
     }
 
     @Test
+    @Tag("full")
     void twoHalvesThatBuriedEachOtherMergeAfterTheHealThoughTheSeedsAreGone() {
         long seed = 3;
         CoreNetwork network = converged(seed, 120);
@@ -170,8 +175,9 @@ class FewLinksTest {
     }
 
     @Test
+    @Tag("full")
     void aSplitThatEndsWhileItIsFoundOutRemovesNobodyFromTheViewOfTheOwnSide() {
-        for (long seed = 1; seed <= 3; seed++) {
+        for (long seed = 1; seed <= TestScale.seeds(3); seed++) {
             CoreNetwork network = converged(seed, 120);
             List<Node> half = network.running().subList(0, 60);
             network.cut((a, b) -> half.contains(a) && !half.contains(b));

@@ -7,6 +7,7 @@ import dev.grapevine.protocol.WriteRace.Result;
 import dev.grapevine.protocol.frame.EpidemicFrame;
 import dev.grapevine.protocol.rumor.Strategy;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Writes to stores where links are few: epidemics bring them to nearly all soon, and anti-entropy to the rest. */
@@ -20,6 +21,7 @@ class WriteSpreadTest {
     }
 
     @Test
+    @Tag("full")
     void aWriteReachesNearlyAllMuchSoonerThanByAntiEntropyAloneAndIsNotSentOverAndOver() {
         Duration alone = mostOfFive(new WriteRace(MEMBERS, FEW_LINKS, false, 0, 1));
         for (String name : new String[] {"push-pull", "rumor-mongering"}) {

@@ -2,6 +2,7 @@ package dev.grapevine.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.TestScale;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.clock.Dot;
 import dev.grapevine.codec.Codecs;
@@ -31,7 +32,7 @@ import org.junit.jupiter.api.Test;
  */
 class DataTypeLawsTest {
 
-    private static final int SEEDS = Integer.getInteger("grapevine.simulation.seeds", 300);
+    private static final int SEEDS = TestScale.seeds(300);
     private static final List<String> ELEMENTS = List.of("a", "b", "c");
 
     /** A write as the rules speak of it: what it says, and of which others its member had heard. */

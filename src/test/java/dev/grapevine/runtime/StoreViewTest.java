@@ -2,6 +2,7 @@ package dev.grapevine.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.TestScale;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.clock.Dot;
 import dev.grapevine.clock.HybridTimestamp;
@@ -312,7 +313,7 @@ class StoreViewTest {
 
     @Test
     void howeverSlowEverySubscriberIsToldWhatLeadsToTheStoreAndNothingStaleOrTwice() {
-        for (int seed = 0; seed < 3_000; seed++) {
+        for (int seed = 0; seed < TestScale.seeds(3_000); seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             Core source = new Core();
             Map<String, Siblings> earlier = new HashMap<>();

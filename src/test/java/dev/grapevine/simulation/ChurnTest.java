@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.SortedMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A small part of {@code ChurnBenchmark}: members come and go for hours, and nothing grows. */
+@Tag("full")
 class ChurnTest {
 
     private static final int MEMBERS = 20;

@@ -15,7 +15,7 @@ class CoreSimulationTest {
     private static final Duration DEADLINE = Duration.ofSeconds(90);
 
     @Test
-    void aThousandSeedsKeepEveryPromise() {
+    void randomFaultSchedulesKeepEveryPromise() {
         Happened happened = new Happened();
         Seeds.run("CoreSimulationTest", 1000, seed -> {
             CoreSimulation simulation = run(seed);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.LogLines;
+import dev.grapevine.TestScale;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.codec.JsonCodec;
 import dev.grapevine.protocol.NodeSettings;
@@ -216,7 +217,7 @@ class DataTypesTest {
 
     @Test
     void anEntryIsHiddenByAllWhenItsTimeIsOverAlsoWithoutItsWriter() {
-        for (int members : List.of(1, 2, 10)) {
+        for (int members : List.of(1, 2, TestScale.size(3, 10))) {
             SimulatedCluster cluster = start(members);
             MapOptions<String> hour = MapOptions.<String>defaults().withTimeToLive(Duration.ofHours(1));
             List<ReplicatedMap<String, String>> maps = IntStream.range(0, members)

@@ -2,6 +2,7 @@ package dev.grapevine.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.TestScale;
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.protocol.step.ProtocolEvent;
@@ -19,7 +20,7 @@ class FewLinksTopicsTest {
 
     @Test
     void everyMemberIsGivenAllInOrderWithoutGapsThoughATenthOfFramesIsLostAndATenthOfMembersDies() {
-        for (long seed = 1; seed <= 2; seed++) {
+        for (long seed = 1; seed <= TestScale.seeds(2); seed++) {
             Map<ProtocolEvent, Long> noted = new EnumMap<>(ProtocolEvent.class);
             SimulatedCluster cluster = SimulatedCluster.builder()
                     .members(MEMBERS)

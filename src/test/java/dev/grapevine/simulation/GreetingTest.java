@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -47,6 +48,7 @@ class GreetingTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("full")
     void soItIsWhereEachMemberHasLinksToAFew(Kind kind) {
         Seeds.run("GreetingTest", 1, seed -> greet(kind, 30, FEW_LINKS, seed));
     }
@@ -59,6 +61,7 @@ class GreetingTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("full")
     void soItDoesWhereEachMemberHasLinksToAFew(Kind kind) {
         Seeds.run("GreetingTest", 1, seed -> afterSplit(kind, 30, FEW_LINKS, seed));
     }

@@ -2,9 +2,11 @@ package dev.grapevine.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.TestScale;
 import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.simulation.JoinStorm.Result;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -18,6 +20,7 @@ class JoinStormTest {
     private static final int RAPID = 4;
 
     @Test
+    @Tag("full")
     void twoHundredThatStartAtOnceSeeNoMoreSizesThanRapidsAndAgreeWithinTwoSeconds() {
         Result result = JoinStorm.run(200, Duration.ZERO, QUIET, 1);
         assertThat(result.distinctSizes()).isLessThanOrEqualTo(RAPID);
@@ -27,7 +30,7 @@ class JoinStormTest {
 
     @Test
     void fiftyThatStartWithinFiveSecondsSeeFewSizesToo() {
-        for (long seed = 1; seed <= 4; seed++) {
+        for (long seed = 1; seed <= TestScale.seeds(4); seed++) {
             Result result = JoinStorm.run(50, Duration.ofSeconds(5), QUIET, seed);
             assertThat(result.mostSizes()).as("seed %d", seed).isLessThanOrEqualTo(8);
             assertThat(result.meanSizes()).as("seed %d", seed).isLessThan(5);

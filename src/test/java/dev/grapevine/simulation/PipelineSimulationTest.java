@@ -26,7 +26,7 @@ class PipelineSimulationTest {
     private static final Duration LONG_PAUSE = Duration.ofMillis(300);
 
     @Test
-    void aHundredSeedsOfSevenMembersKeepEveryPromise() {
+    void randomFaultSchedulesOfSevenMembersKeepEveryPromise() {
         Happened happened = new Happened();
         Seeds.run("PipelineSimulationTest", 100, seed -> {
             Map<ProtocolEvent, Long> noted = new EnumMap<>(ProtocolEvent.class);

@@ -11,9 +11,11 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** More whole nodes than a full mesh may have; {@code ScaleBenchmark} does the same with 1,000. */
+@Tag("full")
 class ScaleTest {
 
     private static final int MEMBERS = 300;

@@ -1,5 +1,6 @@
 package dev.grapevine.simulation;
 
+import dev.grapevine.TestScale;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -26,7 +27,7 @@ final class Seeds {
     static void run(String test, int count, LongConsumer run) {
         Long only = Long.getLong("grapevine.simulation.seed");
         long first = only == null ? 1 : only;
-        long end = only == null ? first + Integer.getInteger("grapevine.simulation.seeds", count) : first + 1;
+        long end = only == null ? first + TestScale.seeds(count) : first + 1;
         AtomicLong next = new AtomicLong(first);
         List<Throwable> failures = Collections.synchronizedList(new ArrayList<>());
         ExecutorService threads = Executors.newFixedThreadPool(THREADS);

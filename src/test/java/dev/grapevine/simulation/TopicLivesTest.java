@@ -1,5 +1,6 @@
 package dev.grapevine.simulation;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -21,6 +22,7 @@ class TopicLivesTest {
     /** Each of these once lost messages in silence. */
     @ParameterizedTest
     @CsvSource({"FEW_LINKS, 54", "FEW_LINKS, 56", "FEW_LINKS, 88", "SPLITS, 31"})
+    @Tag("full")
     void soItIsWhereMembersGoOverToFewLinksOrBackAndWhereTheyStopWhileCutOff(TopicLives.Kind kind, long seed) {
         play(kind, seed);
     }

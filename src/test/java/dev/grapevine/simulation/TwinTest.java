@@ -2,6 +2,7 @@ package dev.grapevine.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.TestScale;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.NodeSettings;
@@ -36,7 +37,7 @@ class TwinTest {
 
     @Test
     void theOneWithTheLowerAddressIsAMemberTheOtherIsToldThatItsPlaceIsTakenAndNothingOscillates() {
-        for (long seed = 1; seed <= 20; seed++) {
+        for (long seed = 1; seed <= TestScale.seeds(20); seed++) {
             others.clear();
             seeds.clear();
             SimulationContext context = new SimulationContext(

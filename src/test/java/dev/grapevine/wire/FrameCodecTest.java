@@ -3,6 +3,7 @@ package dev.grapevine.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.grapevine.TestScale;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
@@ -30,7 +31,7 @@ class FrameCodecTest {
 
     @Test
     void everyFrameComesBackAsItWas() {
-        for (long seed = 1; seed <= 2000; seed++) {
+        for (long seed = 1; seed <= TestScale.seeds(2000); seed++) {
             List<Frame> frames = new RandomFrames(seed).oneOfEach();
             ByteBuf wire = codec.encode(frames, PooledByteBufAllocator.DEFAULT);
             Decoded decoded = codec.decode(wire);
@@ -42,7 +43,7 @@ class FrameCodecTest {
 
     @Test
     void aFrameTakesNoMoreBytesThanItsSizeSays() {
-        for (long seed = 1; seed <= 2000; seed++) {
+        for (long seed = 1; seed <= TestScale.seeds(2000); seed++) {
             for (Frame frame : new RandomFrames(seed).oneOfEach()) {
                 ByteBuf wire = codec.encode(List.of(frame), UnpooledByteBufAllocator.DEFAULT);
                 assertThat(wire.readableBytes() - 1)

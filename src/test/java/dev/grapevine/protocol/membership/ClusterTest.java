@@ -2,6 +2,7 @@ package dev.grapevine.protocol.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.TestScale;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.protocol.membership.ClusterHarness.Node;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.Test;
 /** What the two cores promise together, each over many seeds; a failure names its seed. */
 class ClusterTest {
 
-    private static final int SEEDS = 200;
+    private static final int SEEDS = TestScale.seeds(200);
 
     private static int size(long seed) {
         return 3 + (int) (seed % 5);

@@ -3,6 +3,7 @@ package dev.grapevine.protocol.membership;
 import static dev.grapevine.protocol.membership.ClusterHarness.address;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.TestScale;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.membership.ClusterHarness.Change;
@@ -72,7 +73,7 @@ class GhostTest {
     @Test
     void whoDiedWithThoseWhoWereCutOffIsHeardOfOnceMoreAtMostAndFoundOutAtOnce() {
         long admissions = 0;
-        for (long seed = 1; seed <= 20; seed++) {
+        for (long seed = 1; seed <= TestScale.seeds(20); seed++) {
             ClusterHarness cluster = cluster(seed);
             List<Node> nodes = cluster.startAll(7);
             cluster.run(Duration.ofSeconds(5));
@@ -102,7 +103,7 @@ class GhostTest {
     @Test
     void whoStoodStillWhileAnotherDiedAndWasForgottenBringsItBackForNobody() {
         long admissions = 0;
-        for (long seed = 1; seed <= 20; seed++) {
+        for (long seed = 1; seed <= TestScale.seeds(20); seed++) {
             ClusterHarness cluster = cluster(seed);
             List<Node> nodes = cluster.startAll(6);
             cluster.run(Duration.ofSeconds(5));
@@ -126,7 +127,7 @@ class GhostTest {
 
     @Test
     void whoLeftWhileAnotherStoodStillIsNotBroughtBackEither() {
-        for (long seed = 1; seed <= 20; seed++) {
+        for (long seed = 1; seed <= TestScale.seeds(20); seed++) {
             ClusterHarness cluster = cluster(seed);
             List<Node> nodes = cluster.startAll(6);
             cluster.run(Duration.ofSeconds(5));
@@ -170,7 +171,7 @@ class GhostTest {
 
     @Test
     void aSplitThatLastsLongerThanAnyMemoryEndsByTheSeedsOfEitherSide() {
-        for (long seed = 1; seed <= 20; seed++) {
+        for (long seed = 1; seed <= TestScale.seeds(20); seed++) {
             ClusterHarness cluster = cluster(seed);
             List<Node> nodes = new ArrayList<>();
             for (int i = 1; i <= 6; i++) {

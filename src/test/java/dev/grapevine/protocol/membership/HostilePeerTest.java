@@ -2,6 +2,7 @@ package dev.grapevine.protocol.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.TestScale;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
@@ -26,7 +27,7 @@ class HostilePeerTest {
 
     @Test
     void nobodyWhomTheHonestReachIsRemovedAndNothingIsLeftWhenTheLiarIsGone() {
-        for (long seed = 0; seed < Integer.getInteger("grapevine.simulation.seeds", SEEDS); seed++) {
+        for (long seed = 0; seed < TestScale.seeds(SEEDS); seed++) {
             run(seed);
         }
     }

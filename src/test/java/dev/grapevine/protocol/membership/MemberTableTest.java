@@ -2,6 +2,7 @@ package dev.grapevine.protocol.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.TestScale;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 class MemberTableTest {
 
-    private static final int SEEDS = 100;
+    private static final int SEEDS = TestScale.seeds(100);
 
     private static Member member(int number, long epoch) {
         Origin origin = new Origin(new MemberId(number * 31L, number), epoch);

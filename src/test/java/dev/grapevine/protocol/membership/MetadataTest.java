@@ -7,6 +7,7 @@ import static dev.grapevine.protocol.membership.SwimScript.send;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.grapevine.TestScale;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.protocol.frame.Lane;
@@ -274,7 +275,7 @@ class MetadataTest {
 
     @Test
     void allMembersShowTheSameLabelsInTheEndHoweverMuchIsLost() {
-        for (long seed = 0; seed < 100; seed++) {
+        for (long seed = 0; seed < TestScale.seeds(100); seed++) {
             ClusterHarness cluster = new ClusterHarness(seed);
             int n = 3 + (int) (seed % 6);
             cluster.startAll(n);

@@ -2,10 +2,12 @@ package dev.grapevine.protocol.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.TestScale;
 import dev.grapevine.protocol.membership.RumorRace.News;
 import dev.grapevine.protocol.membership.RumorRace.Result;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -43,6 +45,7 @@ class RumorSpreadTest {
     }
 
     @Test
+    @Tag("full")
     void ofAThousandInARandomGraphAllHearAsSoonAsByPushPull() {
         RumorRace race = new RumorRace(1_000, 10, true, 1);
         for (double loss : new double[] {0, 0.1}) {
@@ -60,7 +63,7 @@ class RumorSpreadTest {
 
     @Test
     void aDeathReachesAllLongBeforeTheNextGossipInAFullMeshAsInARandomGraph() {
-        for (long seed = 0; seed < 5; seed++) {
+        for (long seed = 0; seed < TestScale.seeds(5); seed++) {
             for (int degree : new int[] {99, 10}) {
                 RumorRace race = new RumorRace(100, degree, false, seed);
                 assertThat(race.run(News.DEATH, 0).rounds())
@@ -72,7 +75,7 @@ class RumorSpreadTest {
 
     @Test
     void withATenthOfTheFramesLostNobodyMissesIt() {
-        for (long seed = 0; seed < 20; seed++) {
+        for (long seed = 0; seed < TestScale.seeds(20); seed++) {
             RumorRace race = new RumorRace(64, 8, false, seed);
             for (News news : News.values()) {
                 assertThat(race.run(news, 0.1).rounds()).as("seed %d", seed).isBetween(0.0, 10.0);

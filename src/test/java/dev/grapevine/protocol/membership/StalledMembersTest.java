@@ -2,11 +2,13 @@ package dev.grapevine.protocol.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.TestScale;
 import dev.grapevine.protocol.membership.StalledMembers.Anomaly;
 import dev.grapevine.protocol.membership.StalledMembers.Outcome;
 import dev.grapevine.protocol.membership.StalledMembers.Watch;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -34,8 +36,9 @@ class StalledMembersTest {
     }
 
     @Test
+    @Tag("full")
     void whereSendsAndReceivesBlockFewOfPlainSwimsFalsePositivesAreLeftAndDetectionTakesHalfAsLong() {
-        for (long seed = 1; seed <= 2; seed++) {
+        for (long seed = 1; seed <= TestScale.seeds(2); seed++) {
             Outcome plain = run(Watch.PLAIN_SWIM, Anomaly.IO, seed);
             Outcome ours = run(Watch.GRAPEVINE, Anomaly.IO, seed);
             assertThat(plain.atHealthy()).as("seed %d", seed).isGreaterThan(1_000);
@@ -52,7 +55,7 @@ class StalledMembersTest {
 
     @Test
     void whereProcessesStandStillNobodyHealthyIsRemoved() {
-        for (long seed = 1; seed <= 2; seed++) {
+        for (long seed = 1; seed <= TestScale.seeds(2); seed++) {
             Outcome ours = run(Watch.GRAPEVINE, Anomaly.PROCESS, seed);
             assertThat(ours.falsePositives()).as("seed %d", seed).isZero();
             assertThat(ours.disseminations()).as("seed %d", seed).hasSize(16);

@@ -2,6 +2,7 @@ package dev.grapevine.protocol.overlay;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.TestScale;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -21,7 +22,7 @@ class OverlaySimulationTest {
 
     @Test
     void whoJoinedOneByOneIsOneRandomGraphOfDegreeFiveAfterTenShuffles() {
-        for (long seed = 1; seed <= 3; seed++) {
+        for (long seed = 1; seed <= TestScale.seeds(3); seed++) {
             OverlayShape shape = new OverlayShape(settled(seed, false));
             assertThat(shape.oneSided()).as("seed %d", seed).isZero();
             assertThat(shape.connected()).as("seed %d", seed).isEqualTo(1);
@@ -36,7 +37,7 @@ class OverlaySimulationTest {
     @Test
     void itHealsFromFailuresOfUpToFourInFiveWithinTwoCyclesWithoutAWordFromMembership() {
         for (double share : new double[] {0.1, 0.5, 0.8}) {
-            for (long seed = 1; seed <= 2; seed++) {
+            for (long seed = 1; seed <= TestScale.seeds(2); seed++) {
                 SimulatedOverlay overlay = settled(seed, false);
                 overlay.fail(overlay.drawAlive(share));
                 overlay.cycle();

@@ -2,6 +2,7 @@ package dev.grapevine.protocol.stores;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.TestScale;
 import dev.grapevine.protocol.antientropy.AntiEntropySettings;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
@@ -13,7 +14,7 @@ import org.junit.jupiter.api.Test;
 /** Whole clusters of cores whose stores name few origins, over many seeds; a failure names the seed. */
 class ForgettingNetworkTest {
 
-    private static final int SEEDS = Integer.getInteger("seeds", 5);
+    private static final int SEEDS = TestScale.seeds(5);
     private static final int RESTARTS = Integer.getInteger("restarts", 120);
     private static final Forgetting.Limits FEW = new Forgetting.Limits(24, 12);
 

@@ -2,6 +2,7 @@ package dev.grapevine.protocol.stores;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.TestScale;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -11,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class ForgettingTest {
 
-    private static final int SEEDS = Integer.getInteger("seeds", 20);
+    private static final int SEEDS = TestScale.seeds(20);
 
     /** Writes are lost on the way, members restart all the time, and one may be cut off, alone or with others. */
     @Test

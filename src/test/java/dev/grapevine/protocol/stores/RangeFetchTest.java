@@ -5,6 +5,7 @@ import static dev.grapevine.protocol.stores.Fixture.SELF;
 import static dev.grapevine.protocol.stores.Fixture.member;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.TestScale;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.crdt.DotMap;
 import dev.grapevine.crdt.Sibling;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** One state is made out of another by comparing ranges of keys. */
@@ -21,7 +23,7 @@ class RangeFetchTest {
 
     @Test
     void whateverTwoStatesHoldTheResultIsThatOfThePeer() {
-        int seeds = Integer.getInteger("seeds", 300);
+        int seeds = TestScale.seeds(300);
         for (long seed = 0; seed < seeds; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             int size = 1 << random.nextInt(15);
@@ -43,6 +45,7 @@ class RangeFetchTest {
     }
 
     @Test
+    @Tag("full")
     void aThousandScatteredDifferencesCostLessThanAMegabyteAndEightRoundTrips() {
         ComparedStates states = ComparedStates.equal(200_000, new SplittableRandom(5));
         states.differ(1000);

@@ -2,6 +2,7 @@ package dev.grapevine.protocol.stores;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.TestScale;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
 import java.util.SplittableRandom;
@@ -32,7 +33,7 @@ class RangeNetworkTest {
     @ValueSource(ints = {2, 3, 10})
     void afterASplitBeyondTheLogAllAreEqualAgainWhileWritesGoOnAndFramesAreLost(int members) {
         int compared = 0;
-        for (long seed = 0; seed < Integer.getInteger("seeds", 5); seed++) {
+        for (long seed = 0; seed < TestScale.seeds(5); seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             CoreNetwork net = filled(members, random);
             int side = 1 + random.nextInt(members - 1);

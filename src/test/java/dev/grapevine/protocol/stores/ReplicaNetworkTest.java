@@ -2,6 +2,7 @@ package dev.grapevine.protocol.stores;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.TestScale;
 import dev.grapevine.protocol.antientropy.AntiEntropySettings;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
@@ -17,31 +18,31 @@ class ReplicaNetworkTest {
     @Test
     void afterLossDuplicationReorderingPartitionsAndRestartsAllReplicasAreEqualByTheDeadline() {
         long transfers = 0;
-        for (long seed = 0; seed < 400; seed++) {
+        for (long seed = 0; seed < TestScale.seeds(400); seed++) {
             transfers += heals(seed, AntiEntropySettings.DEFAULT);
         }
-        assertThat(transfers).isLessThan(400);
+        assertThat(transfers).isLessThan(TestScale.seeds(400));
     }
 
     @Test
     void logsTooSmallForTheOutageMakeStateTransfersThatEndTheSame() {
         long transfers = 0;
-        for (long seed = 1000; seed < 1100; seed++) {
+        for (long seed = 1000; seed < 1000 + TestScale.seeds(100); seed++) {
             transfers += heals(seed, Fixture.settings(600, 300, 100, 10));
         }
-        assertThat(transfers).isGreaterThan(100);
+        assertThat(transfers).isGreaterThan(TestScale.seeds(100));
     }
 
     @Test
     void aSmallCloudRejectsAndStillConverges() {
-        for (long seed = 2000; seed < 2050; seed++) {
+        for (long seed = 2000; seed < 2000 + TestScale.seeds(50); seed++) {
             heals(seed, Fixture.settings(1 << 20, 1000, 2, 10));
         }
     }
 
     @Test
     void storesThatForgetMembersInTheMidstOfItConvergeTheSame() {
-        for (long seed = 3000; seed < 3000 + Integer.getInteger("seeds", 100); seed++) {
+        for (long seed = 3000; seed < 3000 + TestScale.seeds(100); seed++) {
             heals(seed, AntiEntropySettings.DEFAULT, new Forgetting.Limits(6, 3));
         }
     }

@@ -2,8 +2,10 @@ package dev.grapevine.protocol.topics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.TestScale;
 import dev.grapevine.protocol.overlay.ViewSettings;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -32,7 +34,7 @@ class BroadcastTreeTest {
     @Test
     void aSteadyTreeGivesEveryMemberEachMessageOnceWhetherOneOrSeveralPublish() {
         for (int publishers : new int[] {1, 5}) {
-            for (long seed = 1; seed <= 2; seed++) {
+            for (long seed = 1; seed <= TestScale.seeds(2); seed++) {
                 TreeCosts.Cost cost = steady(simulation(seed, Distances.MIXED), publishers, 10);
                 assertThat(cost.delivered()).as("seed %d", seed).isEqualTo(1);
                 assertThat(cost.copiesPerDelivery()).as("seed %d", seed).isLessThanOrEqualTo(1.05);
@@ -43,6 +45,7 @@ class BroadcastTreeTest {
     }
 
     @Test
+    @Tag("full")
     void severalHotPublishersDoNotBreakEachOthersTrees() {
         TreeCosts.Cost cost = steady(simulation(1, Distances.MIXED), 5, 100);
         assertThat(cost.delivered()).isEqualTo(1);
@@ -52,7 +55,7 @@ class BroadcastTreeTest {
 
     @Test
     void betweenRegionsMessagesTakeTheShorterWaysOnceTheLinksAreMeasured() {
-        for (long seed = 1; seed <= 2; seed++) {
+        for (long seed = 1; seed <= TestScale.seeds(2); seed++) {
             TreeCosts.Cost cost = steady(simulation(seed, Distances.REGIONS), 3, 10);
             TreeSimulation blind =
                     new TreeSimulation(seed, MEMBERS, ViewSettings.DEFAULT.activeView(), Distances.REGIONS, false);
@@ -65,7 +68,7 @@ class BroadcastTreeTest {
 
     @Test
     void largeMessagesComeToEveryMemberOnceEvenWhileTheTreeForms() {
-        for (long seed = 1; seed <= 2; seed++) {
+        for (long seed = 1; seed <= TestScale.seeds(2); seed++) {
             TreeSimulation simulation = new TreeSimulation(seed, 80, 5, Distances.MIXED);
             simulation.publishLarge(200_000);
             simulation.publish(3, 2, 2);
@@ -77,7 +80,7 @@ class BroadcastTreeTest {
 
     @Test
     void membersThatComeAndGoMakeNobodyMissAMessage() {
-        for (long seed = 1; seed <= 2; seed++) {
+        for (long seed = 1; seed <= TestScale.seeds(2); seed++) {
             TreeSimulation simulation = simulation(seed, Distances.MIXED);
             simulation.publish(3, 10, 2);
             simulation.countAnew();
@@ -94,7 +97,7 @@ class BroadcastTreeTest {
 
     @Test
     void afterFourFifthsHaveDiedAtOnceTheOthersAreGivenAlmostAllWithinTwoCyclesAndThenAll() {
-        for (long seed = 1; seed <= 3; seed++) {
+        for (long seed = 1; seed <= TestScale.seeds(3); seed++) {
             TreeSimulation simulation = simulation(seed, Distances.MIXED);
             simulation.publish(3, 10, 2);
             simulation.countAnew();

@@ -2,6 +2,7 @@ package dev.grapevine.protocol.topics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.TestScale;
 import dev.grapevine.protocol.frame.StreamName;
 import java.util.ArrayList;
 import java.util.List;
@@ -10,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class CausalPropertyTest {
 
-    private static final int SEEDS = Integer.getInteger("grapevine.simulation.seeds", 50);
+    private static final int SEEDS = TestScale.seeds(50);
     private static final long FIRST = Long.getLong("grapevine.simulation.seed", 1);
     private static final String CHAT = StreamName.causal("chat");
 

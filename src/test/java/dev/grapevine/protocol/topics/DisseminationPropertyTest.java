@@ -2,6 +2,7 @@ package dev.grapevine.protocol.topics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.TestScale;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
 import java.util.EnumMap;
@@ -74,7 +75,7 @@ class DisseminationPropertyTest {
     private void forEachSeed(int count, LongConsumer run) {
         Long only = Long.getLong("grapevine.simulation.seed");
         long first = only == null ? 1 : only;
-        long last = only == null ? Integer.getInteger("grapevine.simulation.seeds", count) : only;
+        long last = only == null ? TestScale.seeds(count) : only;
         for (long seed = first; seed <= last; seed++) {
             try {
                 run.accept(seed);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.within;
 import dev.grapevine.protocol.rumor.StopRule;
 import dev.grapevine.protocol.rumor.Strategy;
 import org.assertj.core.api.SoftAssertions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -17,6 +18,7 @@ class EpidemicTest {
     private static final double BAND = 3;
 
     @Test
+    @Tag("full")
     void rumorMongeringLeavesTellsAndLastsAsInTheTablesOfDemers() {
         SoftAssertions softly = new SoftAssertions();
         for (DemersTable.Row row : DemersTable.ROWS) {
@@ -45,6 +47,7 @@ class EpidemicTest {
     }
 
     @Test
+    @Tag("full")
     void aSimpleEpidemicReachesAllInTheRoundsThatItTakes() {
         SoftAssertions softly = new SoftAssertions();
         for (RoundsTable.Row row : RoundsTable.ROWS) {
