@@ -69,6 +69,9 @@
     <!-- What it counts makes simulations slower by a third: -Djacoco.skip=false for the report. -->
     <jacoco.skip>true</jacoco.skip>
     <jacoco.agent/>
+    <errorprone.disabled>-Xep:MissingSummary:OFF -Xep:InvalidBlockTag:OFF -Xep:EqualsGetClass:OFF -Xep:StringSplitter:OFF -Xep:AnnotateFormatMethod:OFF -Xep:InlineMeSuggester:OFF -Xep:UnnecessaryParentheses:OFF -Xep:EmptyBlockTag:OFF -Xep:EscapedEntity:OFF</errorprone.disabled>
+    <!-- .ci/lint-tests overrides this to enable the warnings for new test files. -->
+    <errorprone.tests>-XepDisableAllWarnings</errorprone.tests>
     <javadoc.doclint>all</javadoc.doclint>
     <!-- Without C2, which takes a second core to compile what runs for seconds only. -->
     <test.jvm>-Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC --enable-native-access=ALL-UNNAMED</test.jvm>
@@ -461,7 +464,7 @@
                 <arg>-Werror</arg>
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=dev.grapevine -XepOpt:NullAway:CheckOptionalEmptiness=true -Xep:MissingSummary:OFF -Xep:InvalidBlockTag:OFF -Xep:EqualsGetClass:OFF -Xep:StringSplitter:OFF -Xep:AnnotateFormatMethod:OFF -Xep:InlineMeSuggester:OFF -Xep:UnnecessaryParentheses:OFF -Xep:EmptyBlockTag:OFF -Xep:EscapedEntity:OFF</arg>
+                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=dev.grapevine -XepOpt:NullAway:CheckOptionalEmptiness=true ${errorprone.disabled}</arg>
               </compilerArgs>
             </configuration>
           </execution>
@@ -471,7 +474,7 @@
               <compilerArgs>
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-Xplugin:ErrorProne -XepDisableAllWarnings -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:MissingOverride:ERROR</arg>
+                <arg>-Xplugin:ErrorProne ${errorprone.tests} ${errorprone.disabled} -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:MissingOverride:ERROR</arg>
               </compilerArgs>
             </configuration>
           </execution>
