@@ -224,10 +224,26 @@ public record GrapevineProperties(
      *
      * @param maxPayload Longest encoded message, at most 64MB; a longer one fails where it is published, and so does one longer than what is retained.
      * @param retained How much an instance retains of what it published, over all topics, to repair losses of others.
+     * @param backlog Heap for messages that wait for subscribers, over all topics; at least 1MB. By default an eighth of the maximum heap.
      */
     public record Topics(
             @DefaultValue("4MB") DataSize maxPayload,
-            @DefaultValue("16MB") DataSize retained) {
+            @DefaultValue("16MB") DataSize retained,
+            @Nullable DataSize backlog) {
+
+        /** Binds all properties. */
+        @ConstructorBinding
+        public Topics {}
+
+        /**
+         * Creates limits with the default backlog budget.
+         *
+         * @param maxPayload see {@link #maxPayload()}
+         * @param retained see {@link #retained()}
+         */
+        public Topics(DataSize maxPayload, DataSize retained) {
+            this(maxPayload, retained, null);
+        }
 
         /** Two of the longest messages that go as one have to fit into a frame. */
         DisseminationSettings toSettings(int mostBytes) {

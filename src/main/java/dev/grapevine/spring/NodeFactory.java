@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
 import org.springframework.core.env.Environment;
+import org.springframework.util.unit.DataSize;
 
 /** Builds a node from properties. What is wrong is said under the property's name, before anything is begun. */
 final class NodeFactory {
@@ -44,6 +45,10 @@ final class NodeFactory {
         builder.links(properties.links().toLimits())
                 .settings(properties.toSettings())
                 .tls(tls);
+        DataSize backlog = properties.topics().backlog();
+        if (backlog != null) {
+            Checks.valid("grapevine.topics.backlog", backlog, () -> builder.backlogBytes(backlog.toBytes()));
+        }
         describe(builder);
         seek(builder, Written.list(seeds), seedProvider);
         customizers.forEach(customizer -> customizer.customize(builder));

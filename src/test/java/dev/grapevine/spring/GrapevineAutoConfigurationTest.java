@@ -96,6 +96,7 @@ class GrapevineAutoConfigurationTest {
         "grapevine.topics.max-payload, 3GB, at most",
         "grapevine.topics.max-payload, 65MB, at most 67108864",
         "grapevine.topics.retained, 0B, at least 1 byte",
+        "grapevine.topics.backlog, 64KB, at least 1048576",
         "grapevine.maps.max-entry, 1MB, at most 524288",
         "grapevine.maps.max-maps, 0, at least 1",
         "grapevine.maps.ready-timeout, 0s, must be positive",

@@ -1,6 +1,7 @@
 package dev.grapevine.spring.event;
 
 import dev.grapevine.spring.GrapevineAutoConfiguration;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -35,8 +36,26 @@ class EventSupport {
         CustomizableThreadFactory daemons = new CustomizableThreadFactory("grapevine-events-");
         daemons.setDaemon(true);
         ThreadPoolExecutor threads = new ThreadPoolExecutor(
-                0, MAX_THREADS, IDLE_SECONDS, TimeUnit.SECONDS, new SynchronousQueue<>(), daemons);
+                0,
+                MAX_THREADS,
+                IDLE_SECONDS,
+                TimeUnit.SECONDS,
+                new SynchronousQueue<>(),
+                daemons,
+                EventSupport::awaitThread);
         return Schedulers.fromExecutorService(threads);
+    }
+
+    /** In a burst, threads whose listeners have returned may not be back in the pool yet. */
+    private static void awaitThread(Runnable task, ThreadPoolExecutor pool) {
+        try {
+            if (!pool.isShutdown() && pool.getQueue().offer(task, 1, TimeUnit.SECONDS)) {
+                return;
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        throw new RejectedExecutionException("Listeners hold all event threads");
     }
 
     /** As the node's own meters. */

@@ -11,11 +11,9 @@ import dev.grapevine.topic.AcknowledgeOptions;
 import dev.grapevine.topic.Acknowledgeable;
 import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Message;
+import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.Objects;
-import java.util.Queue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -28,7 +26,7 @@ import reactor.core.scheduler.Scheduler;
  * A topic by which instances tell each other Spring's events. Listeners are called for one event after the other, on threads of their
  * own, from when the node is bound until it stops.
  *
- * <p>Events wait in the subscriber's buffer, which is bounded. Listeners that take longer than {@link #PATIENCE} go on, and the next event
+ * <p>Events wait in the node's backlog, which is bounded. Listeners that take longer than {@link #PATIENCE} go on, and the next event
  * does not wait for them; once they hold all threads each event is given up when it has waited as long.
  */
 final class EventTopic implements SmartLifecycle {
@@ -59,9 +57,6 @@ final class EventTopic implements SmartLifecycle {
             .withTimeout(PATIENCE)
             .withRedelivery(Duration.ZERO, 1, Duration.ZERO);
 
-    /** Most events that wait until this instance has met the others. */
-    private static final int MAX_EARLY = 1024;
-
     /** Listeners at work. */
     private record Call(Thread thread, CountDownLatch done) {}
 
@@ -71,11 +66,8 @@ final class EventTopic implements SmartLifecycle {
     private final boolean echo;
     private final Reader reader;
     private final EventCounts counts = new EventCounts();
-    /** What was published before this instance met the others, who would not hear it; guarded by itself. */
-    private final Queue<EventFrame> early = new ArrayDeque<>();
+    private final EventSender sender = new EventSender(counts);
 
-    private volatile boolean met;
-    private volatile @Nullable Topic<Bytes> topic;
     private volatile @Nullable Disposable subscription;
     private volatile @Nullable Call latest;
 
@@ -95,37 +87,7 @@ final class EventTopic implements SmartLifecycle {
 
     /** Tells the others, without waiting; those that were here before, if the application is still about to start. */
     void send(EventFrame event) {
-        if (!met) {
-            synchronized (early) {
-                if (!met) {
-                    if (early.size() < MAX_EARLY) {
-                        early.add(event);
-                    } else {
-                        counts.trouble(Outcome.NOT_SENT, 1, "Too many events before the node was ready", null);
-                    }
-                    return;
-                }
-            }
-        }
-        publish(event);
-    }
-
-    private void sendEarly() {
-        synchronized (early) {
-            early.forEach(this::publish);
-            early.clear();
-            met = true;
-        }
-    }
-
-    private void publish(EventFrame event) {
-        Objects.requireNonNull(topic, "not started")
-                .publish(event.encode())
-                .subscribe(
-                        nothing -> {},
-                        failure -> counts.trouble(
-                                Outcome.NOT_SENT, 1, "An event '" + event.name() + "' was not sent", failure),
-                        () -> counts.add(Outcome.SENT));
+        sender.send(event);
     }
 
     String name() {
@@ -152,12 +114,17 @@ final class EventTopic implements SmartLifecycle {
         if (reader == NOBODY || Mocks.isMock(grapevine)) {
             return;
         }
-        Origin self = grapevine.self().origin();
+
         Topic<Bytes> opened = grapevine.topic(name, Codecs.bytes());
-        topic = opened;
-        met = false;
-        grapevine.ready().onErrorComplete().doFinally(end -> sendEarly()).subscribe();
-        subscription = opened.acknowledgeable(ONE_BY_ONE).subscribe(given -> next(given, self));
+        sender.publishTo(null);
+        grapevine
+                .ready()
+                .onErrorComplete()
+                .doFinally(end -> sender.publishTo(opened))
+                .subscribe();
+        subscription = opened.with(SubscriberOptions.DEFAULT.withOwnMessages(echo))
+                .acknowledgeable(ONE_BY_ONE)
+                .subscribe(this::next);
     }
 
     /** Waits for the listeners at work, unless it is one of them that stops the application. */
@@ -178,14 +145,11 @@ final class EventTopic implements SmartLifecycle {
         }
     }
 
-    private void next(Acknowledgeable<Bytes> given, Origin self) {
+    private void next(Acknowledgeable<Bytes> given) {
         if (given.delivery() instanceof Gap<Bytes> gap) {
-            missed(gap, self);
+            missed(gap);
         } else if (given.delivery() instanceof Message<Bytes> message) {
-            if (!echo && message.publisher().equals(self)) {
-                given.acknowledge();
-                return;
-            }
+
             try {
                 threads.schedule(() -> call(given, message));
             } catch (RejectedExecutionException held) {
@@ -194,14 +158,14 @@ final class EventTopic implements SmartLifecycle {
         }
     }
 
-    private void missed(Gap<Bytes> gap, Origin self) {
+    private void missed(Gap<Bytes> gap) {
         if (gap.reason() == Gap.Reason.GIVEN_UP) {
             counts.trouble(
                     Outcome.LISTENER_STUCK,
                     gap.count(),
                     "Listeners of an event on topic " + gap.topic() + " have not returned within " + PATIENCE,
                     null);
-        } else if (gap.count() > 0 && (echo || !gap.publisher().equals(self))) {
+        } else if (gap.count() > 0) {
             counts.trouble(Outcome.LOST, gap.count(), "Events were lost on topic " + gap.topic(), null);
         }
     }

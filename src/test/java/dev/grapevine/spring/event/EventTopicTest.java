@@ -9,6 +9,7 @@ import dev.grapevine.simulation.SimulatedCluster;
 import dev.grapevine.spring.event.EventCounts.Outcome;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -29,7 +30,7 @@ import reactor.core.scheduler.Schedulers;
 class EventTopicTest {
 
     private final SimulatedCluster cluster =
-            SimulatedCluster.builder().members(2).seed(5).start();
+            SimulatedCluster.builder().members(2).seed(5).backlogBytes(16 << 20).start();
     private final List<String> received = new ArrayList<>();
 
     EventTopicTest() {
@@ -44,10 +45,16 @@ class EventTopicTest {
             if (event.name().equals("broken")) {
                 throw new IllegalArgumentException("Not\nreadable");
             }
-            return () -> received.add(node + " " + event.payload().utf8());
+            return () -> received.add(node + " " + event.payload().utf8().trim());
         });
         topic.start();
         return topic;
+    }
+
+    private static EventFrame padded(int number, int bytes) {
+        return new EventFrame(
+                "a",
+                Bytes.wrap(Arrays.copyOf(Bytes.utf8(Integer.toString(number)).toArray(), bytes)));
     }
 
     private void send(EventTopic topic, String name, String payload) {
@@ -137,12 +144,12 @@ class EventTopicTest {
         cluster.advance(Duration.ofMillis(100)); // it is told that the node is ready
 
         for (int i = 0; i < 3000; i++) {
-            one.send(new EventFrame("a", Bytes.utf8(Integer.toString(i))));
+            one.send(padded(i, 8 << 10));
         }
         cluster.advance(Duration.ofSeconds(11));
 
         Map<Outcome, Long> counts = counts(two);
-        assertThat(received).hasSizeBetween(1024, 1026).last().isEqualTo("1 2999");
+        assertThat(received).hasSizeBetween(1900, 2048).last().isEqualTo("1 2999");
         assertThat(counts).containsEntry(Outcome.LISTENER_STUCK, 1L);
         assertThat(counts.get(Outcome.LOST) + received.size()).isEqualTo(2999);
     }
@@ -152,16 +159,29 @@ class EventTopicTest {
         EventTopic one = started(0, cluster.scheduler(), false);
         started(1, cluster.scheduler(), false);
 
-        for (int i = 0; i < 1030; i++) {
-            one.send(new EventFrame("a", Bytes.utf8(Integer.toString(i))));
+        for (int i = 0; i < 2054; i++) {
+            one.send(padded(i, (32 << 10) - 128));
         }
         assertThat(counts(one)).isEqualTo(Map.of(Outcome.NOT_SENT, 6L));
         cluster.advance(Duration.ofSeconds(10));
 
-        assertThat(counts(one)).isEqualTo(Map.of(Outcome.NOT_SENT, 6L, Outcome.SENT, 1024L));
+        assertThat(counts(one)).isEqualTo(Map.of(Outcome.NOT_SENT, 6L, Outcome.SENT, 2048L));
         assertThat(received)
                 .containsExactlyElementsOf(
-                        IntStream.range(0, 1024).mapToObj(i -> "1 " + i).toList());
+                        IntStream.range(0, 2048).mapToObj(i -> "1 " + i).toList());
+    }
+
+    @Test
+    void ownEventsDoNotDisplaceRemoteOnesThatWaitForAListener() {
+        EventTopic one = started(0, cluster.scheduler(), false);
+        EventTopic two = started(1, new Holding(1), false);
+        send(one, "a", "held");
+        send(one, "a", "waits");
+
+        IntStream.range(0, 3000).forEach(i -> two.send(padded(i, 8 << 10)));
+        cluster.advance(Duration.ofSeconds(11));
+
+        assertThat(received).contains("1 waits");
     }
 
     @Test

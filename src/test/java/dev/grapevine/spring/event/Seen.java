@@ -1,5 +1,6 @@
 package dev.grapevine.spring.event;
 
+import java.time.Duration;
 import reactor.core.publisher.Sinks;
 
 /** What listeners have been called with, from the first on. */
@@ -19,7 +20,11 @@ class Seen {
 
     /** The first of them, as soon as there are so many. */
     Object[] first(int count) {
-        return all.asFlux().take(count).collectList().block(Applications.SOON).toArray();
+        return first(count, Applications.SOON);
+    }
+
+    Object[] first(int count, Duration timeout) {
+        return all.asFlux().take(count).collectList().block(timeout).toArray();
     }
 
     /** Returns when listeners have been called with this one. */

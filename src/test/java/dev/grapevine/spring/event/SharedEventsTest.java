@@ -7,6 +7,8 @@ import dev.grapevine.shared.Events.Breaks;
 import dev.grapevine.shared.Events.PriceChanged;
 import dev.grapevine.spring.event.EventCounts.Outcome;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.time.Duration;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
@@ -65,6 +67,20 @@ class SharedEventsTest {
                             .functionCounter()
                             .count())
                     .isEqualTo(1);
+        }
+    }
+
+    @Test
+    void allEventsOfALoopArriveInOrder() {
+        try (Applications applications = new Applications(App.class)) {
+            ConfigurableApplicationContext[] two = applications.startAll("one", "two");
+
+            LongStream.range(0, 100_000).forEach(number -> two[0].publishEvent(new Changed<>(number)));
+
+            assertThat(seen(two[1]).first(100_000, Duration.ofMinutes(2)))
+                    .isEqualTo(LongStream.range(0, 100_000)
+                            .mapToObj(number -> "number " + number)
+                            .toList());
         }
     }
 

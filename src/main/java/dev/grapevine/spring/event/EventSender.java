@@ -1,0 +1,87 @@
+package dev.grapevine.spring.event;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.spring.event.EventCounts.Outcome;
+import dev.grapevine.topic.Topic;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Publishes events in order. {@code publishEvent} cannot apply backpressure, so events queue here until the node is ready and while a
+ * loop outruns it.
+ */
+final class EventSender {
+
+    /** Half of what a node accepts, which leaves the rest to the application's own calls. */
+    private static final int MAX_IN_FLIGHT = 32_768;
+
+    /** Bounds queued and in-flight events together. */
+    private static final long MAX_BYTES = 64 << 20;
+
+    /** The approximate heap size of an event beyond its payload. */
+    private static final int EVENT_OVERHEAD = 128;
+
+    private final EventCounts counts;
+    private final Queue<EventFrame> queue = new ArrayDeque<>();
+    private @Nullable Topic<Bytes> topic;
+    private long bytes;
+    private int inFlight;
+    private boolean draining;
+
+    EventSender(EventCounts counts) {
+        this.counts = counts;
+    }
+
+    /** Sets the topic to publish to; null holds events back. */
+    synchronized void publishTo(@Nullable Topic<Bytes> target) {
+        topic = target;
+        drain();
+    }
+
+    synchronized void send(EventFrame event) {
+        if (bytes + size(event) > MAX_BYTES) {
+            counts.trouble(Outcome.NOT_SENT, 1, "An event was not sent: 64 MiB of events are already waiting", null);
+            return;
+        }
+        bytes += size(event);
+        queue.add(event);
+        drain();
+    }
+
+    private void drain() {
+        if (draining) {
+            return; // a call completed synchronously
+        }
+        draining = true;
+        try {
+            while (topic != null && inFlight < MAX_IN_FLIGHT && !queue.isEmpty()) {
+                publish(topic, queue.remove());
+            }
+        } finally {
+            draining = false;
+        }
+    }
+
+    private void publish(Topic<Bytes> target, EventFrame event) {
+        String name = event.name();
+        long size = size(event);
+        inFlight++;
+        target.publish(event.encode())
+                .doFinally(end -> completed(size))
+                .subscribe(
+                        nothing -> {},
+                        failure -> counts.trouble(Outcome.NOT_SENT, 1, "An event '" + name + "' was not sent", failure),
+                        () -> counts.add(Outcome.SENT));
+    }
+
+    private synchronized void completed(long size) {
+        inFlight--;
+        bytes -= size;
+        drain();
+    }
+
+    private static long size(EventFrame event) {
+        return (long) event.payload().length() + EVENT_OVERHEAD;
+    }
+}
