@@ -12,7 +12,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 
-/** Grapevine with its defaults: a subscriber on each member. */
+/** Grapevine with a subscriber on each member, which has an explicit buffer of 1,048,576 messages. */
 class GrapevineFanout implements Fanout {
 
     private final List<Grapevine> nodes = new ArrayList<>();
