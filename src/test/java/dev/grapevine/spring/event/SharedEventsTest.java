@@ -80,7 +80,7 @@ class SharedEventsTest {
             assertThat(seen(two[1]).first(100_000, Duration.ofMinutes(2)))
                     .isEqualTo(LongStream.range(0, 100_000)
                             .mapToObj(number -> "number " + number)
-                            .toList());
+                            .toArray());
         }
     }
 
