@@ -86,6 +86,7 @@ class CompositeObserverTest {
         observer.subscriberMissed("t", 1);
         observer.framesDropped(DropReason.NO_LINK, Lane.DATA, 1);
         observer.outboxChanged(Lane.DATA, 1);
+        observer.backlogChanged(1, 164);
         observer.rejected(RejectReason.CLOCK_DRIFT, "late");
     }
 
