@@ -118,8 +118,10 @@ class ShopPageTest {
     @Order(1)
     void everyInstanceAnswersFromItsCacheOnceItHasAsked() {
         await("three instances", () -> names().equals(ALL));
-        await("answers from all caches", () -> cells("*").stream()
-                .allMatch(cell -> from(cell).equals("cache")));
+        // A cache is cleared when its instance joins, and again within two seconds. The page polls once a second.
+        By lastFourHits = By.cssSelector(".bar.cache:nth-last-child(-n+4)");
+        await("four answers in a row from all caches", () -> cells("*").stream()
+                .allMatch(cell -> cell.findElements(lastFourHits).size() == 4));
         assertThat(cells("*")).hasSize(9);
     }
 
