@@ -1105,10 +1105,17 @@
         <bench.main>dev.grapevine.bench.PeersBenchmark</bench.main>
         <hazelcast.version>5.7.0</hazelcast.version>
         <jgroups.version>5.5.2.Final</jgroups.version>
+        <jnats.version>2.26.4</jnats.version>
         <pekko.version>1.4.0</pekko.version>
         <scalecube.version>2.7.10</scalecube.version>
       </properties>
       <dependencies>
+        <dependency>
+          <groupId>io.nats</groupId>
+          <artifactId>jnats</artifactId>
+          <version>${jnats.version}</version>
+          <scope>test</scope>
+        </dependency>
         <dependency>
           <groupId>com.rabbitmq</groupId>
           <artifactId>amqp-client</artifactId>

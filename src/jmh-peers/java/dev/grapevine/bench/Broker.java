@@ -14,6 +14,7 @@ import java.util.stream.Stream;
  */
 enum Broker {
     REDIS("Redis", "redis"),
+    NATS("NATS", "nats"),
     RABBITMQ("RabbitMQ", "rabbitmq");
 
     /** Where Debian has RabbitMQ's own script; the one on the PATH is for the user of the installed broker. */
@@ -44,6 +45,11 @@ enum Broker {
                     kind, named, program, argument);
         }
         return there;
+    }
+
+    /** Whether brokers keep their default limits for slow subscribers ({@code --limits default}); throughput runs lift them. */
+    static boolean keepsLimits() {
+        return Arguments.passed("limits", "none").equals("default");
     }
 
     private static Optional<Path> find(String program) {

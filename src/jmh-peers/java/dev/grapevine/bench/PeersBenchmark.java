@@ -11,7 +11,7 @@ public final class PeersBenchmark {
     /**
      * Runs the comparison.
      *
-     * @param args as for {@link FanoutBenchmark}; {@code --redis} and {@code --rabbitmq} name the brokers' programs if they are
+     * @param args as for {@link FanoutBenchmark}; {@code --redis}, {@code --nats} and {@code --rabbitmq} name the brokers' programs if they are
      *     not on the PATH
      * @throws IOException if a process cannot be started
      */
@@ -25,6 +25,9 @@ public final class PeersBenchmark {
         kinds.put("Pekko pub/sub", PekkoFanout.class.getName());
         if (Broker.REDIS.takesPart(arguments)) {
             kinds.put("Redis", RedisFanout.class.getName());
+        }
+        if (Broker.NATS.takesPart(arguments)) {
+            kinds.put("NATS", NatsFanout.class.getName());
         }
         if (Broker.RABBITMQ.takesPart(arguments)) {
             kinds.put("RabbitMQ", RabbitFanout.class.getName());

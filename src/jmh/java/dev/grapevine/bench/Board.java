@@ -25,6 +25,9 @@ final class Board {
     private static final int DONE_AT = 16;
     private static final VarHandle LONG = MethodHandles.byteBufferViewVarHandle(long[].class, ByteOrder.nativeOrder());
 
+    /** Processor time that a receiver spends on each message: {@code --work}, in microseconds. */
+    private static final long WORK_NANOS = 1_000 * Long.parseLong(Arguments.passed("work", "0"));
+
     private final ByteBuffer memory;
     private final int receivers;
 
@@ -51,6 +54,12 @@ final class Board {
 
     /** Member {@code receiver + 1} got a message; from one thread at a time. */
     void arrived(int receiver, long number) {
+        if (WORK_NANOS > 0) {
+            long end = System.nanoTime() + WORK_NANOS;
+            while (System.nanoTime() < end) {
+                Thread.onSpinWait();
+            }
+        }
         int line = receiver * LINE;
         if (number >= 0) {
             set(timed(receiver, number), System.nanoTime());

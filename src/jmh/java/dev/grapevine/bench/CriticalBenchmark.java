@@ -2,7 +2,7 @@ package dev.grapevine.bench;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codecs;
-import dev.grapevine.topic.Overflow;
+import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Priority;
 import dev.grapevine.topic.Topic;
 import java.io.IOException;
@@ -93,14 +93,21 @@ public final class CriticalBenchmark {
 
     private void measure(int run, Grapevine publisher, Grapevine receiver) {
         LongAdder bulkBytes = new LongAdder();
+        LongAdder gaps = new LongAdder();
         Disposable counting = receiver.topic("bulk", Codecs.byteArray())
-                .messages(1 << 16, Overflow.ERROR)
-                .subscribe(message -> bulkBytes.add(message.value().length));
+                .deliveries()
+                .subscribe(delivery -> {
+                    if (delivery instanceof Message<byte[]> message) {
+                        bulkBytes.add(message.value().length);
+                    } else {
+                        gaps.increment();
+                    }
+                });
         List<Latencies> kinds = Arrays.stream(Priority.values())
                 .map(priority -> new Latencies(priority, time.dividedBy(PERIOD)))
                 .toList();
         Disposable timing = receiver.topic("timed", Codecs.byteArray())
-                .messages(1 << 16, Overflow.ERROR)
+                .messages()
                 .subscribe(message -> kinds.get(message.priority().ordinal()).arrived(message.value()));
         Disposable load = publisher
                 .topic("bulk", Codecs.byteArray())
@@ -112,6 +119,9 @@ public final class CriticalBenchmark {
         double megabytes = bulkBytes.sum() / 1e6 / time.toSeconds();
         load.dispose();
         pause(Duration.ofSeconds(2));
+        if (gaps.sum() > 0) {
+            throw new AssertionError("Bulk messages were lost in " + gaps + " gaps");
+        }
         kinds.forEach(kind -> System.out.println(
                 "| " + run + " | " + kind.row() + " | " + String.format(Locale.ROOT, "%.1f", megabytes) + " |"));
         timing.dispose();

@@ -42,6 +42,7 @@ public final class FanoutBenchmark {
     private final Arguments arguments;
     private final int[] sizes;
     private final int[] rates;
+    private final List<String> failures = new ArrayList<>();
 
     FanoutBenchmark(Map<String, String> kinds, Arguments arguments) {
         this.kinds = kinds;
@@ -54,6 +55,7 @@ public final class FanoutBenchmark {
     static Map<String, String> ownKinds() {
         Map<String, String> kinds = new LinkedHashMap<>();
         kinds.put("Grapevine", GrapevineFanout.class.getName());
+        kinds.put("Grapevine (backpressure)", BackpressureFanout.class.getName());
         kinds.put("Grapevine (immediate)", ImmediateFanout.class.getName());
         kinds.put("Grapevine (single calls)", CallsFanout.class.getName());
         kinds.put("bare RSocket (publishOn)", BareHopFanout.class.getName());
@@ -87,6 +89,9 @@ public final class FanoutBenchmark {
             long share = (end - System.nanoTime()) / (arrangements.length - i);
             compare(arrangements[i], System.nanoTime() + share);
         }
+        if (!failures.isEmpty()) {
+            throw new IllegalStateException("Not every message arrived: " + failures);
+        }
     }
 
     private void compare(String arrangement, long end) throws IOException {
@@ -108,6 +113,10 @@ public final class FanoutBenchmark {
                     java.lang.management.ManagementFactory.getOperatingSystemMXBean()
                             .getSystemLoadAverage());
             System.out.print(new FanoutTable(sizes, rates).of(contenders));
+            contenders.stream()
+                    .filter(contender -> !contender.trouble().isEmpty())
+                    .forEach(contender ->
+                            failures.add(contender.name() + " (" + arrangement + ") " + contender.trouble()));
         } finally {
             contenders.forEach(Contender::close);
         }

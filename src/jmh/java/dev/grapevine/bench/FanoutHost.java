@@ -14,6 +14,8 @@ public final class FanoutHost {
 
     private static final long GIVEN_UP_NANOS = TimeUnit.SECONDS.toNanos(20);
 
+    private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(3);
+
     private final Fanout fanout;
     private final Board board;
 
@@ -60,6 +62,7 @@ public final class FanoutHost {
         int bytes = Integer.parseInt(command[2]);
         return switch (command[0]) {
             case "burst" -> burst(count, bytes);
+            case "received" -> received(count, bytes);
             case "paced" -> paced(count, bytes, Integer.parseInt(command[3]));
             default -> throw new IllegalArgumentException(command[0]);
         };
@@ -72,6 +75,17 @@ public final class FanoutHost {
         long start = System.nanoTime();
         fanout.burst(message, count);
         return board.await(0, GIVEN_UP_NANOS) ? "" + (board.doneAt() - start) : lost();
+    }
+
+    /** How many messages of a burst arrive, however long that takes. */
+    private String received(int count, int bytes) throws Exception {
+        board.expect(count);
+        fanout.burst(Numbered.message(Numbered.COUNTED, bytes), count);
+        long missing;
+        do {
+            missing = board.missing();
+        } while (!board.await(0, QUIET_NANOS) && board.missing() < missing);
+        return Long.toString(count - board.missing());
     }
 
     private String lost() {

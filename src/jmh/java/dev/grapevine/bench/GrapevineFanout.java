@@ -4,7 +4,6 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.tls.Tls;
-import dev.grapevine.topic.Overflow;
 import dev.grapevine.topic.Topic;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,7 +11,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 
-/** Grapevine with a subscriber on each member, which has an explicit buffer of 1,048,576 messages. */
+/** Grapevine on default settings, with the README's subscriber on each receiving member. */
 class GrapevineFanout implements Fanout {
 
     private final List<Grapevine> nodes = new ArrayList<>();
@@ -44,7 +43,7 @@ class GrapevineFanout implements Fanout {
                 .build();
         if (member > 0) {
             seen.apply(node.topic("load", Codecs.bytes()))
-                    .messages(1 << 20, Overflow.ERROR)
+                    .messages()
                     .subscribe(
                             message -> board.arrived(member - 1, Numbered.number(message.value())),
                             Throwable::printStackTrace);

@@ -1,0 +1,61 @@
+package dev.grapevine.bench;
+
+import io.nats.client.Connection;
+import io.nats.client.Dispatcher;
+import io.nats.client.Nats;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.NullMarked;
+
+/** Core NATS with its Java client. Dispatchers have no pending limit unless {@link Broker#keepsLimits}. */
+@NullMarked
+final class NatsFanout implements Fanout {
+
+    private static final String SUBJECT = "load";
+
+    private final List<Connection> connections = new ArrayList<>();
+
+    NatsFanout(Placement placement, Board board) throws Exception {
+        Broker.NATS.start(placement, """
+                "$0" --addr %s --port %d &
+                cat
+                kill -9 $!
+                """.formatted(Placement.HOST, placement.port(0)));
+        for (int member : placement.here().toArray()) {
+            Connection connection = Nats.connect("nats://" + placement.address(0));
+            connections.add(connection);
+            if (member > 0) {
+                Dispatcher dispatcher = connection.createDispatcher(
+                        message -> board.arrived(member - 1, Numbered.number(message.getData(), 0)));
+                if (!Broker.keepsLimits()) {
+                    dispatcher.setPendingLimits(0, 0);
+                }
+                dispatcher.subscribe(SUBJECT);
+                connection.flush(PATIENCE);
+            }
+        }
+    }
+
+    @Override
+    public void burst(byte[] message, int count) {
+        for (int i = 0; i < count; i++) {
+            publish(message);
+        }
+    }
+
+    @Override
+    public void publish(byte[] message) {
+        connections.get(0).publish(SUBJECT, message);
+    }
+
+    @Override
+    public void close() {
+        try {
+            for (Connection connection : connections) {
+                connection.close();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}
