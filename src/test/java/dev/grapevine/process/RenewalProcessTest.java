@@ -61,6 +61,8 @@ class RenewalProcessTest {
             assertThat(cluster.members.firstEntry().getValue().endsWithin(Duration.ofSeconds(5)))
                     .isFalse();
         }
+        // The remaining steps may outlast a short certificate on a busy machine.
+        renewed(member -> issue(member, NEW, Duration.ofDays(1)));
         assertNothingWasLost(missed);
         launch(MEMBERS, NEW); // it has nothing of former days, and so believes no former certificate
         cluster.awaitAgreed(SETTLED);
