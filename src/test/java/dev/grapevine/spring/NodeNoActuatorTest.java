@@ -51,6 +51,7 @@ class NodeNoActuatorTest {
                             "grapevineCachesLifecycle",
                             "grapevineConnectionDetails",
                             "grapevineEventScheduler",
+                            "grapevineEventsLifecycle",
                             "grapevineEventTopic",
                             "grapevineMembershipLifecycle",
                             "grapevineReadiness",

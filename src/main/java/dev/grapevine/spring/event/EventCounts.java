@@ -1,6 +1,7 @@
 package dev.grapevine.spring.event;
 
 import java.util.EnumMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -70,8 +71,10 @@ final class EventCounts {
         if (tally.logged.size() < MAX_LOGGED_KINDS && tally.logged.add(key)) {
             // What a payload's reader says quotes the payload; whose trace it is does not matter there.
             LOG.warn(
-                    "{}. More of this is counted and not logged.",
+                    "{}. More of this is counted and not logged: grapevine.events has {} with outcome {}.",
                     Printable.of(cause == null ? kind : kind + ": " + cause),
+                    tally.count.sum(),
+                    outcome.name().toLowerCase(Locale.ROOT),
                     outcome == Outcome.UNREADABLE ? null : cause);
         }
     }

@@ -6,6 +6,8 @@ import dev.grapevine.topic.Topic;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
 
 /**
  * Publishes events in order. {@code publishEvent} cannot apply backpressure, so events queue here until the node is ready and while a
@@ -28,6 +30,7 @@ final class EventSender {
     private long bytes;
     private int inFlight;
     private boolean draining;
+    private Sinks.@Nullable Empty<Void> flushed;
 
     EventSender(EventCounts counts) {
         this.counts = counts;
@@ -47,6 +50,17 @@ final class EventSender {
         bytes += size(event);
         queue.add(event);
         drain();
+    }
+
+    /** Completes when the node has accepted or refused every event. */
+    synchronized Mono<Void> flush() {
+        if (inFlight == 0) {
+            return Mono.empty();
+        }
+        if (flushed == null) {
+            flushed = Sinks.empty();
+        }
+        return flushed.asMono();
     }
 
     private void drain() {
@@ -79,6 +93,11 @@ final class EventSender {
         inFlight--;
         bytes -= size;
         drain();
+        Sinks.Empty<Void> waiting = flushed;
+        if (bytes == 0 && waiting != null) {
+            flushed = null;
+            waiting.tryEmitEmpty();
+        }
     }
 
     private static long size(EventFrame event) {

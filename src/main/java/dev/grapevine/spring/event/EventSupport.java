@@ -1,6 +1,8 @@
 package dev.grapevine.spring.event;
 
 import dev.grapevine.spring.GrapevineAutoConfiguration;
+import dev.grapevine.spring.GrapevineLifecycle;
+import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -12,6 +14,8 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 
@@ -68,5 +72,12 @@ class EventSupport {
         EventMeters grapevineEventMeters(ObjectProvider<EventTopic> topics) {
             return new EventMeters(topics.stream().toList());
         }
+    }
+
+    /** Delays the node's stop until the queued events are sent, for at most Spring's timeout of a shutdown phase. */
+    @Bean
+    GrapevineLifecycle grapevineEventsLifecycle(List<EventTopic> topics) {
+        Mono<Void> flush = Flux.fromIterable(topics).flatMap(EventTopic::flush).then();
+        return GrapevineLifecycle.companion("events", Mono.empty(), flush);
     }
 }

@@ -17,9 +17,12 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 import reactor.core.Disposable;
+import reactor.core.Disposables;
+import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
 /**
@@ -68,7 +71,12 @@ final class EventTopic implements SmartLifecycle {
     private final EventCounts counts = new EventCounts();
     private final EventSender sender = new EventSender(counts);
 
-    private volatile @Nullable Disposable subscription;
+    private final Disposable.Swap subscription = Disposables.swap();
+
+    /** The events that listeners missed because the application is stopping. */
+    private final AtomicLong abandoned = new AtomicLong();
+
+    private volatile boolean running;
     private volatile @Nullable Call latest;
 
     /**
@@ -90,6 +98,11 @@ final class EventTopic implements SmartLifecycle {
         sender.send(event);
     }
 
+    /** Completes when the node has taken over all queued events, so that a stop right after a burst loses none. */
+    Mono<Void> flush() {
+        return Mono.defer(sender::flush);
+    }
+
     String name() {
         return name;
     }
@@ -106,7 +119,7 @@ final class EventTopic implements SmartLifecycle {
 
     @Override
     public boolean isRunning() {
-        return subscription != null;
+        return running;
     }
 
     @Override
@@ -122,19 +135,29 @@ final class EventTopic implements SmartLifecycle {
                 .onErrorComplete()
                 .doFinally(end -> sender.publishTo(opened))
                 .subscribe();
-        subscription = opened.with(SubscriberOptions.DEFAULT.withOwnMessages(echo))
+        subscription.update(Disposables.disposed());
+        running = true;
+        subscription.update(opened.with(SubscriberOptions.DEFAULT.withOwnMessages(echo))
                 .acknowledgeable(ONE_BY_ONE)
-                .subscribe(this::next);
+                .doFinally(end -> reportAbandoned())
+                .subscribe(this::next));
+    }
+
+    private void reportAbandoned() {
+        long events = abandoned.getAndSet(0);
+        if (events > 0) {
+            counts.trouble(
+                    Outcome.LOST,
+                    events,
+                    "The application stopped before its listeners received " + events + " events on topic " + name,
+                    null);
+        }
     }
 
     /** Waits for the listeners at work, unless it is one of them that stops the application. */
     @Override
     public void stop() {
-        Disposable ended = subscription;
-        subscription = null;
-        if (ended != null) {
-            ended.dispose();
-        }
+        running = false; // the subscription ends with the node, and counts the remaining events
         Call last = latest;
         if (last != null && last.thread != Thread.currentThread()) {
             try {
@@ -148,6 +171,9 @@ final class EventTopic implements SmartLifecycle {
     private void next(Acknowledgeable<Bytes> given) {
         if (given.delivery() instanceof Gap<Bytes> gap) {
             missed(gap);
+        } else if (!running) {
+            abandoned.incrementAndGet();
+            given.acknowledge();
         } else if (given.delivery() instanceof Message<Bytes> message) {
 
             try {
@@ -166,7 +192,14 @@ final class EventTopic implements SmartLifecycle {
                     "Listeners of an event on topic " + gap.topic() + " have not returned within " + PATIENCE,
                     null);
         } else if (gap.count() > 0) {
-            counts.trouble(Outcome.LOST, gap.count(), "Events were lost on topic " + gap.topic(), null);
+            String remedy = gap.reason() == Gap.Reason.OVERFLOW
+                    ? "speed up the listeners, or raise grapevine.topics.backlog"
+                    : "check the network, or raise grapevine.topics.retained";
+            counts.trouble(
+                    Outcome.LOST,
+                    gap.count(),
+                    "Events were lost on topic " + gap.topic() + " (" + gap.reason() + "): " + remedy,
+                    null);
         }
     }
 
@@ -176,6 +209,8 @@ final class EventTopic implements SmartLifecycle {
         try {
             if (isRunning()) {
                 receive(message);
+            } else {
+                abandoned.incrementAndGet();
             }
         } finally {
             call.done.countDown();

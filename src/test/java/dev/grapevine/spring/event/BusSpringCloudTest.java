@@ -105,6 +105,19 @@ class BusSpringCloudTest {
     }
 
     @Test
+    void aBurstOfEventsArrivesWhole() {
+        int events = 5_000;
+        for (int i = 0; i < events; i++) {
+            one.publishEvent(new Greeting(this, "app:1", "app:2"));
+        }
+
+        // Every event is acknowledged by its destination.
+        assertThat(seen(two).first(2 * events, Duration.ofMinutes(1)))
+                .filteredOn("greeted by app:1"::equals)
+                .hasSize(events);
+    }
+
+    @Test
     void busrefreshRefreshesTheInstanceThatIsItsDestination() {
         post("busrefresh/app:2", "");
         one.publishEvent(new Greeting(this, "app:1", "**"));

@@ -138,7 +138,7 @@ class EventTopicTest {
     }
 
     @Test
-    void whatWaitsForListenersIsBoundedAndTheRestIsCountedAsLost() {
+    void whatWaitsForListenersIsBoundedAndTheRestIsCountedAsLost(CapturedOutput output) {
         EventTopic one = started(0, cluster.scheduler(), false);
         EventTopic two = started(1, new Holding(1), false);
         cluster.advance(Duration.ofMillis(100)); // it is told that the node is ready
@@ -152,6 +152,24 @@ class EventTopicTest {
         assertThat(received).hasSizeBetween(1900, 2048).last().isEqualTo("1 2999");
         assertThat(counts).containsEntry(Outcome.LISTENER_STUCK, 1L);
         assertThat(counts.get(Outcome.LOST) + received.size()).isEqualTo(2999);
+        assertThat(output).contains("Events were lost on topic events (OVERFLOW)", "grapevine.topics.backlog");
+    }
+
+    @Test
+    void eventsThatStillWaitAtShutdownAreCountedAndLogged(CapturedOutput output) {
+        EventTopic one = started(0, cluster.scheduler(), false);
+        List<Runnable> listeners = new ArrayList<>();
+        EventTopic two = started(1, Schedulers.fromExecutor(listeners::add), false);
+        IntStream.range(0, 5).forEach(i -> send(one, "a", "waits"));
+
+        two.stop();
+        listeners.get(0).run();
+        cluster.stop(1);
+        cluster.advance(Duration.ofSeconds(5));
+
+        assertThat(received).isEmpty();
+        assertThat(counts(two)).isEqualTo(Map.of(Outcome.LOST, 5L));
+        assertThat(output).contains("stopped before its listeners received 5 events");
     }
 
     @Test
