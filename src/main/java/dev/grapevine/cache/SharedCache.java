@@ -9,6 +9,7 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Message;
+import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
 import java.util.HashMap;
 import java.util.Map;
@@ -185,7 +186,9 @@ public final class SharedCache<K> {
         if (following.isDisposed() && !isMocked()) {
             Company company = new Company();
             following = Mono.when(
-                            topic.deliveries().doOnNext(this::heard),
+                            topic.with(SubscriberOptions.DEFAULT.withOwnMessages(false))
+                                    .deliveries()
+                                    .doOnNext(this::heard),
                             grapevine.membership().doOnNext(company::changed))
                     .subscribe(nothing -> {}, failure -> LOG.error("Cache {} hears the others no more", name, failure));
         }
@@ -197,12 +200,11 @@ public final class SharedCache<K> {
             return;
         }
         Origin self = grapevine.self().origin();
-        if (!message.publisher().equals(self)) {
-            Eviction eviction = message.value();
-            Keys<K> keys = eviction.newcomers().contains(self) ? Keys.all() : read(eviction.keys());
-            tally.add(Event.RECEIVED, keys.count());
-            forget(keys);
-        }
+
+        Eviction eviction = message.value();
+        Keys<K> keys = eviction.newcomers().contains(self) ? Keys.all() : read(eviction.keys());
+        tally.add(Event.RECEIVED, keys.count());
+        forget(keys);
     }
 
     private void missed() {

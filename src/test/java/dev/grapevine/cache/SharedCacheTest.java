@@ -21,6 +21,7 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import reactor.core.publisher.Flux;
 
 /** What is evicted where and when, in virtual time. */
 class SharedCacheTest {
@@ -161,6 +162,17 @@ class SharedCacheTest {
         List.of("a", "b", "c", "b", "c").forEach(key -> caches.get(0).evict(key));
         cluster.advance(AT_ONCE);
         assertThat(told).containsExactly(List.of("a"), List.of("b", "c"));
+    }
+
+    @Test
+    void thousandsOfEvictionMessagesInABurstDoNotClearTheCache() {
+        Flux<Eviction> burst =
+                Flux.range(0, 9_000).map(key -> new Eviction(Keys.of(Bytes.utf8("key " + key)), Set.of()));
+        cluster.await(
+                cluster.node(0).topic("grapevine.cache.prices", Eviction.CODEC).publishAll(burst), LATER);
+        cluster.advance(Duration.ofMillis(500));
+
+        assertCounts(1, 0, 9_000, 0, 0);
     }
 
     @Test

@@ -66,6 +66,15 @@ class MicrometerObserverTest {
     }
 
     @Test
+    void theBacklogIsReportedInMessagesAndBytes() {
+        observer.bindTo(registry);
+        observer.backlogChanged(3, 700);
+
+        assertThat(registry.get("grapevine.backlog.messages").gauge().value()).isEqualTo(3);
+        assertThat(registry.get("grapevine.backlog.bytes").gauge().value()).isEqualTo(700);
+    }
+
+    @Test
     void membersAreCountedByHowTheyStand() {
         observer.bindTo(registry);
         observer.memberChanged(member(1, 1), MemberStatus.ALIVE);

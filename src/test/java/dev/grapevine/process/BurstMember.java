@@ -25,6 +25,10 @@ import reactor.core.publisher.Sinks;
 final class BurstMember {
 
     static final String ADDRESS = "address ";
+
+    /** Prefix of a style whose subscriber is on the publishing node. */
+    static final String LOCAL = "local-";
+
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private BurstMember() {}
@@ -53,7 +57,7 @@ final class BurstMember {
         Sinks.Empty<Void> done = Sinks.empty();
         AtomicLong received = new AtomicLong();
         long workNanos = Long.parseLong(args[3]) * 1_000;
-        subscribe(topic, args[0], delivery -> {
+        subscribe(topic, args[0].replace(LOCAL, ""), delivery -> {
             long end = System.nanoTime() + workNanos;
             while (System.nanoTime() < end) {
                 Thread.onSpinWait();
@@ -65,7 +69,7 @@ final class BurstMember {
             }
         });
         System.out.println(ADDRESS + node.self().address());
-        done.asMono().and(args[0].equals("local") ? burst : Mono.empty()).block(TIMEOUT);
+        done.asMono().and(args[0].startsWith(LOCAL) ? burst : Mono.empty()).block(TIMEOUT);
     }
 
     private static void subscribe(Topic<Bytes> topic, String style, Consumer<Delivery<Bytes>> consumer) {
@@ -78,7 +82,7 @@ final class BurstMember {
             }
         }
         switch (style) {
-            case "handle", "local" ->
+            case "handle" ->
                 topic.handle(message -> Mono.fromRunnable(() -> consumer.accept(message)))
                         .subscribe();
             case "deliveries" -> topic.deliveries().subscribe(consumer);

@@ -17,6 +17,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Bursts between real processes with a limited heap. */
 class BurstProcessTest {
 
+    private static final String CLASS_PATH = System.getProperty("java.class.path");
+
     private final List<Process> processes = new ArrayList<>();
 
     @AfterEach
@@ -31,7 +33,7 @@ class BurstProcessTest {
 
     @Tag("full")
     @ParameterizedTest
-    @ValueSource(strings = {"handle 1000000 100 0", "local 1000000 100 0", "deliveries 100000 100 100"})
+    @ValueSource(strings = {"handle 1000000 100 0", "local-handle 1000000 100 0", "deliveries 100000 100 100"})
     void soDoTheOtherWaysToSubscribe(String burst) throws Exception {
         assertArrivesWhole(512, burst);
     }
@@ -48,14 +50,32 @@ class BurstProcessTest {
         assertArrivesWhole(128, "besideStuck 200000 1024 0");
     }
 
+    @Test
+    void backpressureFallsBackToTheBacklogForAPublisherOfRelease020AndLogsThatOnce() throws Exception {
+        String released = RollingUpgradeProcessTest.classPath(RollingUpgradeProcessTest.RELEASED);
+
+        assertThat(assertArrivesWhole(512, "backpressure 100000 100 10", released))
+                .filteredOn(line -> line.contains("does not reach all publishers"))
+                .singleElement()
+                .asString()
+                .contains("before 0.3.0");
+    }
+
     private void assertArrivesWhole(int heapMebibytes, String burst) throws Exception {
-        Process subscriber = member(heapMebibytes, burst, ProcessBuilder.Redirect.PIPE);
+        assertArrivesWhole(heapMebibytes, burst, CLASS_PATH);
+    }
+
+    /** Returns the subscriber's output. */
+    private List<String> assertArrivesWhole(int heapMebibytes, String burst, String publisherClassPath)
+            throws Exception {
+        Process subscriber = member(CLASS_PATH, heapMebibytes, burst, ProcessBuilder.Redirect.PIPE);
         List<String> output = new ArrayList<>();
         try (BufferedReader lines = subscriber.inputReader(StandardCharsets.UTF_8)) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 output.add(line);
-                if (line.startsWith(BurstMember.ADDRESS) && !burst.startsWith("local")) {
+                if (line.startsWith(BurstMember.ADDRESS) && !burst.startsWith(BurstMember.LOCAL)) {
                     member(
+                            publisherClassPath,
                             heapMebibytes,
                             burst + " " + line.substring(BurstMember.ADDRESS.length()),
                             ProcessBuilder.Redirect.DISCARD);
@@ -63,15 +83,17 @@ class BurstProcessTest {
             }
         }
         assertThat(subscriber.waitFor()).as(String.join("\n", output)).isZero();
+        return output;
     }
 
-    private Process member(int heapMebibytes, String arguments, ProcessBuilder.Redirect output) throws IOException {
+    private Process member(String classPath, int heapMebibytes, String arguments, ProcessBuilder.Redirect output)
+            throws IOException {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx" + heapMebibytes + "m",
                 "-XX:+ExitOnOutOfMemoryError",
                 "-cp",
-                System.getProperty("java.class.path"),
+                classPath,
                 BurstMember.class.getName()));
         command.addAll(List.of(arguments.split(" ", -1)));
         Process process = new ProcessBuilder(command)

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Timeout;
 class RollingUpgradeProcessTest {
 
     /** The property that names the folder with the jars of the latest release. The build creates the folder. */
-    private static final String RELEASED = "grapevine.released.jars";
+    static final String RELEASED = "grapevine.released.jars";
 
     /** The same for release 0.1.0. */
     private static final String OLDEST = "grapevine.oldest.jars";
@@ -149,7 +149,7 @@ class RollingUpgradeProcessTest {
     }
 
     /** The class path of a member of a released version. */
-    private static String classPath(String property) throws URISyntaxException {
+    static String classPath(String property) throws URISyntaxException {
         String jars = System.getProperty(property, "");
         assumeTrue(Files.exists(Path.of(jars, "grapevine.jar")), "The released version was not built: no " + property);
         Path tests = Path.of(RollingMember.class
