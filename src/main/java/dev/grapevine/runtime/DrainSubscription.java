@@ -36,6 +36,7 @@ abstract class DrainSubscription<T> implements Subscription, Runnable, FeedbackD
 
     private final CoreSubscriber<? super T> actual;
     private final Scheduler delivery;
+    private final TimeSlice slice;
 
     private volatile long requested;
     private volatile int work = 1; // until begin: nothing is signalled before the subscriber has its subscription
@@ -47,6 +48,7 @@ abstract class DrainSubscription<T> implements Subscription, Runnable, FeedbackD
     DrainSubscription(CoreSubscriber<? super T> actual, Scheduler delivery) {
         this.actual = actual;
         this.delivery = delivery;
+        this.slice = new TimeSlice(delivery);
     }
 
     /**
@@ -193,6 +195,7 @@ abstract class DrainSubscription<T> implements Subscription, Runnable, FeedbackD
 
     private void drainLoop() {
         int missed = work;
+        slice.start();
         do {
             try {
                 if (drain() >= BUSY) {
@@ -200,6 +203,10 @@ abstract class DrainSubscription<T> implements Subscription, Runnable, FeedbackD
                 }
             } catch (Throwable defect) {
                 broken(defect);
+            }
+            if (slice.isOver()) {
+                schedule(); // the work count stays positive, so nobody else does
+                return;
             }
             missed = WORK.addAndGet(this, -missed);
         } while (missed != 0);
@@ -226,9 +233,9 @@ abstract class DrainSubscription<T> implements Subscription, Runnable, FeedbackD
         }
         long demand = requested;
         long emitted = 0;
-        while (!cancelled && emitted != demand) {
+        while (!cancelled && emitted != demand && !slice.isOver()) {
             boolean last = completed || failure() != null;
-            long count = emit(demand - emitted);
+            long count = emit(Math.min(demand - emitted, slice.batch()));
             emitted += count;
             if (count == 0) {
                 if (last && isEmpty()) {
@@ -237,6 +244,7 @@ abstract class DrainSubscription<T> implements Subscription, Runnable, FeedbackD
                 }
                 break;
             }
+            slice.emitted();
         }
         if (cancelled) {
             terminated = true;

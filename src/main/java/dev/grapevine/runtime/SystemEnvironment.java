@@ -22,9 +22,9 @@ public final class SystemEnvironment {
      */
     public static Environment create(String threadPrefix) {
         return new Environment(
-                new UserThreads(threadPrefix + "-delivery"),
-                new UserThreads(threadPrefix + "-answers"),
-                new UserThreads(threadPrefix + "-lifecycle"),
+                new UserThreads(threadPrefix + "-delivery", System::nanoTime),
+                new UserThreads(threadPrefix + "-answers", System::nanoTime),
+                new UserThreads(threadPrefix + "-lifecycle", System::nanoTime),
                 System::nanoTime,
                 System::currentTimeMillis,
                 new SplittableRandom(SEEDS.nextLong()));

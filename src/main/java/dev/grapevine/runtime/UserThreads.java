@@ -6,6 +6,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
 import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
@@ -25,18 +26,20 @@ final class UserThreads implements Scheduler {
     private static final Duration IDLE = Duration.ofSeconds(10);
 
     private final String name;
+    private final LongSupplier nanos;
     private final AtomicInteger started = new AtomicInteger();
     private final Sinks.Empty<Void> gone = Sinks.empty();
     private final IdleThreads waiting = new IdleThreads();
     private final Pool pool;
     private final Scheduler tasks;
 
-    UserThreads(String name) {
-        this(name, IDLE);
+    UserThreads(String name, LongSupplier nanos) {
+        this(name, IDLE, nanos);
     }
 
     /** Threads that end when they have been idle for so long. */
-    UserThreads(String name, Duration idle) {
+    UserThreads(String name, Duration idle, LongSupplier nanos) {
+        this.nanos = nanos;
         this.name = name;
         this.pool = new Pool(idle);
         this.tasks = Schedulers.fromExecutor(pool, true);
@@ -46,6 +49,15 @@ final class UserThreads implements Scheduler {
         Thread thread = new UserThread(task, name + "-" + started.incrementAndGet());
         thread.setDaemon(true);
         return thread;
+    }
+
+    long nanos() {
+        return nanos.getAsLong();
+    }
+
+    /** Whether tasks wait for a thread, and another one can still queue up behind them. */
+    boolean hasWaitingTasks() {
+        return !tasks.isDisposed() && !waiting.isEmpty();
     }
 
     /** Whether the caller runs on one of these threads. */

@@ -36,7 +36,7 @@ class PublishCallsTest {
     private final List<Input.Publish> runs = new ArrayList<>();
     private final AtomicBoolean room = new AtomicBoolean(true);
     private final Scheduler node = Schedulers.newSingle("node");
-    private final UserThreads answers = new UserThreads("answers");
+    private final UserThreads answers = new UserThreads("answers", System::nanoTime);
     private final Submissions submissions = new Submissions(
             65_536,
             64 << 20,

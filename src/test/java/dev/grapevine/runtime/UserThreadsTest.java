@@ -15,7 +15,7 @@ class UserThreadsTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 
-    private UserThreads threads = new UserThreads("user-threads-test");
+    private UserThreads threads = new UserThreads("user-threads-test", System::nanoTime);
     private final CountDownLatch held = new CountDownLatch(1);
 
     @AfterEach
@@ -51,7 +51,7 @@ class UserThreadsTest {
 
     @Test
     void aTaskThatComesAsTheLastIdleThreadEndsIsDone() throws Exception {
-        threads = new UserThreads("user-threads-test", Duration.ZERO);
+        threads = new UserThreads("user-threads-test", Duration.ZERO, System::nanoTime);
         hold(UserThreads.MAX_THREADS - 1);
         for (int i = 0; i < 10_000; i++) { // the thread of the one before is ending
             CountDownLatch done = new CountDownLatch(1);

@@ -6,7 +6,7 @@ import org.testng.annotations.AfterClass;
 /** The rules for what a node shows of itself and others, changed here as its core would: a real one changes it at its own time. */
 public abstract class ViewTck<T> extends StreamTck<T> {
 
-    final UserThreads delivery = new UserThreads("tck");
+    final UserThreads delivery = new UserThreads("tck", System::nanoTime);
 
     /** Gives the threads back. */
     @AfterClass
