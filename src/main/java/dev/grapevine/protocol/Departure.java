@@ -8,6 +8,7 @@ import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.AntiEntropyCore;
 import java.time.Duration;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
@@ -30,6 +31,7 @@ final class Departure {
     private final AntiEntropyCore stores;
     private final Predicate<Origin> stays;
     private final long limit;
+    private final BooleanSupplier owesMessages;
 
     /** Announces that this member goes. */
     private final Runnable announcement;
@@ -50,9 +52,16 @@ final class Departure {
      * @param stores what is to be handed over
      * @param stays whether a linked peer stays in the cluster, as far as is known
      * @param limit how long handing over may take
+     * @param owesMessages whether peers have yet to fetch what was published during the join, which delays the announcement
      * @param announcement tells the others that this member goes; {@link #confirmed} follows
      */
-    Departure(AntiEntropyCore stores, Predicate<Origin> stays, Duration limit, Runnable announcement) {
+    Departure(
+            AntiEntropyCore stores,
+            Predicate<Origin> stays,
+            Duration limit,
+            BooleanSupplier owesMessages,
+            Runnable announcement) {
+        this.owesMessages = owesMessages;
         this.stores = stores;
         this.stays = stays;
         this.limit = limit.toNanos();
@@ -116,7 +125,8 @@ final class Departure {
         long alone = stores.heldAlone(stays);
         boolean late = now.nanos() - until >= 0 || alone == givenUp;
         boolean waits = alone > 0 && !late;
-        if (leaving && !announced && !(waits && !linked && seeking)) {
+        boolean owes = now.nanos() - until < 0 && owesMessages.getAsBoolean();
+        if (leaving && !announced && !owes && !(waits && !linked && seeking)) {
             announced = true;
             announcement.run();
         }

@@ -119,6 +119,7 @@ public final class NodeCore {
                 stores,
                 peer -> swim.present().containsKey(peer),
                 settings.antiEntropy().handOverTimeout(),
+                topics::owesEarlyMessages,
                 this::announceDeparture);
         this.paces = new Paces(settings, swim, rumors, topics, now);
     }
@@ -166,6 +167,7 @@ public final class NodeCore {
         overlay.settle(now, out);
         topics.partial(overlay.isPartial(), now, out);
         tellNeighbours(now);
+        topics.settle(overlay::isSeeking, now, out);
         if (departure.waitsFor(input)) {
             departure.look(overlay.isSeeking(), linked.stream().anyMatch(swim.present()::containsKey), now, out);
         }
@@ -178,6 +180,7 @@ public final class NodeCore {
         if (input instanceof Input.Join join) {
             joins.begin(now.nanos());
             stores.join(now);
+            topics.join(now);
             swim.join(now, fromSwim(now));
             overlay.join(join.seeds(), join.more(), now, out);
         } else if (input instanceof Input.Seeds seeds) {
@@ -190,8 +193,9 @@ public final class NodeCore {
             stores.open(open.store(), now, out);
         } else if (input instanceof Input.Proceed) {
             stores.proceed(now, out);
-        } else if (input instanceof Input.HandOver) {
+        } else if (input instanceof Input.EndPublishing) {
             silences.finish(linked);
+        } else if (input instanceof Input.HandOver) {
             departure.handOver(now);
         } else if (input instanceof Input.Confirm wanted) {
             confirm(wanted, now);

@@ -2,9 +2,11 @@ package dev.grapevine.runtime;
 
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import reactor.core.publisher.Flux;
 
 /** The subscriptions of a node whose subscribers have to acknowledge within a time. */
 final class Acknowledging {
@@ -12,6 +14,7 @@ final class Acknowledging {
     private static final Logger log = LoggerFactory.getLogger(Acknowledging.class);
 
     private final LongSupplier nanos;
+    private final AtomicInteger handlers = new AtomicInteger();
     private final List<AcknowledgeSubscription<?>> subscriptions = new CopyOnWriteArrayList<>();
 
     /**
@@ -34,6 +37,15 @@ final class Acknowledging {
 
     void remove(AcknowledgeSubscription<?> subscription) {
         subscriptions.remove(subscription);
+    }
+
+    /** Counts a {@code handle} stream until it ends, which is after its last handler call. */
+    <T> Flux<T> track(Flux<T> handling) {
+        return handling.doFirst(handlers::incrementAndGet).doFinally(signal -> handlers.decrementAndGet());
+    }
+
+    boolean isHandling() {
+        return handlers.get() > 0;
     }
 
     /** Whether there are any. */

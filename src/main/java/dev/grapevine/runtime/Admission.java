@@ -92,6 +92,7 @@ final class Admission {
     private boolean admitting;
     private boolean scheduled;
     private boolean closed;
+    private boolean ended;
     private volatile long heldBytes;
     private volatile long throttledBytes;
 
@@ -120,6 +121,11 @@ final class Admission {
     /** Whether the node has stopped. */
     boolean isClosed() {
         return closed;
+    }
+
+    /** Refuses further messages: peers are about to be told that they have all. */
+    void end() {
+        ended = true;
     }
 
     /** Others wait too. */
@@ -196,7 +202,7 @@ final class Admission {
             return "This node publishes to as many topics as it may (maxStreams): not to '" + StreamName.topic(stream)
                     + "'";
         }
-        if (!commands.accept(new Input.Publish(stream, run))) {
+        if (ended || !commands.accept(new Input.Publish(stream, run))) {
             return Stopped.MESSAGE;
         }
         if (room.credit(new PublishFlow(stream, false, false)) > 0) {

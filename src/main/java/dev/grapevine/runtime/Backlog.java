@@ -217,6 +217,15 @@ final class Backlog {
         }
     }
 
+    /** The node stops, and with it the ticks that report warnings and the size. */
+    void close() {
+        warnings.flush();
+        if (reportedBytes != 0) {
+            reportedBytes = 0;
+            observer.backlogChanged(0, 0);
+        }
+    }
+
     Charge charge(Run run) {
         return new Charge(run.payloads());
     }

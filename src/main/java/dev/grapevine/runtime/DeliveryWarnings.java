@@ -37,7 +37,7 @@ final class DeliveryWarnings {
         private final String format;
 
         Cause(String format) {
-            this.format = format;
+            this.format = "{}: " + format;
         }
     }
 
@@ -51,8 +51,19 @@ final class DeliveryWarnings {
     private final LongSupplier nanos;
     private final Map<Key, Counter> recent = new LinkedHashMap<>();
 
+    private String node = "";
+
     DeliveryWarnings(LongSupplier nanos) {
         this.nanos = nanos;
+    }
+
+    /** Sets the name with which each line starts. */
+    void node(String name) {
+        node = name;
+    }
+
+    String node() {
+        return node;
     }
 
     void stalled(String topic) {
@@ -94,6 +105,7 @@ final class DeliveryWarnings {
         if (counter.count > 0) {
             log.warn(
                     key.cause.format,
+                    node,
                     key.topic == null ? "further topics" : "topic '" + Printable.of(key.topic) + "'",
                     counter.count);
             counter.count = 0;

@@ -65,6 +65,7 @@ final class NodeBinding {
         parts.handshake().identify(described, links);
         parts.catalogue().maps().forEach(map -> parts.commands().accept(new Input.OpenStore(map)));
         parts.replays().open(transport.scheduler());
+        parts.backlog().warnings().node(parts.log().node());
         parts.backlog().open(described.origin(), transport.scheduler());
         loop(begun, described, admission)
                 .life()

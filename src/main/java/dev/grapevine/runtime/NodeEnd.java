@@ -73,16 +73,21 @@ final class NodeEnd {
             return status.bindingUnderWay().then().onErrorComplete().then(threadsGivenBack(Mono.empty()));
         }
         // Not by way of a delivery thread: a subscriber may hold it.
-        Mono<Void> gone = awaited(bound, FETCH_LIMIT, () -> bound.links().isFetched())
+        Mono<Void> drained =
+                awaited(bound.scheduler(), DRAIN_LIMIT, () -> bound.links().isDrained());
+        Mono<Void> gone = awaited(
+                        bound.scheduler(), FETCH_LIMIT, () -> bound.links().isFetched())
                 .then(Mono.defer(participation::leaveNow).subscribeOn(bound.scheduler()))
                 .then(Mono.defer(participation::handOver).subscribeOn(bound.scheduler()))
-                .then(awaited(bound, DRAIN_LIMIT, () -> bound.links().isDrained()));
+                .then(drained)
+                .then(Mono.fromRunnable(participation::endPublishing))
+                .then(drained);
         return gone.takeUntilOther(status.stopping()).onErrorComplete().then(closed);
     }
 
-    /** What was published last still goes out, if the peers take it soon. */
-    private static Mono<Void> awaited(Bound bound, Duration limit, BooleanSupplier isOut) {
-        return Flux.interval(Duration.ZERO, DRAIN_CHECK, bound.scheduler())
+    /** Completes when the condition holds, or at the limit. */
+    private static Mono<Void> awaited(Scheduler timer, Duration limit, BooleanSupplier isOut) {
+        return Flux.interval(Duration.ZERO, DRAIN_CHECK, timer)
                 .onBackpressureDrop()
                 .take(limit.dividedBy(DRAIN_CHECK))
                 .takeUntil(check -> isOut.getAsBoolean())
@@ -100,7 +105,7 @@ final class NodeEnd {
                     logged("Ending the calls", parts.submissions()::close);
                     logged("Completing the streams", parts.views()::complete);
                     logged("Giving up what was to be given again", parts.acknowledging()::tick);
-                    logged("Reporting lost messages", parts.backlog().warnings()::flush);
+                    logged("Reporting lost messages", parts.backlog()::close);
                     logged("Ending the log", parts.log()::end);
                 })
                 .subscribeOn(bound.scheduler())
@@ -141,9 +146,18 @@ final class NodeEnd {
                 .then(Mono.defer(this::usersFinished))
                 .subscribeOn(timer)
                 .timeout(USERS_GRACE, usersInterrupted(), timer)
+                .and(backlogHandled(timer))
                 .doOnTerminate(this::warnOfBacklog)
                 .then(transport)
                 .publishOn(timer));
+    }
+
+    /** Asynchronous subscribers hold no thread while they work, and get the same time as those that do. */
+    private Mono<Void> backlogHandled(Scheduler timer) {
+        return awaited(
+                timer,
+                USERS_GRACE,
+                () -> parts.backlog().messages() == 0 && !parts.acknowledging().isHandling());
     }
 
     private void warnOfBacklog() {
@@ -151,7 +165,7 @@ final class NodeEnd {
         if (messages > 0) {
             log.warn(
                     "{} stopped with up to {} messages that subscribers have not taken; they are lost if the process exits now",
-                    cluster(),
+                    parts.log().node(),
                     messages);
         }
     }

@@ -77,6 +77,14 @@ final class Participation {
                 .then();
     }
 
+    /** Refuses further messages and repeats the final digest, without which peers would report a gap. On the event loop. */
+    void endPublishing() {
+        parts.submissions().endPublishing();
+        if (status.state() == NodeState.LEFT) {
+            parts.commands().accept(new Input.EndPublishing());
+        }
+    }
+
     Mono<Void> updateMetadata(Map<String, String> labels) {
         Member.checkMetadata(labels);
         TreeMap<String, String> copy = new TreeMap<>(labels);

@@ -9,7 +9,10 @@ import dev.grapevine.topic.Start;
 import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
 import dev.grapevine.topic.UndecodableHandler;
+import dev.grapevine.topic.Unhandled;
 import java.util.Objects;
+import java.util.function.Function;
+import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
 import reactor.core.scheduler.Scheduler;
 
@@ -75,5 +78,10 @@ interface ShortForms<T> extends Topic<T> {
     @Override
     default Flux<Acknowledgeable<T>> acknowledgeable(AcknowledgeOptions acknowledge) {
         return with(options().withAcknowledge(acknowledge)).acknowledgeable();
+    }
+
+    @Override
+    default Flux<Unhandled<T>> handle(Function<? super Message<T>, ? extends Publisher<?>> handler) {
+        return channel().acknowledging().track(Topic.super.handle(handler));
     }
 }

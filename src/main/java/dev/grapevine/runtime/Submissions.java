@@ -10,6 +10,7 @@ import dev.grapevine.topic.Priority;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BooleanSupplier;
@@ -103,6 +104,11 @@ final class Submissions implements Publishing, Writing {
     /** What was written is handed over: further writes fail, as nobody would hear of them. On the node's thread. */
     void endWrites() {
         writesEnded = true;
+    }
+
+    /** Refuses further messages. On the event loop. */
+    void endPublishing() {
+        Objects.requireNonNull(admission).end();
     }
 
     /** The node stops; on its thread, or on any if it was never bound. */

@@ -103,6 +103,10 @@ final class TopicChannel<T> implements ShortForms<T> {
         return isCausal ? "CAUSAL" : "PUBLISHER";
     }
 
+    Acknowledging acknowledging() {
+        return acknowledging;
+    }
+
     Replaying replays() {
         return replays;
     }
@@ -321,7 +325,8 @@ final class TopicChannel<T> implements ShortForms<T> {
         if (!warnedOfBypass) {
             warnedOfBypass = true;
             log.warn(
-                    "Backpressure on topic '{}' does not reach all publishers: {}. Their messages wait in the backlog and are dropped if its budget is exhausted",
+                    "{}: Backpressure on topic '{}' does not reach all publishers: {}. Their messages wait in the backlog and are dropped if its budget is exhausted",
+                    warnings().node(),
                     Printable.of(name),
                     bypass.cause());
         }

@@ -33,8 +33,8 @@ class DepartureTest {
             SELF, AntiEntropySettings.DEFAULT, new SplittableRandom(1), new Time(0, 0), new PeerCapabilities());
     private final Set<Origin> staying = new TreeSet<>(Set.of(PEER, OTHER));
     private final List<Effect> effects = new ArrayList<>();
-    private final Departure departure =
-            new Departure(stores, staying::contains, LIMIT, () -> effects.add(new Effect.JoinChanged(null)));
+    private final Departure departure = new Departure(
+            stores, staying::contains, LIMIT, () -> false, () -> effects.add(new Effect.JoinChanged(null)));
     private Time now = new Time(0, 0);
 
     @Test

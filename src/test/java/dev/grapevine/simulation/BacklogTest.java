@@ -167,7 +167,7 @@ class BacklogTest {
         assertThat(lines).hasSize(2).allSatisfy(line -> assertThat(line)
                 .contains("topic 't'", "budget is exhausted", "withBackpressure"));
         assertThat(lines.stream()
-                        .mapToInt(line -> Integer.parseInt(line.replaceAll("\\D", "")))
+                        .mapToInt(line -> Integer.parseInt(line.replaceAll(".* lost (\\d+) .*", "$1")))
                         .sum())
                 .isEqualTo(10_000 - received.get());
     }

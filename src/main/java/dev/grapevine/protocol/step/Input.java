@@ -84,6 +84,9 @@ public sealed interface Input {
      */
     record HandOver() implements Input {}
 
+    /** The node has left and accepts no more messages, so its streams are final. */
+    record EndPublishing() implements Input {}
+
     /** The answer to {@link Effect.Unfinished}: go on with the next step of long work. */
     record Proceed() implements Input {}
 

@@ -20,6 +20,7 @@ import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.step.TopicPace;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
@@ -62,6 +63,7 @@ public final class DisseminationCore implements PublishRoom {
     private final StartOrder startOrder;
     private final CreditIssuer issuer;
     private final CreditLedger ledger;
+    private final JoinGuard joinGuard;
     private boolean isPartial;
     private boolean hasRestDue;
     private long restDue;
@@ -96,6 +98,7 @@ public final class DisseminationCore implements PublishRoom {
         this.departed = inbound.table().departed();
         this.issuer = new CreditIssuer(self, neighbours, capabilities, this::lastReceived);
         this.ledger = new CreditLedger(settings.maxStreams(), local::last);
+        this.joinGuard = new JoinGuard(settings.retainedBytes());
     }
 
     /**
@@ -162,6 +165,22 @@ public final class DisseminationCore implements PublishRoom {
     public void publish(String topic, List<Bytes> payloads, Time now, Effects out) {
         local.publish(topic, order.seal(topic, payloads, now.nanos()), now.nanos(), seen(now, out));
         ledger.published(topic, payloads, now.nanos());
+        joinGuard.published(topic, payloads);
+    }
+
+    /** This member starts to look for its cluster. */
+    public void join(Time now) {
+        joinGuard.join(now.nanos());
+    }
+
+    /** Ends a step; {@code seeking} tells whether a seed or member has yet to be tried. */
+    public void settle(BooleanSupplier seeking, Time now, Effects out) {
+        joinGuard.update(() -> neighbours.meetsFirst(now.nanos()) && seeking.getAsBoolean(), now.nanos(), out);
+    }
+
+    /** Whether the first peers may still lack what this member published before it had links to them. */
+    public boolean owesEarlyMessages() {
+        return joinGuard.isWaiting();
     }
 
     /** Applies the demand of local subscribers to all publishers of a stream, this member included. */
@@ -178,6 +197,9 @@ public final class DisseminationCore implements PublishRoom {
                         .anyMatch(stream -> issuer.demand(stream).isPaused())) {
             return Long
                     .MAX_VALUE; // a subscriber that holds publishers back never waits for credit, so no cycle can form
+        }
+        if (joinGuard.holds(flow.stream())) {
+            return 0;
         }
         Demand own = issuer.demand(flow.stream());
         boolean applies = !own.isUnlimited() && (own.strict() || flow.bulk());
@@ -229,6 +251,9 @@ public final class DisseminationCore implements PublishRoom {
         local.linkUp(peer, startOrder.meet(peer, now.nanos()), neighbours.presentSince(peer), out);
         inbound.linkUp(neighbour, now.nanos());
         order.linkUp();
+        if (neighbours.meetsFirst(now.nanos())) {
+            joinGuard.linkUp(now.nanos());
+        }
         issuer.linkUp(peer, now.nanos(), out);
         if (isPartial) {
             digests.forget(neighbour.slot());
@@ -366,6 +391,9 @@ public final class DisseminationCore implements PublishRoom {
         } else if (frame instanceof CreditRequest request) {
             issuer.requested(from, request.topic(), now.nanos(), out);
         } else {
+            if (frame instanceof DisseminationFrame.Pull || frame instanceof DisseminationFrame.ChunkRequest) {
+                joinGuard.repairing(now.nanos());
+            }
             incoming.take(
                     from,
                     frame instanceof StreamDigest digest ? startOrder.resolve(from, digest) : frame,
@@ -403,7 +431,12 @@ public final class DisseminationCore implements PublishRoom {
      * @return nanoseconds, not positive for at once
      */
     public long untilTick(Time now) {
-        return inbound.isIdle() && digests.isIdle() && replays.isIdle() && order.isIdle() && ledger.isIdle()
+        return inbound.isIdle()
+                        && digests.isIdle()
+                        && replays.isIdle()
+                        && order.isIdle()
+                        && ledger.isIdle()
+                        && !joinGuard.isWaiting()
                 ? local.untilTick(now.nanos())
                 : 0;
     }
@@ -448,6 +481,9 @@ public final class DisseminationCore implements PublishRoom {
      * @param out where effects go
      */
     public void tick(Time now, Effects out) {
+        if (joinGuard.isWaiting() && local.isServing()) {
+            joinGuard.repairing(now.nanos());
+        }
         local.tick(now.nanos(), out);
         inbound.tick(now.nanos(), seen(now, out));
         digests.tick(now.nanos(), out);

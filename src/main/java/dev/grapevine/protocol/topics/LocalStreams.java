@@ -348,10 +348,15 @@ final class LocalStreams {
 
     /** How long the next tick may take to come: it is wanted soon while a peer is served or fetches, and when a digest is due. */
     long untilTick(long now) {
-        if (isAsked || readers.linked().stream().anyMatch(PeerView::isWaiting)) {
+        if (isAsked || isServing()) {
             return 0;
         }
         return isPartial ? Long.MAX_VALUE : schedule.untilDue(now);
+    }
+
+    /** Whether a peer waits for repairs, or has large messages to fetch. */
+    boolean isServing() {
+        return readers.linked().stream().anyMatch(PeerView::isWaiting);
     }
 
     /** Lets streams rest that were not used for a while; who is away would not be told of them when it is back. */

@@ -1,0 +1,94 @@
+package dev.grapevine.protocol.topics;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.protocol.frame.Demand;
+import dev.grapevine.protocol.frame.StreamName;
+import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.Effects;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Protects what a member publishes before it has links to its first peers. They can only fetch those messages from the retained window, so
+ * until they have, the member neither leaves nor publishes enough to evict them.
+ *
+ * <p>Peers do not acknowledge messages. They count as caught up when they have asked for nothing for a second.
+ */
+final class JoinGuard {
+
+    private static final long QUIET_NANOS = 1_000_000_000L;
+
+    /** Bounds the wait for a seed that does not answer, or a peer that keeps asking. */
+    private static final long MAX_NANOS = 10_000_000_000L;
+
+    private final long maxBytes;
+    private final Set<String> streams = new LinkedHashSet<>();
+    private long bytes;
+    private boolean joined;
+    private boolean ended;
+    private boolean waiting;
+    private long joinedAt;
+    private long quietAt;
+
+    JoinGuard(long retainedBytes) {
+        this.maxBytes = retainedBytes / 2;
+    }
+
+    void join(long now) {
+        joined = true;
+        joinedAt = now;
+        quietAt = now;
+    }
+
+    void published(String stream, List<Bytes> payloads) {
+        if (!ended) {
+            streams.add(stream);
+            bytes += Demand.cost(payloads);
+        }
+    }
+
+    /** A first peer learns of the messages published so far. */
+    void linkUp(long now) {
+        if (bytes > 0) {
+            quietAt = now + QUIET_NANOS;
+        }
+    }
+
+    /** A peer asks for messages, or is being served. */
+    void repairing(long now) {
+        if (quietAt - now > 0) {
+            quietAt = now + QUIET_NANOS;
+        }
+    }
+
+    /** Re-evaluates after a step; {@code seeking} tells whether first peers may still be found. */
+    void update(BooleanSupplier seeking, long now, Effects out) {
+        if (!joined || ended) {
+            return;
+        }
+        boolean held = isFull();
+        ended = now - joinedAt >= MAX_NANOS;
+        waiting = !ended && bytes > 0 && (quietAt - now > 0 || seeking.getAsBoolean());
+        if (held && !waiting) {
+            streams.forEach(stream -> out.add(new Effect.CreditAvailable(stream)));
+        }
+        if (ended) {
+            streams.clear();
+        }
+    }
+
+    boolean isWaiting() {
+        return waiting;
+    }
+
+    /** Whether publishers of a stream must wait. Critical messages never do. */
+    boolean holds(String stream) {
+        return isFull() && streams.contains(stream) && !StreamName.isCritical(stream);
+    }
+
+    private boolean isFull() {
+        return waiting && bytes >= maxBytes;
+    }
+}
