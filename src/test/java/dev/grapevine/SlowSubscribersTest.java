@@ -95,4 +95,13 @@ class SlowSubscribersTest {
         assertThat(LogLines.of("dev.grapevine.runtime.NodeEnd", this::stop))
                 .anyMatch(line -> line.matches("slow/one stopped with up to (9|10) messages.*"));
     }
+
+    @Test
+    void aStopWarnsOfAnUnfinishedHandler() {
+        topic.handle(message -> Mono.never()).subscribe();
+        publish(1);
+
+        assertThat(LogLines.of("dev.grapevine.runtime.NodeEnd", this::stop))
+                .anyMatch(line -> line.contains("unfinished handlers"));
+    }
 }

@@ -20,7 +20,7 @@ import java.util.function.Predicate;
  *   <li>It asks members that stay what they have applied, until together they have everything.
  * </ol>
  *
- * <p>All of it takes no longer than the limit. What is written after the announcement is handed over in the same way when that
+ * <p>Handing over takes no longer than the limit. What is written after the announcement is handed over in the same way when that
  * is asked for again.
  */
 final class Departure {
@@ -125,8 +125,8 @@ final class Departure {
         long alone = stores.heldAlone(stays);
         boolean late = now.nanos() - until >= 0 || alone == givenUp;
         boolean waits = alone > 0 && !late;
-        boolean owes = now.nanos() - until < 0 && owesMessages.getAsBoolean();
-        if (leaving && !announced && !owes && !(waits && !linked && seeking)) {
+
+        if (leaving && !announced && !owesMessages.getAsBoolean() && !(waits && !linked && seeking)) {
             announced = true;
             announcement.run();
         }

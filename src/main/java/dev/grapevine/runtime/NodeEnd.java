@@ -167,6 +167,10 @@ final class NodeEnd {
                     "{} stopped with up to {} messages that subscribers have not taken; they are lost if the process exits now",
                     parts.log().node(),
                     messages);
+        } else if (parts.acknowledging().isHandling()) {
+            log.warn(
+                    "{} stopped with unfinished handlers; their messages are lost if the process exits now",
+                    parts.log().node());
         }
     }
 

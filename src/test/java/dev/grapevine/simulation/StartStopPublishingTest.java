@@ -18,6 +18,7 @@ import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import reactor.core.publisher.Flux;
 
 /** Publishing while a member joins or stops. */
 @NullMarked
@@ -46,6 +47,22 @@ class StartStopPublishingTest {
 
             readers.forEach(reader -> reader.assertReceives(messages));
         });
+    }
+
+    @Test
+    void oneSnapshotPerTopicDuringTheJoinArrives() {
+        FlowScenario s = withoutMemberZero(1);
+        List<FlowScenario.Reader> readers = IntStream.range(0, 30)
+                .mapToObj(i -> s.read(s.topic(3, "t" + i), 0))
+                .toList();
+        Bytes snapshot = Bytes.wrap(new byte[FlowScenario.MIB]);
+        s.cluster.restart(0);
+
+        s.time(Flux.range(0, 30)
+                .concatMap(i -> s.topic(0, "t" + i).publish(snapshot))
+                .then());
+
+        readers.forEach(reader -> reader.assertReceives(1));
     }
 
     @Test

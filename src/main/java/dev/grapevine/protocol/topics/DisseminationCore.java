@@ -165,7 +165,7 @@ public final class DisseminationCore implements PublishRoom {
     public void publish(String topic, List<Bytes> payloads, Time now, Effects out) {
         local.publish(topic, order.seal(topic, payloads, now.nanos()), now.nanos(), seen(now, out));
         ledger.published(topic, payloads, now.nanos());
-        joinGuard.published(topic, payloads);
+        joinGuard.published(payloads, now.nanos());
     }
 
     /** This member starts to look for its cluster. */

@@ -24,12 +24,12 @@ final class JoinGuard {
     private static final long MAX_NANOS = 10_000_000_000L;
 
     private final long maxBytes;
-    private final Set<String> streams = new LinkedHashSet<>();
+    private final Set<String> held = new LinkedHashSet<>();
     private long bytes;
     private boolean joined;
     private boolean ended;
     private boolean waiting;
-    private long joinedAt;
+    private long deadline;
     private long quietAt;
 
     JoinGuard(long retainedBytes) {
@@ -38,13 +38,15 @@ final class JoinGuard {
 
     void join(long now) {
         joined = true;
-        joinedAt = now;
+        deadline = now + MAX_NANOS;
         quietAt = now;
     }
 
-    void published(String stream, List<Bytes> payloads) {
+    void published(List<Bytes> payloads, long now) {
+        if (!joined && bytes == 0) {
+            deadline = now + MAX_NANOS; // the caller may be the one that joins next
+        }
         if (!ended) {
-            streams.add(stream);
             bytes += Demand.cost(payloads);
         }
     }
@@ -65,17 +67,15 @@ final class JoinGuard {
 
     /** Re-evaluates after a step; {@code seeking} tells whether first peers may still be found. */
     void update(BooleanSupplier seeking, long now, Effects out) {
-        if (!joined || ended) {
+        if (ended) {
             return;
         }
-        boolean held = isFull();
-        ended = now - joinedAt >= MAX_NANOS;
-        waiting = !ended && bytes > 0 && (quietAt - now > 0 || seeking.getAsBoolean());
-        if (held && !waiting) {
-            streams.forEach(stream -> out.add(new Effect.CreditAvailable(stream)));
-        }
-        if (ended) {
-            streams.clear();
+        boolean late = now - deadline >= 0;
+        ended = joined && late;
+        waiting = !late && bytes > 0 && (!joined || quietAt - now > 0 || seeking.getAsBoolean());
+        if (!waiting) {
+            held.forEach(stream -> out.add(new Effect.CreditAvailable(stream)));
+            held.clear();
         }
     }
 
@@ -83,12 +83,12 @@ final class JoinGuard {
         return waiting;
     }
 
-    /** Whether publishers of a stream must wait. Critical messages never do. */
+    /** Whether publishers of a stream must wait; if so, they are notified of the end. Critical messages never do. */
     boolean holds(String stream) {
-        return isFull() && streams.contains(stream) && !StreamName.isCritical(stream);
-    }
-
-    private boolean isFull() {
-        return waiting && bytes >= maxBytes;
+        if (!waiting || bytes < maxBytes || StreamName.isCritical(stream)) {
+            return false;
+        }
+        held.add(stream);
+        return true;
     }
 }

@@ -19,7 +19,9 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
+import org.springframework.context.ApplicationListener;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.context.event.ContextClosedEvent;
 import reactor.core.Disposable;
 import reactor.core.Disposables;
 import reactor.core.publisher.Mono;
@@ -32,7 +34,7 @@ import reactor.core.scheduler.Scheduler;
  * <p>Events wait in the node's backlog, which is bounded. Listeners that take longer than {@link #PATIENCE} go on, and the next event
  * does not wait for them; once they hold all threads each event is given up when it has waited as long.
  */
-final class EventTopic implements SmartLifecycle {
+final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClosedEvent> {
 
     /** Reads events. */
     @FunctionalInterface
@@ -77,6 +79,7 @@ final class EventTopic implements SmartLifecycle {
     private final AtomicLong abandoned = new AtomicLong();
 
     private volatile boolean running;
+    private volatile @Nullable Topic<Bytes> topic;
     private volatile @Nullable Call latest;
 
     /**
@@ -101,6 +104,12 @@ final class EventTopic implements SmartLifecycle {
     /** Completes when the node has taken over all queued events, so that a stop right after a burst loses none. */
     Mono<Void> flush() {
         return Mono.defer(sender::flush);
+    }
+
+    /** Stops waiting for readiness, so that the node has the events before it leaves. */
+    @Override
+    public void onApplicationEvent(ContextClosedEvent closed) {
+        sender.publishTo(topic);
     }
 
     String name() {
@@ -129,6 +138,7 @@ final class EventTopic implements SmartLifecycle {
         }
 
         Topic<Bytes> opened = grapevine.topic(name, Codecs.bytes());
+        topic = opened;
         sender.publishTo(null);
         grapevine
                 .ready()

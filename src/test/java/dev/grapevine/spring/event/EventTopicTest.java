@@ -21,6 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.context.support.GenericApplicationContext;
 import reactor.core.Disposable;
 import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
@@ -170,6 +172,24 @@ class EventTopicTest {
         assertThat(received).isEmpty();
         assertThat(counts(two)).isEqualTo(Map.of(Outcome.LOST, 5L));
         assertThat(output).contains("stopped before its listeners received 5 events");
+    }
+
+    @Test
+    void anApplicationThatClosesBeforeItIsReadyStillSendsItsEvents() {
+        started(1, cluster.scheduler(), false);
+        cluster.stop(0);
+        cluster.advance(Duration.ofSeconds(5));
+        cluster.faults().latency(Duration.ofMillis(50), Duration.ZERO);
+        cluster.restart(0);
+        EventTopic one = started(0, cluster.scheduler(), false);
+        cluster.advance(Duration.ofMillis(10));
+        one.send(new EventFrame("a", Bytes.utf8("early")));
+
+        one.onApplicationEvent(new ContextClosedEvent(new GenericApplicationContext()));
+        cluster.stop(0);
+        cluster.advance(Duration.ofSeconds(5));
+
+        assertThat(received).containsExactly("1 early");
     }
 
     @Test
