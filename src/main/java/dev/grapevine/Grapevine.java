@@ -29,7 +29,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * A node makes this process a member of its cluster, with membership news, topics and replicated maps.
+ * A cluster node: the entry point to membership, topics and replicated state.
  *
  * <pre>{@code
  * Grapevine grapevine = Grapevine.builder("orders").bind("0.0.0.0:7946").seeds("10.0.0.1:7946").build();
@@ -38,19 +38,20 @@ import reactor.core.publisher.Mono;
  * grapevine.start().then(prices.publish("42")).block();
  * }</pre>
  *
- * <p>Any thread may call any method, and none blocks. Streams call their subscribers on delivery threads, which may block. They give
- * the latest state first, skip older states for a slow subscriber, and complete when the node stops.
+ * <p>All methods are thread-safe and non-blocking. Streams call their subscribers on delivery threads, where blocking
+ * is allowed. State streams emit the current state first, conflate updates for a slow subscriber, and complete when the
+ * node stops.
  *
- * <p>Topics, maps and streams may be opened before the node starts. Writes to maps complete at once then, and are lost if the node is
- * never bound. Publish calls wait until it is bound.
+ * <p>Topics, maps and streams can be opened before the node starts. Until the node is bound, publish calls wait,
+ * whereas map writes complete immediately and are lost if the node is never bound.
  */
 public interface Grapevine {
 
     /**
-     * Begins a node.
+     * Returns a builder for a node of the given cluster.
      *
-     * @param cluster name of the cluster, 1 to 128 characters; only members of the same name meet
-     * @return a builder with every default
+     * @param cluster the cluster name, 1 to 128 characters; only nodes with the same cluster name connect to each other
+     * @return a builder with the default settings
      */
     static GrapevineBuilder builder(String cluster) {
         return new GrapevineBuilder(cluster);
@@ -59,76 +60,87 @@ public interface Grapevine {
     /**
      * Binds the port and joins the cluster.
      *
-     * @return completes with this node when it takes part. It waits neither for seeds, which are tried for ever, nor for replicated maps,
-     *     for which {@link #ready()} waits
+     * @return a {@code Mono} that emits this node once it participates in the protocols. It does not wait for the
+     *     seeds, which are retried indefinitely, or for the initial sync of replicated maps; use {@link #ready()} for
+     *     that
      */
     Mono<Grapevine> start();
 
     /**
-     * Waits until this node holds the replicated maps of its cluster: {@code grapevine.start().then(grapevine.ready()).block()}.
+     * Waits for the initial sync of the cluster's replicated maps:
+     * {@code grapevine.start().then(grapevine.ready()).block()}.
      *
-     * <p>{@link #members()} and the quorum then include the peers. A node that its cluster refuses (TLS, admission rule, version) waits
-     * without a time limit, unless {@code AntiEntropySettings.readyWhenRefused} is set; {@link Filling#refusals()} gives the reason.
+     * <p>On completion, {@link #members()} and the quorum include the peers. A node that the cluster refuses (because
+     * of TLS, an admission rule or its version) waits indefinitely, unless {@code AntiEntropySettings.readyWhenRefused}
+     * is set; {@link Filling#refusals()} reports the reason.
      *
-     * @return completes after the initial sync, when no peer is found within {@code AntiEntropySettings.readyGracePeriod} (5 s), or after
-     *     {@code readyTimeout} (2 min); see {@link #currentFilling()}. Never completes before {@link #join()}. Fails with {@link
-     *     IllegalStateException} if the node stops first
+     * @return a {@code Mono} that completes after the initial sync, when no peer is found within
+     *     {@code AntiEntropySettings.readyGracePeriod} (5 s), or after {@code readyTimeout} (2 min); see
+     *     {@link #currentFilling()}. It never completes before {@link #join()}, and fails with
+     *     {@link IllegalStateException} if the node stops first
      */
     default Mono<Void> ready() {
         return Mono.empty();
     }
 
-    /** {@return how far this node has been filled with the maps of its cluster; {@link Filling#SEEKING} before {@link #join()}} */
+    /**
+     * {@return the progress of the initial sync of replicated maps, or {@link Filling#SEEKING} before {@link #join()}}
+     */
     default Filling currentFilling() {
         return Filling.FILLED;
     }
 
     /**
-     * Binds the port, but does not join yet. Binding twice is the same as once.
+     * Binds the port without joining the cluster. This method is idempotent.
      *
-     * <p>The process lives from here until {@link #stop()} has completed, see {@link GrapevineBuilder#daemon}.
+     * <p>The node keeps the JVM alive from this point until {@link #stop()} completes; see
+     * {@link GrapevineBuilder#daemon}.
      *
-     * @return completes when the port is held; fails with an error that names the address if it cannot be bound
+     * @return a {@code Mono} that completes when the port is bound, or fails with an error that names the address
      */
     Mono<Void> bind();
 
     /**
-     * Joins the cluster through the seeds. Joining twice is the same as once.
+     * Joins the cluster through the seeds. This method is idempotent.
      *
-     * @return completes when the node takes part; fails with {@link IllegalStateException} before {@link #bind()} and after {@link
-     *     #leave()}
+     * @return a {@code Mono} that completes once the node participates in the protocols. It fails with
+     *     {@link IllegalStateException} before {@link #bind()} and after {@link #leave()}
      */
     Mono<Void> join();
 
     /**
-     * Tells the others that this node leaves, and hands over the entries of maps that only it holds. Leaving twice is the same as once.
+     * Leaves the cluster gracefully: notifies the other members and hands over the map entries that only this node
+     * holds. This method is idempotent.
      *
-     * <p>Links stay open until {@link #stop()}, so requests under way can still publish and write.
+     * <p>Links stay open until {@link #stop()}, so in-flight requests can still publish and write.
      *
-     * @return completes when the others have confirmed, after a second at most, and have the entries, after {@code
-     *     AntiEntropySettings.handOverTimeout} (10 s) at most
+     * @return a {@code Mono} that completes when the other members have acknowledged the leave (it waits at most 1 s)
+     *     and received the entries (it waits at most {@code AntiEntropySettings.handOverTimeout}, 10 s)
      */
     Mono<Void> leave();
 
     /**
-     * Leaves the cluster, hands over what was written since, completes every stream, and gives port and threads back.
+     * Stops the node: leaves the cluster, hands over any writes made since leaving, completes all streams, and releases
+     * the port and threads. This method is idempotent.
      *
-     * <p>That usually takes milliseconds; {@code docs/operations.md#how-long-a-stop-takes} has the limits. Stopping twice is the same as
-     * once.
+     * <p>Stopping usually takes milliseconds; see {@code docs/operations.md#how-long-a-stop-takes} for the upper
+     * bounds.
      *
-     * @return completes when everything is given back. A subscriber of this node may wait for it too, and is told when the port is free
+     * @return a {@code Mono} that completes when all resources are released. One of this node's own subscribers may
+     *     also wait for it, and is signalled as soon as the port is free
      */
     Mono<Void> stop();
 
-    /** {@return the name of the cluster} */
+    /** {@return the cluster name} */
     String cluster();
 
     /**
-     * Tells where this node stands, from {@link JoinState#NEW} to {@link JoinState#STOPPED}. {@link #joinState()} streams it.
+     * Returns the lifecycle state of this node, from {@link JoinState#NEW} to {@link JoinState#STOPPED}. Use
+     * {@link #joinState()} to observe changes.
      *
-     * @return the state
+     * @return the current state
      */
-    @SuppressWarnings("deprecation") // made of its short forms, which every implementation has
+    @SuppressWarnings("deprecation") // derived from the deprecated methods, which every implementation has
     default JoinState currentState() {
         return switch (state()) {
             case NEW -> JoinState.NEW;
@@ -140,97 +152,104 @@ public interface Grapevine {
     }
 
     /**
-     * Streams where this node stands, from its {@link #join()} to {@link JoinState#LEFT}.
+     * Streams the lifecycle state of this node, from {@link #join()} to {@link JoinState#LEFT}.
      *
-     * @return the latest state, then each change
+     * @return the current state, followed by each change
      */
     Flux<JoinState> joinState();
 
     /**
-     * Tells how far this node has come, but not whether it has found others.
+     * Returns the lifecycle state of this node, without indicating whether it has found peers.
      *
-     * @return the short form of {@link #currentState()}
-     * @deprecated {@link #currentState()} tells both
+     * @return a coarser form of {@link #currentState()}
+     * @deprecated use {@link #currentState()}, which reports both
      */
     @Deprecated(since = "0.2.0")
     NodeState state();
 
     /**
-     * Tells whether this node has found others, but not whether it is bound or has stopped.
+     * Returns whether this node has found peers, without indicating whether it is bound or stopped.
      *
-     * @return the latest element of {@link #joinState()}; empty before {@link #join()}
-     * @deprecated {@link #currentState()} tells both
+     * @return the latest element of {@link #joinState()}, or empty before {@link #join()}
+     * @deprecated use {@link #currentState()}, which reports both
      */
     @Deprecated(since = "0.2.0")
     Optional<JoinState> currentJoinState();
 
     /**
-     * Returns this member as the others see it.
+     * Returns the local member as its peers see it.
      *
-     * @return this member
-     * @throws IllegalStateException before {@link #bind()} has completed, since the port is not known yet
+     * @return the local member
+     * @throws IllegalStateException if {@link #bind()} has not completed, because the port is not known yet
      */
     Member self();
 
     /**
-     * Replaces the labels of this member. The others see it as {@code UPDATED}, usually within a second.
+     * Replaces the metadata of the local member. Other members see an {@code UPDATED} event, usually within a second.
      *
-     * @param metadata all labels; limits as {@link Member#metadata()}
-     * @return completes when this member has them; fails with {@link IllegalStateException} after {@link #leave()}
+     * @param metadata the complete new metadata; see {@link Member#metadata()} for the limits
+     * @return a {@code Mono} that completes when the metadata is applied locally. It fails with
+     *     {@link IllegalStateException} after {@link #leave()}
      * @throws IllegalArgumentException if a limit is exceeded
      */
     Mono<Void> updateMetadata(Map<String, String> metadata);
 
     /**
-     * Lists the members of the cluster, this one included.
+     * Returns the members of the cluster, including the local one.
      *
-     * <p>Members that start in a burst are shown together, at most 3.2 s later, and always before their first message.
+     * <p>Members that join in a burst are added as one batch, at most 3.2 s late and always before their first message.
      *
-     * @return an immutable list in the order of the members' ids; empty before {@link #join()}
+     * @return an immutable list sorted by member id; empty before {@link #join()}
      */
     List<Member> members();
 
     /**
-     * Streams the list of all members, again after each change. Use it to divide work among the members.
+     * Streams the full member list after each change. Use it to partition work among the members.
      *
-     * @return the latest {@link #members()}, then each change; members that start together are one change
+     * @return the current {@link #members()}, followed by each change; a burst of joins is a single change
      */
     Flux<List<Member>> views();
 
     /**
-     * Streams a {@code JOINED} for each member, this one included, and then every change of a member.
+     * Streams a {@code JOINED} event for each current member, including the local one, followed by every membership
+     * change.
      *
-     * @return the events; a slow subscriber may miss some, but always learns where each member stands in the end
+     * @return the events; a slow subscriber may miss intermediate events, but always receives each member's latest
+     *     status
      */
     Flux<MembershipEvent> membership();
 
     /**
-     * Streams how healthy this node is: how well it can judge others, whether it is isolated, and which members flap.
+     * Streams the health of this node: how reliably it can detect failures, whether it is isolated, and which members
+     * are flapping.
      *
-     * @return the latest health, then each change
+     * @return the current health, followed by each change
      */
     Flux<NodeHealth> health();
 
-    /** {@return how healthy this node is: the latest element of {@link #health()}} */
+    /** {@return the current health of this node, which is the latest element of {@link #health()}} */
     NodeHealth currentHealth();
 
     /**
-     * Streams at which pace gossip and the repair of topics go, and why. {@link Tuning#explanation()} says it in a sentence.
+     * Streams the adaptive rates of gossip and topic repair, with the reasons for them. {@link Tuning#explanation()}
+     * summarizes each decision in a sentence.
      *
-     * @return the latest decision once the node is bound, then each change
+     * @return the latest decision once the node is bound, followed by each change
      */
     Flux<Tuning> tuning();
 
     /**
-     * Streams what this member finds when it compares its maps with those of its peers.
+     * Streams the results of anti-entropy comparisons between this node's maps and those of its peers.
      *
-     * @return each comparison from now on; a subscriber that is more than 1,024 behind misses the oldest
+     * @return a hot stream of comparisons; a subscriber that falls more than 1,024 behind loses the oldest
      */
     default Flux<Comparison> comparisons() {
         return Flux.empty();
     }
 
-    /** {@return the latest comparison of each map with each present peer, up to 4,096, the latest last} */
+    /**
+     * {@return the latest comparison of each map with each current peer, at most 4,096, ordered from oldest to newest}
+     */
     default List<Comparison> latestComparisons() {
         return List.of();
     }
@@ -238,103 +257,107 @@ public interface Grapevine {
     /**
      * Streams whether a majority of the {@linkplain GrapevineBuilder#expectedMembers expected members} is present.
      *
-     * @return the latest state, then each change
-     * @throws IllegalStateException if no size is expected
+     * @return the current quorum state, followed by each change
+     * @throws IllegalStateException if {@code expectedMembers} is not set
      */
     default Flux<Quorum> quorum() {
         throw new IllegalStateException("No size of the cluster is expected");
     }
 
     /**
-     * Tells whether a majority of the expected members is present.
+     * Returns whether a majority of the expected members is present.
      *
      * @return the latest element of {@link #quorum()}
-     * @throws IllegalStateException if no size is expected
+     * @throws IllegalStateException if {@code expectedMembers} is not set
      */
     default Quorum currentQuorum() {
         throw new IllegalStateException("No size of the cluster is expected");
     }
 
-    /** {@return how the links of this node are secured; empty without TLS, and before the node is bound} */
+    /** {@return the TLS status of this node's links, or empty if TLS is disabled or the node is not bound yet} */
     default Optional<TlsStatus> currentTls() {
         return Optional.empty();
     }
 
     /**
-     * Opens a topic. Messages of one publisher come in order.
+     * Opens a topic with per-publisher FIFO order.
      *
-     * @param name the topic's name, 1 to 128 characters
-     * @param codec turns values into bytes
-     * @param <T> type of the values
-     * @return the topic; the same one for the same name as long as it is in use
-     * @throws IllegalArgumentException if the name is blank or too long, or the topic is open here with another codec or order
+     * @param name the topic name, 1 to 128 characters
+     * @param codec the codec for the values
+     * @param <T> the value type
+     * @return the topic; the same instance is returned for a name while it is in use
+     * @throws IllegalArgumentException if the name is blank or too long, or the topic is already open on this node with
+     *     a different codec or order
      */
-    @SuppressWarnings("deprecation") // every implementation has that method
+    @SuppressWarnings("deprecation") // every implementation has the deprecated overload
     default <T> Topic<T> topic(String name, Codec<T> codec) {
         return topic(name, codec, Order.PUBLISHER);
     }
 
     /**
-     * Opens a topic on which no message comes before those that its publisher had received, such as no answer before its question.
+     * Opens a topic with causal order: a message is never delivered before the messages that its publisher had
+     * received, so an answer never precedes its question.
      *
-     * <p>All members must open it so. It has no critical messages, and no subscriptions {@linkplain Topic#from from retained messages}.
-     * {@code docs/topics.md#causal-order} tells what it costs.
+     * <p>All members must open the topic as causal. A causal topic supports neither critical messages nor
+     * {@linkplain Topic#from replay of retained messages}. See {@code docs/topics.md#causal-order} for the cost.
      *
-     * @param name the topic's name, 1 to 128 characters
-     * @param codec turns values into bytes
-     * @param <T> type of the values
-     * @return the topic, as {@link #topic(String, Codec)}
+     * @param name the topic name, 1 to 128 characters
+     * @param codec the codec for the values
+     * @param <T> the value type
+     * @return the topic, as for {@link #topic(String, Codec)}
      */
-    @SuppressWarnings("deprecation") // every implementation has that method
+    @SuppressWarnings("deprecation") // every implementation has the deprecated overload
     default <T> Topic<T> causalTopic(String name, Codec<T> codec) {
         return topic(name, codec, Order.CAUSAL);
     }
 
     /**
-     * Opens a topic with an order.
+     * Opens a topic with the given delivery order.
      *
-     * @param name the topic's name, 1 to 128 characters
-     * @param codec turns values into bytes
-     * @param order the order in which messages come
-     * @param <T> type of the values
-     * @return the topic, as {@link #topic(String, Codec)}
-     * @deprecated {@link #topic(String, Codec)} and {@link #causalTopic} need no {@link Order}
+     * @param name the topic name, 1 to 128 characters
+     * @param codec the codec for the values
+     * @param order the delivery order
+     * @param <T> the value type
+     * @return the topic, as for {@link #topic(String, Codec)}
+     * @deprecated use {@link #topic(String, Codec)} or {@link #causalTopic}, which need no {@link Order}
      */
     @Deprecated(since = "0.2.0")
     <T> Topic<T> topic(String name, Codec<T> codec, Order order);
 
     /**
-     * Opens a replicated map with text as keys.
+     * Opens a replicated map with string keys.
      *
-     * @param name the map's name, 1 to 128 characters
-     * @param values turns values into bytes
-     * @param <V> type of the values
-     * @return the map, as {@link #map(String, Codec, Codec)}
+     * @param name the map name, 1 to 128 characters
+     * @param values the codec for the values
+     * @param <V> the value type
+     * @return the map, as for {@link #map(String, Codec, Codec)}
      */
     <V> ReplicatedMap<String, V> map(String name, Codec<V> values);
 
     /**
-     * Opens a replicated map.
+     * Opens an eventually consistent replicated map.
      *
-     * @param name the map's name, 1 to 128 characters; a name stands for one type in the whole cluster
-     * @param keys turns keys into bytes. Equal keys must give equal bytes, see {@link dev.grapevine.codec.JsonCodec}
-     * @param values turns values into bytes
-     * @param <K> type of the keys
-     * @param <V> type of the values
-     * @return the map; the same one for the same name as long as it is in use or holds something
-     * @throws IllegalArgumentException if the name is blank or too long, or in use here for another type or with another codec
+     * @param name the map name, 1 to 128 characters; it must denote the same data type throughout the cluster
+     * @param keys the codec for the keys. Equal keys must encode to equal bytes; see
+     *     {@link dev.grapevine.codec.JsonCodec}
+     * @param values the codec for the values
+     * @param <K> the key type
+     * @param <V> the value type
+     * @return the map; the same instance is returned for a name while it is in use or holds data
+     * @throws IllegalArgumentException if the name is blank or too long, or is in use on this node for a different data
+     *     type or with a different codec
      */
     <K, V> ReplicatedMap<K, V> map(String name, Codec<K> keys, Codec<V> values);
 
     /**
-     * Opens a replicated map with a time to live, a rule for conflicts, or limits.
+     * Opens a replicated map with a time to live, a conflict resolution rule, or size limits.
      *
-     * @param name as for {@link #map(String, Codec, Codec)}
-     * @param keys as for {@link #map(String, Codec, Codec)}
-     * @param values turns values into bytes
-     * @param options hold for all who use the returned map
-     * @param <K> type of the keys
-     * @param <V> type of the values
+     * @param name the name, as for {@link #map(String, Codec, Codec)}
+     * @param keys the codec for the keys, as for {@link #map(String, Codec, Codec)}
+     * @param values the codec for the values
+     * @param options the options, which apply to all users of the returned map
+     * @param <K> the key type
+     * @param <V> the value type
      * @return the map
      */
     default <K, V> ReplicatedMap<K, V> map(String name, Codec<K> keys, Codec<V> values, MapOptions<V> options) {
@@ -344,9 +367,9 @@ public interface Grapevine {
     /**
      * Opens a replicated set.
      *
-     * @param name as for {@link #map(String, Codec, Codec)}
-     * @param elements turns elements into bytes; equal elements must give equal bytes
-     * @param <E> type of the elements
+     * @param name the name, as for {@link #map(String, Codec, Codec)}
+     * @param elements the codec for the elements; equal elements must encode to equal bytes
+     * @param <E> the element type
      * @return the set
      */
     default <E> ReplicatedSet<E> set(String name, Codec<E> elements) {
@@ -356,7 +379,7 @@ public interface Grapevine {
     /**
      * Opens a replicated flag.
      *
-     * @param name as for {@link #map(String, Codec, Codec)}
+     * @param name the name, as for {@link #map(String, Codec, Codec)}
      * @return the flag
      */
     default ReplicatedFlag flag(String name) {
@@ -366,7 +389,7 @@ public interface Grapevine {
     /**
      * Opens a replicated counter.
      *
-     * @param name as for {@link #map(String, Codec, Codec)}
+     * @param name the name, as for {@link #map(String, Codec, Codec)}
      * @return the counter
      */
     default ReplicatedCounter counter(String name) {
@@ -374,12 +397,12 @@ public interface Grapevine {
     }
 
     /**
-     * Opens keyed counters that expire, all in one store.
+     * Opens a group of expiring counters, identified by key and held in one store.
      *
-     * @param name as for {@link #map(String, Codec, Codec)}
-     * @param keys how keys become bytes
-     * @param timeToLive how long a key counts from its first addition; at least a millisecond
-     * @param <K> type of the keys
+     * @param name the name, as for {@link #map(String, Codec, Codec)}
+     * @param keys the codec for the keys
+     * @param timeToLive how long a counter lives after its first addition; at least 1 ms
+     * @param <K> the key type
      * @return the counters
      */
     default <K> KeyedCounters<K> counters(String name, Codec<K> keys, Duration timeToLive) {
@@ -387,11 +410,11 @@ public interface Grapevine {
     }
 
     /**
-     * Opens a replicated register, which shows all values that were set at the same time.
+     * Opens a multi-value register, which exposes all values that were set concurrently.
      *
-     * @param name as for {@link #map(String, Codec, Codec)}
-     * @param values turns values into bytes
-     * @param <V> type of the value
+     * @param name the name, as for {@link #map(String, Codec, Codec)}
+     * @param values the codec for the values
+     * @param <V> the value type
      * @return the register
      */
     default <V> ReplicatedRegister<V> register(String name, Codec<V> values) {
@@ -399,13 +422,13 @@ public interface Grapevine {
     }
 
     /**
-     * Opens a presence, whose entries stay as long as the member that entered them.
+     * Opens a presence, whose entries exist only while the member that added them is in the cluster.
      *
-     * @param name as for {@link #map(String, Codec, Codec)}
-     * @param keys turns keys into bytes; equal keys must give equal bytes
-     * @param values turns values into bytes
-     * @param <K> type of the keys
-     * @param <V> type of the values
+     * @param name the name, as for {@link #map(String, Codec, Codec)}
+     * @param keys the codec for the keys; equal keys must encode to equal bytes
+     * @param values the codec for the values
+     * @param <K> the key type
+     * @param <V> the value type
      * @return the presence
      */
     default <K, V> Presence<K, V> presence(String name, Codec<K> keys, Codec<V> values) {

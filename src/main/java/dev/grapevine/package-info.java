@@ -1,5 +1,6 @@
 /**
- * Grapevine turns the instances of a service into their own event bus.
+ * Brokerless membership, messaging and replicated state for the instances of a service. Start with
+ * {@link dev.grapevine.Grapevine}.
  */
 @NullMarked
 package dev.grapevine;

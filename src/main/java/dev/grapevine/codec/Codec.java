@@ -3,20 +3,20 @@ package dev.grapevine.codec;
 import dev.grapevine.bytes.Bytes;
 
 /**
- * A codec turns values into bytes and back. Several threads use it at once.
+ * Converts values to and from bytes. Implementations must be thread-safe.
  *
- * <p>The thread that publishes or writes encodes, and the thread that delivers decodes, so a slow codec never holds up the node.
- * A codec that throws harms that value only: an encoding error fails the call; an unreadable message is counted and told to the
- * subscriber's error hook.
+ * <p>Encoding runs on the thread that publishes or writes, and decoding on the thread that delivers, so a slow codec
+ * does not block the event loop. An exception affects only one value: an encoding error fails the call, and an
+ * undecodable message is counted and passed to the subscriber's error callback.
  *
- * @param <T> type of the values
+ * @param <T> the value type
  */
 public interface Codec<T> {
 
     /**
-     * Names the format and the type. Codecs of one name are interchangeable.
+     * Returns a name that identifies the format and the type. Codecs with the same name are interchangeable.
      *
-     * <p>A topic or map that is open can be opened again with a codec of the same name only.
+     * <p>An open topic or map can be reopened only with a codec of the same name.
      *
      * @return a name such as {@code utf8} or {@code json:com.example.Price}
      */
@@ -25,8 +25,8 @@ public interface Codec<T> {
     /**
      * Encodes a value.
      *
-     * @param value the value; maps and topics refuse null before they ask the codec
-     * @return its bytes, never null
+     * @param value the value; maps and topics reject null before calling the codec
+     * @return the encoded value, never null
      * @throws RuntimeException if the value cannot be encoded
      */
     Bytes encode(T value);
@@ -34,10 +34,10 @@ public interface Codec<T> {
     /**
      * Decodes a value.
      *
-     * @param bytes the result of {@link #encode} of this or another version of the codec. They come from the network, so they may
-     *     be anything
+     * @param bytes the output of {@link #encode} from this or another version of the codec. It comes from the network
+     *     and must be treated as untrusted
      * @return the value
-     * @throws RuntimeException if the bytes are no value
+     * @throws RuntimeException if the bytes are not a valid encoding
      */
     T decode(Bytes bytes);
 

@@ -4,15 +4,16 @@ import dev.grapevine.bytes.Bytes;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 
-/** These codecs for text and bytes need nothing but the JDK. */
+/** Built-in codecs for strings and bytes, which depend only on the JDK. */
 public final class Codecs {
 
     private Codecs() {}
 
     /**
-     * Writes text as UTF-8.
+     * Returns a codec that encodes strings as UTF-8.
      *
-     * <p>Bytes that are no UTF-8 are an error, and so is text that was cut in the middle of a character, such as an emoji.
+     * <p>It rejects malformed UTF-8, and strings with an unpaired surrogate, such as a string cut in the middle of an
+     * emoji.
      *
      * @return the codec, named {@code utf8}
      */
@@ -21,7 +22,7 @@ public final class Codecs {
     }
 
     /**
-     * Writes byte arrays as they are. They are copied on both sides.
+     * Returns a pass-through codec for byte arrays, which copies the array when encoding and decoding.
      *
      * @return the codec, named {@code byte[]}
      */
@@ -30,7 +31,7 @@ public final class Codecs {
     }
 
     /**
-     * Writes byte sequences as they are, and never copies them.
+     * Returns a zero-copy pass-through codec for {@link Bytes}.
      *
      * @return the codec, named {@code bytes}
      */
@@ -50,7 +51,7 @@ public final class Codecs {
         @Override
         public Bytes encode(String value) {
             Bytes bytes = Bytes.utf8(value);
-            // The JDK writes half a character as '?', which would make equal what is not.
+            // The JDK encodes an unpaired surrogate as '?', which would make distinct strings equal.
             if (!bytes.utf8().equals(value)) {
                 throw new IllegalArgumentException("Text of length " + value.length()
                         + " contains half a character (an unpaired surrogate): cut text between characters");
@@ -64,7 +65,7 @@ public final class Codecs {
             if (text.indexOf(REPLACEMENT) < 0) {
                 return text;
             }
-            try { // the character may have been written, or stand for bytes that are no UTF-8
+            try { // U+FFFD is either part of the text or replaces malformed input
                 return StandardCharsets.UTF_8
                         .newDecoder()
                         .decode(bytes.asByteBuffer())

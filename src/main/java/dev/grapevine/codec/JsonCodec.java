@@ -13,16 +13,16 @@ import tools.jackson.databind.ObjectWriter;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * This codec writes values as JSON. It needs Jackson 3 ({@code tools.jackson.core:jackson-databind}), which is optional.
+ * A JSON codec. It requires the optional dependency Jackson 3 ({@code tools.jackson.core:jackson-databind}).
  *
- * <p>The reader's own type decides what a value becomes. No class name travels, and none is taken from the network.
+ * <p>Values are decoded as the type that the receiver declares. Class names are neither sent nor read from the network.
  *
- * <p>Fields can be added and removed between versions. Unknown properties are ignored, unless the mapper is configured to reject
- * them. A missing property gets its default, such as {@code null}, {@code 0} or {@code false}.
+ * <p>Fields can be added and removed between versions. Unknown properties are ignored, unless the mapper is configured
+ * to reject them. A missing property gets its default, such as {@code null}, {@code 0} or {@code false}.
  *
  * <p>Maps and sets are written in iteration order, except {@linkplain #forKeys() in keys}.
  *
- * @param <T> type of the values
+ * @param <T> the value type
  */
 public final class JsonCodec<T> implements Codec<T> {
 
@@ -42,37 +42,37 @@ public final class JsonCodec<T> implements Codec<T> {
     }
 
     /**
-     * Creates a codec with Jackson's defaults.
+     * Creates a codec with Jackson's default configuration.
      *
-     * <p>It ignores properties that the type does not know, so instances of two versions understand each other.
+     * <p>Unknown properties are ignored, so different versions of an application can interoperate.
      *
-     * @param type type of the values
-     * @param <T> type of the values
-     * @return the codec, named {@code json:} and the type
+     * @param type the class of the values
+     * @param <T> the value type
+     * @return the codec, named {@code json:} followed by the type
      */
     public static <T> JsonCodec<T> of(Class<T> type) {
         return of(JsonMapper.shared(), type);
     }
 
     /**
-     * Creates a codec with a mapper of the application.
+     * Creates a codec that uses the application's mapper.
      *
-     * @param mapper writes and reads the values. It reads bytes from the network, so it should not have default typing activated
-     * @param type type of the values
-     * @param <T> type of the values
-     * @return the codec, named {@code json:} and the type
+     * @param mapper the mapper. It reads input from the network, so default typing should not be activated
+     * @param type the class of the values
+     * @param <T> the value type
+     * @return the codec, named {@code json:} followed by the type
      */
     public static <T> JsonCodec<T> of(JsonMapper mapper, Class<T> type) {
         return new JsonCodec<>(mapper, mapper.constructType(type));
     }
 
     /**
-     * Creates a codec of a type with parameters, such as {@code List<Price>}.
+     * Creates a codec for a parameterized type, such as {@code List<Price>}.
      *
-     * @param mapper as for {@link #of(JsonMapper, Class)}
-     * @param type the full type; the caller vouches that it is {@code T}
-     * @param <T> type of the values
-     * @return the codec, named {@code json:} and the type
+     * @param mapper the mapper, as for {@link #of(JsonMapper, Class)}
+     * @param type the full generic type; the caller must ensure that it matches {@code T}
+     * @param <T> the value type
+     * @return the codec, named {@code json:} followed by the type
      */
     public static <T> JsonCodec<T> ofType(JsonMapper mapper, Type type) {
         return new JsonCodec<>(mapper, mapper.constructType(type));
@@ -84,11 +84,11 @@ public final class JsonCodec<T> implements Codec<T> {
     }
 
     /**
-     * Writes the value.
+     * Encodes a value as JSON.
      *
-     * @throws tools.jackson.core.JacksonException if the mapper cannot write it, or could not read it again because the name of a
-     *     property contains half a character (an unpaired surrogate)
-     * @throws IllegalArgumentException if it is written as JSON's {@code null}, which {@link #decode} refuses
+     * @throws tools.jackson.core.JacksonException if the mapper cannot write the value, or could not read it back
+     *     because a property name contains an unpaired surrogate
+     * @throws IllegalArgumentException if the value is written as JSON {@code null}, which {@link #decode} rejects
      */
     @Override
     public Bytes encode(T value) {
@@ -96,7 +96,7 @@ public final class JsonCodec<T> implements Codec<T> {
     }
 
     private Bytes validated(byte[] json) {
-        String text = new String(json, StandardCharsets.ISO_8859_1); // to search it fast
+        String text = new String(json, StandardCharsets.ISO_8859_1); // the cheapest decoding for a search
         if (text.contains("\\u")) {
             parse(json);
         }
@@ -107,20 +107,20 @@ public final class JsonCodec<T> implements Codec<T> {
         return bytes;
     }
 
-    /** Jackson writes half a character as an escape, and does not read that in the name of a property. */
+    /** Jackson writes an unpaired surrogate as an escape, but cannot read that escape back in a property name. */
     private void parse(byte[] json) {
         try (JsonParser parser = mapper.createParser(json)) {
             while (parser.nextToken() != null) {
-                // the parser throws at what it cannot read
+                // the parser throws on invalid input
             }
         }
     }
 
     /**
-     * Reads one JSON value and nothing after it.
+     * Decodes exactly one JSON value; trailing content is an error.
      *
-     * @throws tools.jackson.core.JacksonException if the bytes are not JSON of the type
-     * @throws IllegalArgumentException if the value is JSON's {@code null}
+     * @throws tools.jackson.core.JacksonException if the bytes are not valid JSON for the type
+     * @throws IllegalArgumentException if the value is JSON {@code null}
      */
     @Override
     public T decode(Bytes bytes) {

@@ -1,6 +1,4 @@
-/**
- * Codecs, which turn the values of topics and maps into bytes and back.
- */
+/** Codecs that convert the values of topics and maps to and from bytes. */
 @NullMarked
 package dev.grapevine.codec;
 

@@ -2,23 +2,23 @@ package dev.grapevine.discovery;
 
 import dev.grapevine.membership.Address;
 
-/** A seed is a host or a DNS service at which a node looks for members. It may stand for many of them. */
+/** A contact point for joining a cluster: a host or a DNS service, either of which may resolve to many members. */
 public sealed interface Seed {
 
-    /** The text form of a DNS service begins with this. */
+    /** The prefix that marks a DNS service in the text form of a seed. */
     String SERVICE_PREFIX = "srv:";
 
     /**
-     * This seed is a host with a port. Every IPv4 and IPv6 address of the host is tried.
+     * A host and port. Every IPv4 and IPv6 address of the host is tried.
      *
-     * @param address the host and the port
+     * @param address the host and port
      */
     record Host(Address address) implements Seed {
 
         /**
-         * Checks the port.
+         * Validates the port.
          *
-         * @throws IllegalArgumentException if the port is 0, where nobody can be reached
+         * @throws IllegalArgumentException if the port is 0
          */
         public Host {
             if (address.port() == 0) {
@@ -33,16 +33,16 @@ public sealed interface Seed {
     }
 
     /**
-     * This seed is a DNS service (RFC 2782). Every address of each host that its SRV records name is tried.
+     * A DNS service (RFC 2782). Every address of each host in its SRV records is tried.
      *
-     * @param name the full name of the service, such as {@code _gossip._tcp.orders.default.svc.cluster.local}
+     * @param name the fully qualified service name, such as {@code _gossip._tcp.orders.default.svc.cluster.local}
      */
     record Service(String name) implements Seed {
 
         /**
-         * Checks the name.
+         * Validates the name.
          *
-         * @throws IllegalArgumentException if it is blank, contains white space, or is too long for a name in DNS
+         * @throws IllegalArgumentException if the name is blank, contains whitespace, or is too long for DNS
          */
         public Service {
             if (name.isBlank()
@@ -59,12 +59,12 @@ public sealed interface Seed {
     }
 
     /**
-     * Reads a seed: {@code host}, {@code host:port}, {@code [ipv6]:port} or {@code srv:name}.
+     * Parses a seed of the form {@code host}, {@code host:port}, {@code [ipv6]:port} or {@code srv:name}.
      *
-     * @param text one seed
-     * @param defaultPort port where the text names none
+     * @param text a single seed
+     * @param defaultPort the port to use if the text has none
      * @return the seed
-     * @throws IllegalArgumentException if the text is no seed; the message says what is wrong with it
+     * @throws IllegalArgumentException if the text is not a valid seed; the message gives the reason
      */
     static Seed parse(String text, int defaultPort) {
         String trimmed = text.trim();

@@ -5,41 +5,42 @@ import java.util.List;
 import reactor.core.publisher.Mono;
 
 /**
- * A provider tells a node where to look for members, from a registry or a file for instance.
+ * A source of seeds, such as a service registry or a file.
  *
- * <p>The node asks it again and again. Any seed that answers is enough. Seeds may name the node itself, and may be out of date.
+ * <p>The node polls the provider periodically. One reachable seed is enough to join. The list may include the node
+ * itself, and may be stale.
  *
- * <p>After a failure, an empty answer, or none within {@value #PATIENCE_SECONDS} s the node goes on with the seeds that it has,
- * and logs that once.
+ * <p>If a lookup fails, is empty, or takes longer than {@value #PATIENCE_SECONDS} s, the node keeps its previous seeds
+ * and logs the problem once.
  */
 @FunctionalInterface
 public interface SeedProvider {
 
-    /** How long the node waits for an answer, in seconds. */
+    /** The lookup timeout, in seconds. */
     int PATIENCE_SECONDS = 5;
 
     /**
-     * Looks up the seeds.
+     * Looks up the current seeds. The node subscribes on its event loop, so a blocking lookup needs
+     * {@code subscribeOn}.
      *
-     * @return hosts and DNS services in the form of {@link Seed#parse}; at most 256 addresses are used. The node subscribes on its
-     *     own thread, which must not block, so a lookup that blocks needs {@code subscribeOn}
+     * @return hosts and DNS services in the format of {@link Seed#parse}; at most 256 addresses are used
      */
     Mono<List<String>> seeds();
 
     /**
-     * Returns how long the node waits before it asks again.
+     * Returns the polling interval. The node applies a jitter of 25% and a minimum of 1 s.
      *
-     * @return the time, by default 10 s. It is varied by a quarter, and at least 1 s
+     * @return the interval; 10 s by default
      */
     default Duration refresh() {
         return Duration.ofSeconds(10);
     }
 
     /**
-     * Creates a provider of seeds that never change. Hosts among them are looked up again all the same.
+     * Returns a provider of a fixed list of seeds. Host names in the list are still resolved periodically.
      *
      * @param seeds the seeds
-     * @return a provider of these
+     * @return the provider
      */
     static SeedProvider of(List<String> seeds) {
         List<String> named = List.copyOf(seeds);

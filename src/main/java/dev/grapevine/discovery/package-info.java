@@ -1,6 +1,4 @@
-/**
- * Seeds, at which a node finds the first members of its cluster.
- */
+/** Seed discovery: the contact points through which a node joins its cluster. */
 @NullMarked
 package dev.grapevine.discovery;
 

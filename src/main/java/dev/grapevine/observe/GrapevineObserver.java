@@ -14,150 +14,152 @@ import dev.grapevine.tls.TlsStatus;
 import java.time.Duration;
 
 /**
- * An observer is told what happens inside a node. Meters are made of that.
+ * A listener for a node's internal events, and the source of its metrics.
  *
- * <p>Each method is called on a thread of the node and must return at once. Errors that it throws are logged. Methods that are not
- * overridden do nothing.
+ * <p>Methods are called on the node's threads and must return immediately. Any error that they throw is logged. All
+ * methods do nothing by default.
  */
 public interface GrapevineObserver {
 
-    /** An observer that ignores everything. */
+    /** An observer that ignores all events. */
     GrapevineObserver NONE = new GrapevineObserver() {};
 
     /**
-     * Tells how a member stands when that has changed. Members that join in a burst are told of together.
+     * Called when the status of a member changes. Members that join in a burst are reported together.
      *
      * @param member the member
-     * @param status how it stands
+     * @param status its new status
      */
     default void memberChanged(Member member, MemberStatus status) {}
 
     /**
-     * Tells that this node has found others, or has lost them.
+     * Called when this node finds or loses its peers.
      *
      * @param state the new state
      */
     default void joinChanged(JoinState state) {}
 
     /**
-     * Tells that the health of this node has changed.
+     * Called when the health of this node changes.
      *
-     * @param health the new health; {@link NodeHealth#GOOD} until the first call
+     * @param health the new health; assume {@link NodeHealth#GOOD} before the first call
      */
     default void healthChanged(NodeHealth health) {}
 
     /**
-     * Tells how far this node has been filled with the maps of the others.
+     * Called when the initial sync of replicated maps makes progress.
      *
-     * @param filling the progress; {@link Filling#SEEKING} until the first call
+     * @param filling the progress; assume {@link Filling#SEEKING} before the first call
      */
     default void fillingChanged(Filling filling) {}
 
     /**
-     * Tells that this node leaves with writes that no other member is known to have.
+     * Called when this node leaves with writes that are not known to have been replicated to any other member.
      *
-     * @param operations how many writes and removals
+     * @param operations the number of writes and removals
      */
     default void leftBehind(long operations) {}
 
     /**
-     * Tells that a map was compared with a peer's.
+     * Called after an anti-entropy comparison of a map with a peer's replica.
      *
      * @param comparison the result
      */
     default void compared(Comparison comparison) {}
 
     /**
-     * Tells that writes of others to a map were applied here.
+     * Called when remote writes have been applied to the local replica of a map.
      *
-     * @param map the map's name
-     * @param count how many at a time
-     * @param lag the time since the latest of them was made, at least 0; off by the difference of the two clocks
+     * @param map the map name
+     * @param count the number of writes in this batch
+     * @param lag the replication lag of the latest write; never negative, and subject to the clock skew between the two
+     *     nodes
      */
     default void writesApplied(String map, int count, Duration lag) {}
 
     /**
-     * Tells how many links are open.
+     * Called when the number of open links changes.
      *
-     * @param links the number
+     * @param links the number of open links
      */
     default void linksChanged(int links) {}
 
     /**
-     * Tells within a second that links are secured in another way. It is never called without TLS.
+     * Called within a second of a change in the TLS status. It is never called if TLS is disabled.
      *
      * @param status the new status
      */
     default void tlsChanged(TlsStatus status) {}
 
     /**
-     * Counts an event of the protocols.
+     * Called when a protocol event occurs.
      *
      * @param event the event
-     * @param count how often it happened
+     * @param count the number of occurrences
      */
     default void protocol(ProtocolEvent event, long count) {}
 
     /**
-     * Tells the round-trip time of a probe that was answered.
+     * Called when a probe is acknowledged.
      *
-     * @param nanos round-trip time in nanoseconds
+     * @param nanos the round-trip time in nanoseconds
      */
     default void roundTrip(long nanos) {}
 
     /**
-     * Tells that gossip, or the repair of topics, goes at another pace.
+     * Called when the adaptive rate of gossip or topic repair changes.
      *
-     * @param tuning the new pace, and its reasons
+     * @param tuning the new rates and the reasons for them
      */
     default void tuned(Tuning tuning) {}
 
     /**
-     * Counts messages that were published here.
+     * Called when this node publishes messages.
      *
-     * @param topic the topic
-     * @param count how many
+     * @param topic the topic name
+     * @param count the number of messages
      */
     default void published(String topic, int count) {}
 
     /**
-     * Counts messages that arrived in order, this node's own included, whether or not anybody subscribes.
+     * Called when messages arrive in order, including this node's own, whether or not the topic has subscribers.
      *
-     * @param topic the topic
-     * @param count how many
+     * @param topic the topic name
+     * @param count the number of messages
      */
     default void delivered(String topic, int count) {}
 
     /**
-     * Counts messages that will never reach a topic's subscribers here.
+     * Called when messages are permanently lost to all of this node's subscribers of a topic.
      *
-     * @param topic the topic
-     * @param count how many
+     * @param topic the topic name
+     * @param count the number of messages
      */
     default void lost(String topic, long count) {}
 
     /**
-     * Counts messages that a subscriber missed: its buffer was full, its codec failed, or it rejected them each time.
+     * Called when a subscriber misses messages because its buffer overflowed, its codec failed, or it rejected every
+     * delivery attempt.
      *
-     * @param topic the topic
-     * @param count how many messages
+     * @param topic the topic name
+     * @param count the number of messages
      */
     default void subscriberMissed(String topic, long count) {}
 
     /**
-     * Counts frames for a peer that were dropped. The protocols repair that.
+     * Called when outbound frames are dropped. The protocols recover from such loss.
      *
-     * @param reason why they were dropped
-     * @param lane the lane on which they would have gone
-     * @param count how many frames
+     * @param reason the reason for the drop
+     * @param lane the lane of the frames
+     * @param count the number of frames
      */
     default void framesDropped(DropReason reason, Lane lane, long count) {}
 
     /**
-     * Tells how much waits in the outboxes for peers, every 50 ms to a second.
+     * Reports the bytes queued in the outboxes for peers, at intervals of 50 ms to 1 s.
      *
      * @param lane the lane
-     * @param bytes bytes on this lane, of all links together; 0 until the first call
+     * @param bytes the bytes queued on this lane, summed over all links; assume 0 before the first call
      */
     default void outboxChanged(Lane lane, long bytes) {}
 
@@ -170,20 +172,23 @@ public interface GrapevineObserver {
     default void backlogChanged(long messages, long bytes) {}
 
     /**
-     * Tells that something from outside was refused.
+     * Called when a connection or input from the network is rejected.
      *
-     * @param reason why
-     * @param detail describes it for people; may be long
+     * @param reason the reason
+     * @param detail a human-readable description, which may be long
      */
     default void rejected(RejectReason reason, String detail) {}
 
-    /** This reason says why frames for a peer were dropped. */
+    /** The reason why outbound frames were dropped. */
     enum DropReason {
-        /** The outbox of its lane was full. */
+        /** The lane's outbox was full. */
         OUTBOX_FULL,
-        /** The outbox of its lane has been full for a second. The peer learns from digests what it lacks, and fetches it later. */
+        /**
+         * The lane's outbox has been full for a second. The peer detects the loss from digests and fetches the data
+         * later.
+         */
         LAGGING,
-        /** No link to it was open. */
+        /** There was no open link to the peer. */
         NO_LINK
     }
 }

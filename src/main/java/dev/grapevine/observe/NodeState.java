@@ -1,15 +1,18 @@
 package dev.grapevine.observe;
 
-/** This state tells how far a node has come: from {@link #NEW} to {@link #STOPPED}, and never back. */
+/** The lifecycle state of a node. It only advances, from {@link #NEW} to {@link #STOPPED}. */
 public enum NodeState {
-    /** The node is built and holds no port and no thread. */
+    /** The node is built, but holds no port or threads. */
     NEW,
     /** The port is bound. The node refuses peers until it joins. */
     BOUND,
-    /** The node takes part in its cluster, whether or not it has found others. */
+    /** The node participates in the cluster protocols, whether or not it has found peers. */
     JOINED,
-    /** The node has announced that it leaves. Its links still carry what is under way. */
+    /** The node has announced that it is leaving. Its links still carry in-flight traffic. */
     LEFT,
-    /** The node stops or has stopped. Its streams are completed. {@code stop()} completes when port and threads are given back. */
+    /**
+     * The node is stopping or has stopped, and its streams are completed. {@code stop()} completes once the port and
+     * threads are released.
+     */
     STOPPED
 }

@@ -1,5 +1,5 @@
 /**
- * What a node tells about itself. {@link dev.grapevine.observe.GrapevineObserver} is for meters and logs of your own.
+ * Instrumentation of a node. Implement {@link dev.grapevine.observe.GrapevineObserver} for custom metrics and logging.
  */
 @NullMarked
 package dev.grapevine.observe;

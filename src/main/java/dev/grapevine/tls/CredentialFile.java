@@ -25,16 +25,16 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What stands in a file of certificates and keys: PEM with anything around its blocks, in any order and with any line ends, a
- * certificate, PKCS#7 bundle or key as DER, or a PKCS#12 or Java key store.
+ * The parsed content of a certificate or key file. Supported formats are PEM (with blocks in any order, any line
+ * endings and any surrounding text), a DER certificate, PKCS#7 bundle or key, and a PKCS#12 or Java key store.
  *
- * @param certificates in the order of the file
- * @param keys private keys
- * @param skipped what was not read and why; reported only if a key or certificate is missing
+ * @param certificates the certificates, in file order
+ * @param keys the private keys
+ * @param skipped descriptions of the skipped content, reported only if a key or certificate is missing
  */
 record CredentialFile(List<X509Certificate> certificates, List<PrivateKey> keys, List<String> skipped) {
 
-    /** More than any chain and key; a file is read whole. */
+    /** Files are read into memory whole. This limit exceeds any real chain and key. */
     private static final long MAX_BYTES = 1 << 20;
 
     private static final Pattern BLOCK =
@@ -49,12 +49,13 @@ record CredentialFile(List<X509Certificate> certificates, List<PrivateKey> keys,
     private static final String BASE64_OF_BEGIN = "LS0tLS1CRUdJ";
 
     /**
-     * Reads what stands in a file.
+     * Parses the content of a file.
      *
-     * @param path the file
-     * @param content its bytes
-     * @param password of a key store or an encrypted key, or null
-     * @throws IllegalArgumentException if it cannot be used, with the file, the cause and where possible the command that mends it
+     * @param path the file, for error messages
+     * @param content the content of the file
+     * @param password the password of a key store or encrypted key, or null
+     * @throws IllegalArgumentException if the content is unusable; the message names the file, the cause and, where
+     *     possible, a command that fixes it
      */
     static CredentialFile read(Path path, byte[] content, char @Nullable [] password) {
         CredentialFile read = new CredentialFile(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
@@ -106,7 +107,7 @@ record CredentialFile(List<X509Certificate> certificates, List<PrivateKey> keys,
         }
     }
 
-    /** UTF-16 is what some Windows shells write; all other encodings agree on what counts. */
+    /** Some Windows shells write UTF-16. All other encodings agree on the ASCII characters that PEM uses. */
     private static String text(byte[] content) {
         Charset charset = StandardCharsets.ISO_8859_1;
         if (content.length > 2 && (content[0] & 0xff) + (content[1] & 0xff) == 0xff + 0xfe) {

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A key and certificates in files, which are read each time. As long as their bytes stay the same, so does what they give. */
+/** Loads TLS material from files on every call, and returns the same instance while their content is unchanged. */
 final class CredentialFiles implements Supplier<TlsMaterial> {
 
     private final Path certificate;

@@ -1,21 +1,21 @@
 package dev.grapevine.tls;
 
-/** This reason says why a peer was refused that is not trusted. */
+/** The reason why a peer was rejected as untrusted. */
 public enum Distrust {
-    /** Its certificate has expired. */
+    /** The peer's certificate has expired. */
     EXPIRED,
-    /** Its certificate is not valid yet: perhaps a clock is wrong. */
+    /** The peer's certificate is not valid yet, which may indicate a wrong clock. */
     NOT_YET_VALID,
-    /** No authority that is trusted here has signed its certificate. */
+    /** The peer's certificate is not signed by a CA that this node trusts. */
     UNKNOWN_AUTHORITY,
-    /** It sent no certificate. */
+    /** The peer presented no certificate. */
     NO_CERTIFICATE,
-    /** Its certificate has none of the expected names. */
+    /** The peer's certificate has none of the expected names. */
     WRONG_NAME,
-    /** It began without TLS, which is required. */
+    /** The peer connected in plaintext although TLS is required. */
     PLAIN,
-    /** The rule of {@link Tls#withAdmission} does not let it in. */
+    /** The {@linkplain Tls#withAdmission admission rule} rejected the peer. */
     RULE,
-    /** It refuses the certificate of this member, or the handshake broke off. */
+    /** The peer rejected this node's certificate, or the handshake was aborted. */
     OTHER
 }

@@ -15,26 +15,26 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This secures the links of a node with mutual TLS.
+ * The mutual TLS (mTLS) configuration of a node's links.
  *
  * <pre>{@code
  * builder.tls(Tls.files(Path.of("tls.crt"), Path.of("tls.key"), Path.of("ca.crt")));
  * }</pre>
  *
- * <p>Both sides of a link show a certificate. A trusted authority must have signed it, and it must have one of the member's own names,
- * or one of {@link #withPeerNames}. Names are DNS names or URIs, never addresses, so all members can have the same one. The manual has
- * more: {@code docs/security.md}.
+ * <p>Both ends of a link present a certificate. It must be signed by a trusted CA and contain one of the verifying
+ * member's own names, or one of the names set with {@link #withPeerNames}. Names are DNS names or URIs, never IP
+ * addresses, so all members can share a name. See {@code docs/security.md}.
  */
 public final class Tls {
 
-    /** The mode says whether links without TLS are allowed. */
+    /** Controls whether plaintext links are allowed. */
     public enum Mode {
         /**
-         * Links without TLS are allowed too, while a running cluster is switched to TLS. This does not protect from attackers who can
-         * change traffic.
+         * Plaintext links are also allowed, so that a running cluster can migrate to TLS. This mode does not protect
+         * against attackers who can modify traffic.
          */
         OPTIONAL,
-        /** All links have TLS. */
+        /** All links must use TLS. */
         REQUIRED
     }
 
@@ -66,81 +66,84 @@ public final class Tls {
     }
 
     /**
-     * Secures links with the key and certificates of a supplier.
+     * Creates a configuration that obtains the key and certificates from a supplier.
      *
-     * @param material is asked when the node is bound, and then every two seconds, on a thread that may block. New links use what has
-     *     changed
-     * @return TLS that is required
+     * @param material the supplier. It is called when the node is bound and every two seconds after that, on a thread
+     *     where blocking is allowed. Changes apply to new links
+     * @return a configuration in {@link Mode#REQUIRED} mode
      */
     public static Tls of(Supplier<TlsMaterial> material) {
         return new Tls(material, Mode.REQUIRED, Set.of(), (names, member) -> true, null, PROTOCOLS, List.of());
     }
 
     /**
-     * Secures links with the key and certificates of PEM files, and uses new ones within seconds when the files change.
+     * Creates a configuration that reads the key and certificates from PEM files, and reloads them within seconds of a
+     * change.
      *
-     * <p>Two of these may be the same file.
+     * <p>Two of the paths may refer to the same file.
      *
-     * @param certificate file of the member's certificate, and of the authorities' between it and a trusted one
-     * @param key file of the private key, in PKCS#8, PKCS#1 or SEC1
-     * @param trusted file of the trusted authorities' certificates
-     * @return TLS that is required; binding the node fails if a file cannot be used
+     * @param certificate the file with the member's certificate and any intermediate CA certificates
+     * @param key the file with the private key, in PKCS#8, PKCS#1 or SEC1 format
+     * @param trusted the file with the trusted CA certificates
+     * @return a configuration in {@link Mode#REQUIRED} mode; binding the node fails if a file is unusable
      */
     public static Tls files(Path certificate, Path key, Path trusted) {
         return files(certificate, key, trusted, null);
     }
 
     /**
-     * Secures links as {@link #files(Path, Path, Path)} does, with files that may be key stores (PKCS#12 or JKS) too.
+     * Creates a configuration like {@link #files(Path, Path, Path)}, from files that may also be key stores (PKCS#12 or
+     * JKS).
      *
-     * @param certificate file of the member's certificate
-     * @param key file of the private key
-     * @param trusted file of the trusted authorities' certificates
-     * @param password opens the key and the key stores; null if they need none
-     * @return TLS that is required; binding the node fails if a file cannot be used
+     * @param certificate the file with the member's certificate
+     * @param key the file with the private key
+     * @param trusted the file with the trusted CA certificates
+     * @param password the password of the key and the key stores, or null if none is needed
+     * @return a configuration in {@link Mode#REQUIRED} mode; binding the node fails if a file is unusable
      */
     public static Tls files(Path certificate, Path key, Path trusted, @Nullable String password) {
         return of(new CredentialFiles(certificate, key, trusted, password));
     }
 
     /**
-     * Returns this in another mode.
+     * Returns a copy with the given mode.
      *
-     * @param mode see {@link Mode}; default {@link Mode#REQUIRED}
-     * @return a changed copy
+     * @param mode the mode; default {@link Mode#REQUIRED}
+     * @return the modified copy
      */
     public Tls withMode(Mode mode) {
         return new Tls(material, mode, peerNames, admits, warning, protocols, ciphers);
     }
 
     /**
-     * Returns this for peers with other names than this member's own.
+     * Returns a copy that expects the given names from peers, instead of this member's own names.
      *
-     * @param names DNS names, wildcards or URIs, one of which a peer's certificate must have; none, the default, for the names of this member's
-     *     certificate
-     * @return a changed copy
+     * @param names DNS names, wildcards or URIs, at least one of which a peer's certificate must contain; empty (the
+     *     default) for the names in this member's certificate
+     * @return the modified copy
      */
     public Tls withPeerNames(Collection<String> names) {
         return new Tls(material, mode, PeerNames.normalize(names), admits, warning, protocols, ciphers);
     }
 
     /**
-     * Returns this with a rule that decides which peers are let in, of those with a trusted certificate and an expected name.
+     * Returns a copy with an admission rule, which is applied to peers that have a trusted certificate and an expected
+     * name.
      *
-     * @param admits takes the names of the peer's certificate, and the peer as it describes itself; returns whether it is let in. It is
-     *     called on the node's thread, so it must not block
-     * @return a changed copy
+     * @param admits a predicate on the names in the peer's certificate and the peer's self-description, which returns
+     *     {@code true} to admit the peer. It runs on the event loop and must not block
+     * @return the modified copy
      */
     public Tls withAdmission(BiPredicate<Set<String>, Member> admits) {
         return new Tls(material, mode, peerNames, admits, warning, protocols, ciphers);
     }
 
     /**
-     * Returns this with another time for the log's warning that this member's certificate expires.
+     * Returns a copy with the given lead time for the certificate expiry warning in the log.
      *
-     * @param before how long before the end the warning comes; by default a quarter of the certificate's life
-     * @return a changed copy
-     * @throws IllegalArgumentException if the time is negative
+     * @param before how long before expiry to warn; by default, a quarter of the certificate's validity period
+     * @return the modified copy
+     * @throws IllegalArgumentException if the duration is negative
      */
     public Tls withWarning(Duration before) {
         if (before.isNegative()) {
@@ -150,10 +153,10 @@ public final class Tls {
     }
 
     /**
-     * Returns this with fewer protocol versions.
+     * Returns a copy that is restricted to the given protocol versions.
      *
-     * @param enabled such as {@code TLSv1.3}; versions before 1.2 are never used
-     * @return a changed copy
+     * @param enabled protocol versions such as {@code TLSv1.3}; versions before 1.2 are never used
+     * @return the modified copy
      * @throws IllegalArgumentException if neither {@code TLSv1.3} nor {@code TLSv1.2} is enabled
      */
     public Tls withProtocols(Collection<String> enabled) {
@@ -166,10 +169,10 @@ public final class Tls {
     }
 
     /**
-     * Returns this with other cipher suites.
+     * Returns a copy with the given cipher suites.
      *
-     * @param enabled standard names such as {@code TLS_AES_256_GCM_SHA384}; none for the defaults
-     * @return a changed copy; binding the node fails if no suite fits the key and the protocols
+     * @param enabled standard names such as {@code TLS_AES_256_GCM_SHA384}; empty for the defaults
+     * @return the modified copy; binding the node fails if no suite is compatible with the key and the protocols
      */
     public Tls withCiphers(Collection<String> enabled) {
         return new Tls(material, mode, peerNames, admits, warning, protocols, List.copyOf(enabled));
@@ -180,23 +183,23 @@ public final class Tls {
         return protocols;
     }
 
-    /** {@return the enabled cipher suites; none for the defaults} */
+    /** {@return the enabled cipher suites, or an empty list for the defaults} */
     public List<String> ciphers() {
         return ciphers;
     }
 
     /**
-     * Reads the key and the certificates.
+     * Loads the current key and certificates.
      *
-     * @return the key and the certificates
-     * @throws IllegalArgumentException if something is wrong with them; the message says what
+     * @return the key and certificates
+     * @throws IllegalArgumentException if they are invalid; the message gives the reason
      */
     public TlsMaterial material() {
         return material.get();
     }
 
     /**
-     * Returns whether links without TLS are allowed.
+     * Returns the mode, which controls whether plaintext links are allowed.
      *
      * @return the mode
      */
@@ -205,10 +208,10 @@ public final class Tls {
     }
 
     /**
-     * Returns when the log warns that a certificate expires.
+     * Returns the time from which the certificate expiry warning is logged.
      *
-     * @param own key and certificates of this member
-     * @return the time
+     * @param own this member's key and certificates
+     * @return the time of the first warning
      */
     public Instant warnsFrom(TlsMaterial own) {
         Instant begins = own.chain().get(0).getNotBefore().toInstant();
@@ -217,20 +220,21 @@ public final class Tls {
     }
 
     /**
-     * Returns the names of which a peer must have one.
+     * Returns the expected peer names, at least one of which a peer's certificate must contain.
      *
      * @param own this member's names
-     * @return the names that were set, or its own without generic ones such as {@code localhost}
+     * @return the configured names or, if there are none, this member's names without generic ones such as
+     *     {@code localhost}
      */
     public Set<String> peerNames(Set<String> own) {
         return peerNames.isEmpty() ? PeerNames.identity(own) : peerNames;
     }
 
     /**
-     * Checks that names can identify this member and its peers.
+     * Validates the names that identify this member and its peers.
      *
-     * @param own key and certificates of this member
-     * @throws IllegalArgumentException if its certificate has no name, or a peer name can never match
+     * @param own this member's key and certificates
+     * @throws IllegalArgumentException if this member's certificate has no name, or a peer name can never match
      */
     public void checkNames(TlsMaterial own) {
         X509Certificate certificate = own.chain().get(0);
@@ -251,9 +255,9 @@ public final class Tls {
     /**
      * Compares the names in a peer's certificate with the expected ones.
      *
-     * @param own key and certificates of this member
+     * @param own this member's key and certificates
      * @param peer the peer's certificate
-     * @return why they do not match; empty if they do
+     * @return a description of the mismatch, or empty if a name matches
      */
     public Optional<String> nameMismatch(TlsMaterial own, X509Certificate peer) {
         Set<String> expected = peerNames(PeerNames.of(own.chain().get(0)));
@@ -269,11 +273,11 @@ public final class Tls {
     }
 
     /**
-     * Tells whether the rule of {@link #withAdmission} lets a peer in.
+     * Returns whether the {@linkplain #withAdmission admission rule} admits a peer.
      *
-     * @param names the names of its certificate
+     * @param names the names in the peer's certificate
      * @param peer the peer
-     * @return false if it is refused
+     * @return {@code false} if the peer is rejected
      */
     public boolean admits(Set<String> names, Member peer) {
         return admits.test(names, peer);

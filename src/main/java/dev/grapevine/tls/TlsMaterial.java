@@ -19,18 +19,18 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The key and certificates with which a member shows who it is, and the authorities that it trusts.
+ * A member's private key and certificate chain, and the CAs that it trusts.
  *
  * @param key the member's private key
- * @param chain its certificate, and those of the authorities between it and a trusted one
- * @param trusted certificates of the authorities that it trusts; at least one
+ * @param chain the member's certificate and any intermediate CA certificates
+ * @param trusted the trusted CA certificates; at least one
  */
 public record TlsMaterial(PrivateKey key, List<X509Certificate> chain, List<X509Certificate> trusted) {
 
     /**
-     * Puts the chain in order.
+     * Validates the material and sorts the chain, starting with the member's certificate.
      *
-     * @throws IllegalArgumentException if no certificate belongs to the key, or no authority is trusted
+     * @throws IllegalArgumentException if no certificate matches the key, or there is no trusted CA
      */
     public TlsMaterial {
         chain = inOrder(key, chain, trusted);
@@ -44,7 +44,7 @@ public record TlsMaterial(PrivateKey key, List<X509Certificate> chain, List<X509
      * Returns the DNS names and URIs of a certificate, in lower case.
      *
      * @param certificate the certificate
-     * @return the names; none if it has no alternative names, whatever its subject says
+     * @return the subject alternative names, which may be empty; the subject is ignored
      */
     public static Set<String> names(X509Certificate certificate) {
         Set<String> names = new TreeSet<>();
@@ -62,9 +62,10 @@ public record TlsMaterial(PrivateKey key, List<X509Certificate> chain, List<X509
     }
 
     /**
-     * Returns when the first certificate of the chain expires, its trusted authority included. From then on nobody lets this member in.
+     * Returns the earliest expiry time in the chain, including its trusted CA. After that time, peers reject this
+     * member.
      *
-     * @return the time
+     * @return the expiry time
      */
     public Instant ends() {
         return firstToExpire().getNotAfter().toInstant();
@@ -95,7 +96,7 @@ public record TlsMaterial(PrivateKey key, List<X509Certificate> chain, List<X509
         return other.getNotAfter().toInstant().isBefore(one.getNotAfter().toInstant()) ? other : one;
     }
 
-    /** By signature, because a renewed authority keeps its name. */
+    /** Verifies the signature, because a renewed CA keeps its name. */
     private static boolean hasIssued(X509Certificate issuer, X509Certificate issued) {
         if (!issuer.getSubjectX500Principal().equals(issued.getIssuerX500Principal())) {
             return false;
@@ -110,7 +111,7 @@ public record TlsMaterial(PrivateKey key, List<X509Certificate> chain, List<X509
 
     private static List<X509Certificate> inOrder(
             PrivateKey key, List<X509Certificate> given, List<X509Certificate> trusted) {
-        // A key store often has its authority twice: in the chain, and as an entry of its own.
+        // A key store often contains its CA twice: in the chain and as a separate entry.
         List<X509Certificate> rest = new ArrayList<>(new LinkedHashSet<>(given));
         List<X509Certificate> ordered = new ArrayList<>();
         X509Certificate next = rest.stream()
@@ -137,13 +138,13 @@ public record TlsMaterial(PrivateKey key, List<X509Certificate> chain, List<X509
         return List.copyOf(ordered);
     }
 
-    /** Whether what the key signs is confirmed by the certificate. */
+    /** Returns whether the certificate's public key verifies a signature made with the private key. */
     private static boolean belongs(PrivateKey key, X509Certificate certificate) {
         String algorithm =
                 switch (key.getAlgorithm()) {
                     case "EC" -> "SHA256withECDSA";
                     case "RSA" -> "SHA256withRSA";
-                    default -> key.getAlgorithm(); // Ed25519 and its like
+                    default -> key.getAlgorithm(); // Ed25519 and similar
                 };
         byte[] content = {1, 2, 3};
         try {
@@ -159,7 +160,7 @@ public record TlsMaterial(PrivateKey key, List<X509Certificate> chain, List<X509
             signature.update(content);
             return signature.verify(signed);
         } catch (GeneralSecurityException e) {
-            return false; // a key of another kind
+            return false; // a different key type
         }
     }
 

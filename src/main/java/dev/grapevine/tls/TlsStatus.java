@@ -9,15 +9,16 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * This status tells how a node's links are secured.
+ * A snapshot of the TLS state of a node's links.
  *
- * @param mode whether there may be links without TLS
+ * @param mode the mode, which controls whether plaintext links are allowed
  * @param names the names in this member's certificate
- * @param ends when the first of the certificates expires that this member shows
- * @param daysLeft whole days until then; negative afterwards
- * @param plainLinks how many links have no TLS. When it is 0 at all members, {@link Tls.Mode#REQUIRED} keeps out nobody
- * @param peers the names in the certificate of each member to which there is a link with TLS
- * @param refused how many peers were refused since the node was bound, by the reason
+ * @param ends the earliest expiry time in this member's certificate chain
+ * @param daysLeft the number of whole days until {@code ends}; negative after expiry
+ * @param plainLinks the number of plaintext links. Once it is 0 on all members, switching to {@link Tls.Mode#REQUIRED}
+ *     excludes no member
+ * @param peers the certificate names of each member that is connected over TLS
+ * @param refused the number of peers rejected since the node was bound, by reason
  */
 public record TlsStatus(
         Tls.Mode mode,
@@ -28,7 +29,7 @@ public record TlsStatus(
         Map<MemberId, Set<String>> peers,
         Map<Distrust, Long> refused) {
 
-    /** Copies the collections. */
+    /** Makes immutable copies of the collections. */
     public TlsStatus {
         names = Collections.unmodifiableSet(new TreeSet<>(names));
         peers = Collections.unmodifiableMap(new TreeMap<>(peers));

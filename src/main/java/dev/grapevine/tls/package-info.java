@@ -1,6 +1,4 @@
-/**
- * Mutual TLS between members: certificates, keys, and rules for who is let in.
- */
+/** Mutual TLS (mTLS) between members: certificates, keys and admission rules. */
 @NullMarked
 package dev.grapevine.tls;
 

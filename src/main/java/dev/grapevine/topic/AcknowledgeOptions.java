@@ -3,20 +3,20 @@ package dev.grapevine.topic;
 import java.time.Duration;
 
 /**
- * These options say how many messages a subscriber may leave unanswered, and when a message is given again.
+ * Buffering, acknowledgement and redelivery options for {@link Topic#acknowledgeable(AcknowledgeOptions)}.
  *
- * <p>{@link Topic#acknowledgeable(AcknowledgeOptions)} takes them. A time longer than some 146 years means for ever.
+ * <p>A duration longer than about 146 years is treated as infinite.
  *
- * @param buffer how many messages may wait for this subscriber, 1 to 1,048,576, and as many critical ones besides; default
- *     {@link #SHARED_BACKLOG}
- * @param overflow what happens when the buffer is full; default {@link Overflow#DROP_OLDEST}
- * @param maxUnacknowledged how many messages may be unanswered or wait to be given again, 1 to 65,536, default 256. Further ones
- *     wait in the buffer. So do messages longer than 48 KiB while 128 MiB of these are unanswered, and all behind them of the
- *     same priority
- * @param timeout how long an answer may take before the message counts as rejected, at least 1 ms; default 30 s
- * @param redeliveryDelay how long after a rejection a message is given again; may be zero; default 500 ms
- * @param maxAttempts how often a message is given before it is given up; default 16
- * @param retention how long after it was first given a message is given again at the latest; default 5 minutes
+ * @param buffer the maximum number of messages buffered for this subscriber, 1 to 1,048,576, plus the same number of
+ *     critical messages; default {@link #SHARED_BACKLOG}
+ * @param overflow the strategy to apply when the buffer is full; default {@link Overflow#DROP_OLDEST}
+ * @param maxUnacknowledged the maximum number of messages that are unacknowledged or awaiting redelivery, 1 to 65,536;
+ *     default 256. Further messages wait in the buffer. A message larger than 48 KiB also waits while 128 MiB of such
+ *     messages are unacknowledged, and holds back later messages of the same priority
+ * @param timeout the acknowledgement timeout, after which a message counts as rejected; at least 1 ms, default 30 s
+ * @param redeliveryDelay the delay between a rejection and the redelivery; may be zero, default 500 ms
+ * @param maxAttempts the maximum number of delivery attempts per message; default 16
+ * @param retention how long after its first delivery a message may still be redelivered; default 5 minutes
  */
 public record AcknowledgeOptions(
         int buffer,
@@ -46,9 +46,9 @@ public record AcknowledgeOptions(
     private static final int MAX_UNACKNOWLEDGED = 65_536;
 
     /**
-     * Checks the bounds; that of the buffer is checked when it is used.
+     * Validates the options. The buffer size is validated when the options are used.
      *
-     * @throws IllegalArgumentException if a number or time is out of them
+     * @throws IllegalArgumentException if a count or duration is out of range
      */
     public AcknowledgeOptions {
         if (buffer == SHARED_BACKLOG && overflow != Overflow.DROP_OLDEST) {
@@ -71,11 +71,11 @@ public record AcknowledgeOptions(
     }
 
     /**
-     * Returns these options with another buffer and overflow strategy.
+     * Returns a copy with the given buffer size and overflow strategy.
      *
      * @param buffer see {@link #buffer()}
      * @param overflow see {@link #overflow()}
-     * @return a changed copy
+     * @return the modified copy
      */
     public AcknowledgeOptions withBuffer(int buffer, Overflow overflow) {
         return new AcknowledgeOptions(
@@ -83,10 +83,10 @@ public record AcknowledgeOptions(
     }
 
     /**
-     * Returns these options with another {@link #maxUnacknowledged()}.
+     * Returns a copy with the given limit on unacknowledged messages.
      *
-     * @param maxUnacknowledged the value to use
-     * @return a changed copy
+     * @param maxUnacknowledged see {@link #maxUnacknowledged()}
+     * @return the modified copy
      */
     public AcknowledgeOptions withMaxUnacknowledged(int maxUnacknowledged) {
         return new AcknowledgeOptions(
@@ -94,10 +94,10 @@ public record AcknowledgeOptions(
     }
 
     /**
-     * Returns these options with another {@link #timeout()}.
+     * Returns a copy with the given acknowledgement timeout.
      *
-     * @param timeout the value to use
-     * @return a changed copy
+     * @param timeout see {@link #timeout()}
+     * @return the modified copy
      */
     public AcknowledgeOptions withTimeout(Duration timeout) {
         return new AcknowledgeOptions(
@@ -105,12 +105,12 @@ public record AcknowledgeOptions(
     }
 
     /**
-     * Returns these options with other rules for giving a message again.
+     * Returns a copy with the given redelivery policy.
      *
      * @param redeliveryDelay see {@link #redeliveryDelay()}
      * @param maxAttempts see {@link #maxAttempts()}
      * @param retention see {@link #retention()}
-     * @return a changed copy
+     * @return the modified copy
      */
     public AcknowledgeOptions withRedelivery(Duration redeliveryDelay, int maxAttempts, Duration retention) {
         return new AcknowledgeOptions(

@@ -1,40 +1,42 @@
 package dev.grapevine.topic;
 
 /**
- * A subscriber answers each of these: {@link #acknowledge()} when it is done with the message, {@link #reject()} to get it again.
+ * A delivery that the subscriber must settle: {@link #acknowledge()} it after processing, or {@link #reject()} it to
+ * have it redelivered.
  *
- * <p>A {@link Gap} needs no answer. Only the first answer counts. It may come from any thread.
+ * <p>A {@link Gap} needs no acknowledgement. Both methods can be called from any thread, and only the first call takes
+ * effect.
  *
- * @param <T> type of the values
+ * @param <T> the value type
  */
 public interface Acknowledgeable<T> {
 
     /**
-     * Returns the message, or the gap.
+     * Returns the delivery.
      *
-     * @return a message, or a gap
+     * @return a {@link Message} or a {@link Gap}
      */
     Delivery<T> delivery();
 
     /**
-     * Returns how many times this subscriber was given the message, this time included.
+     * Returns how many times the message has been delivered to this subscriber, including this delivery.
      *
-     * @return 1 for the first time, and for a gap
+     * @return the attempt number, starting at 1; always 1 for a gap
      */
     int attempt();
 
     /**
-     * Says that the subscriber is done with the message, so that it does not come again.
+     * Acknowledges the message, so that it is not redelivered.
      *
-     * @return whether that came in time; false for a gap, after another answer, and when the time for an answer is over or the
-     *     subscription has ended
+     * @return {@code true} if the call took effect; {@code false} for a gap, or if the delivery is already settled, has
+     *     timed out, or its subscription has ended
      */
     boolean acknowledge();
 
     /**
-     * Says that the subscriber failed, so that the message comes again after a pause, or is given up after the last attempt.
+     * Rejects the message, so that it is redelivered after a delay, or given up if this was the last attempt.
      *
-     * @return as {@link #acknowledge()}
+     * @return whether the call took effect, as for {@link #acknowledge()}
      */
     boolean reject();
 }

@@ -1,8 +1,8 @@
 package dev.grapevine.topic;
 
 /**
- * A delivery is what a subscriber gets: a {@link Message}, or a {@link Gap} in the place of missing ones.
+ * An element of a topic subscription: a {@link Message}, or a {@link Gap} in place of missing messages.
  *
- * @param <T> type of the values
+ * @param <T> the value type
  */
 public sealed interface Delivery<T> permits Message, Gap {}

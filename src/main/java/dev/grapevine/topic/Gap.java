@@ -3,48 +3,48 @@ package dev.grapevine.topic;
 import dev.grapevine.membership.Origin;
 
 /**
- * A gap announces messages of one publisher and priority that this subscriber will not get.
+ * A range of messages, from one publisher and of one priority, that this subscriber will not receive.
  *
- * <p>A gap may be {@linkplain #isOpenEnded() open-ended}: the publisher died or was cut off, and may have published more than
- * anybody here has heard of. A cache that follows a topic should read its data anew then. If the publisher comes back, the
- * messages that it still retains follow.
+ * <p>A gap is {@linkplain #isOpenEnded() open-ended} if the publisher crashed or was partitioned away and may have
+ * published messages that this node does not know about. A cache that follows the topic should then reload its data. If
+ * the publisher returns, the messages that it still retains are delivered.
  *
- * @param topic the topic
- * @param publisher who published them
+ * @param topic the topic name
+ * @param publisher the publisher of the missing messages
  * @param priority the priority of the missing messages
- * @param from first missing sequence
- * @param to last missing sequence, inclusive; {@code from - 1} if the gap is open-ended
- * @param reason why they are missing
- * @param <T> type of the topic's values
+ * @param from the first missing sequence number
+ * @param to the last missing sequence number, inclusive; {@code from - 1} if the gap is open-ended
+ * @param reason the reason why the messages are missing
+ * @param <T> the topic's value type
  */
 public record Gap<T>(String topic, Origin publisher, Priority priority, long from, long to, Reason reason)
         implements Delivery<T> {
 
-    /** Why messages are missing. */
+    /** The cause of a gap. */
     public enum Reason {
-        /** They were lost on the way and are not retained any more, or their publisher is gone. */
+        /** The messages were lost in transit and are no longer retained, or their publisher is gone. */
         LOST,
-        /** This subscriber was too slow for the buffer and strategy that it chose. */
+        /** The subscriber was too slow, and its overflow strategy dropped the messages. */
         OVERFLOW,
-        /** The codec could not read the message. */
+        /** The codec failed to decode the message. */
         UNDECODABLE,
-        /** A subscriber that acknowledges did not acknowledge the message, however often it was given. */
+        /** An acknowledging subscriber exhausted its delivery attempts without acknowledging the message. */
         GIVEN_UP
     }
 
     /**
-     * Returns how many messages are known to be missing.
+     * Returns the number of messages known to be missing.
      *
-     * @return the count, at least 1, or 0 if the gap is open-ended
+     * @return at least 1, or 0 if the gap is open-ended
      */
     public long count() {
         return to - from + 1;
     }
 
     /**
-     * Tells whether nobody knows how many messages are missing, if any, from {@code from} on.
+     * Returns whether an unknown number of messages, possibly none, is missing from sequence number {@code from} on.
      *
-     * @return true if the gap has no known end
+     * @return {@code true} if the gap has no known end
      */
     public boolean isOpenEnded() {
         return to < from;

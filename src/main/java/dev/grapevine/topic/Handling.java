@@ -19,10 +19,11 @@ import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
 /**
- * Calls a handler for each message of a subscription that acknowledges, and answers as the handler ends. When a message is given again
- * or given up, and how many are given at a time, is the subscription's.
+ * Implements {@link Topic#handle}: invokes the handler for each message of an acknowledging subscription, and
+ * acknowledges or rejects the message according to the outcome. The subscription controls redelivery, the attempt limit
+ * and concurrency.
  *
- * @param <T> type of the values
+ * @param <T> the value type
  */
 final class Handling<T> {
 
@@ -31,7 +32,7 @@ final class Handling<T> {
     private final Function<? super Message<T>, ? extends Publisher<?>> handler;
     private final Context context;
 
-    /** What was given and is not settled, by the gap as which it would be given up. */
+    /** The unsettled invocations, keyed by the gap that the subscription emits if it gives the message up. */
     private final Map<Gap<T>, Call> calls = new ConcurrentHashMap<>();
 
     private volatile boolean cancelled;
@@ -78,14 +79,14 @@ final class Handling<T> {
         if (before != null) {
             before.cancel();
         }
-        if (before != null && before.isHandled()) { // it took longer than it may, but was done before this attempt
+        if (before != null && before.isHandled()) { // it timed out, but succeeded before this redelivery
             call.end(null);
         } else {
             call.start();
         }
     }
 
-    /** Once in a while: as often as the number of those that are missing has doubled. */
+    /** Logs a warning each time the number of missed messages doubles. */
     private void tell(Gap<T> gap) {
         missed += gap.count();
         if (missed >= toldAt) {
@@ -94,13 +95,13 @@ final class Handling<T> {
         }
     }
 
-    /** The subscription has failed, which is told once the handler is done. */
+    /** Records the subscription's error, which is propagated after the running invocations finish. */
     private boolean failed(Throwable error) {
         failure = error;
         return true;
     }
 
-    /** The subscription is over: what the handler still does is waited for, since nobody gives it again. */
+    /** Waits for the running invocations after the subscription terminates, since nothing will be redelivered. */
     private Flux<Unhandled<T>> underWay() {
         return Flux.defer(() -> Flux.fromIterable(calls.values()))
                 .concatMap(Call::ended)
@@ -112,7 +113,7 @@ final class Handling<T> {
         calls.values().forEach(BaseSubscriber::cancel);
     }
 
-    /** The handler at work on a message as it was given once. */
+    /** One invocation of the handler, for one delivery attempt. */
     private final class Call extends BaseSubscriber<Object> implements Scannable {
 
         private final Acknowledgeable<T> given;
@@ -138,7 +139,7 @@ final class Handling<T> {
             try {
                 Publisher<?> work = Objects.requireNonNull(handler.apply(message), "The handler returned null");
                 work.subscribe(this);
-            } catch (OutOfMemoryError memory) { // says nothing of the message
+            } catch (OutOfMemoryError memory) { // not caused by the message, so not a failed attempt
                 throw memory;
             } catch (Throwable thrown) {
                 end(thrown);

@@ -1,14 +1,15 @@
 package dev.grapevine.topic;
 
 /**
- * An order says in which order the messages of a topic come.
+ * The delivery order of a topic.
  *
- * @deprecated {@code Grapevine.topic} and {@code Grapevine.causalTopic} say it by their names, and collide with no class of yours
+ * @deprecated use {@code Grapevine.topic} or {@code Grapevine.causalTopic}, which avoid a name clash with application
+ *     classes
  */
 @Deprecated(since = "0.2.0")
 public enum Order {
-    /** Messages of each publisher and priority come in the order in which it published them. */
+    /** FIFO order: the messages of each publisher and priority are delivered in the order of publication. */
     PUBLISHER,
-    /** No message comes before those that its publisher had received either. */
+    /** Causal order: in addition, no message is delivered before the messages that its publisher had received. */
     CAUSAL
 }

@@ -1,16 +1,17 @@
 package dev.grapevine.topic;
 
 /**
- * A priority says how urgent a message is: critical messages pass normal ones that wait.
+ * The priority of a message. Critical messages overtake queued normal messages.
  *
- * <p>Messages of one publisher, topic and priority keep their order. Between the two priorities there is none.
+ * <p>Messages with the same publisher, topic and priority are delivered in order. There is no ordering across
+ * priorities.
  */
 public enum Priority {
-    /** The message takes its turn behind what was published before it. */
+    /** The message is queued behind those published before it. */
     NORMAL,
     /**
-     * The message passes normal ones that wait: at the publisher, on the links, and in the buffers of subscribers. It is
-     * repaired like a normal one.
+     * The message overtakes queued normal messages at the publisher, on the links and in subscriber buffers. If lost,
+     * it is retransmitted like a normal message.
      */
     CRITICAL
 }

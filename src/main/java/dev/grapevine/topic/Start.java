@@ -1,12 +1,12 @@
 package dev.grapevine.topic;
 
-/** A start says with which messages a subscription begins. */
+/** The start position of a subscription. */
 public enum Start {
-    /** The subscription begins with the messages that arrive from now on. */
+    /** Starts with the messages that arrive after subscribing. */
     NOW,
     /**
-     * The subscription begins with the oldest message of each publisher that is still retained, and goes on live, without a hole
-     * or a duplicate. See {@code docs/topics.md#begin-with-what-is-retained}.
+     * Replays each publisher's retained messages, oldest first, and then continues with live messages, with no gap or
+     * duplicate at the transition. See {@code docs/topics.md#begin-with-what-is-retained}.
      */
     RETAINED
 }

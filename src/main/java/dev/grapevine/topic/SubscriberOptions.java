@@ -6,18 +6,20 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * These options say how a topic serves its subscribers: {@code topic.with(SubscriberOptions.DEFAULT.withStart(Start.RETAINED))}.
+ * Options for the subscriptions of a topic: {@code topic.with(SubscriberOptions.DEFAULT.withStart(Start.RETAINED))}.
  *
- * <p>The table in {@code docs/topics.md#other-ways-to-subscribe} has all of them with their defaults.
+ * <p>See {@code docs/topics.md#other-ways-to-subscribe} for a table of all options and their defaults.
  *
- * @param start with which messages a subscription begins; default {@link Start#NOW}
- * @param scheduler calls the subscriber, see {@link Topic#deliverOn}; null, the default, for the node's delivery threads
- * @param undecodable is told of each message that the codec cannot read; null, the default, to log it
- * @param acknowledge the buffer of every subscriber, and the rules for {@link Topic#handle} and {@link Topic#acknowledgeable()}.
- *     By default they get one message at a time, up to 10 times, the second time after 200 ms
- * @param maxRedeliveryDelay the longest pause before a message is given again; default 10 s. The pause after the n-th failure is
- *     random, between the shortest pause and 2ⁿ times that, so that members do not try in step
- * @param stallTimeout see {@link #withBackpressure}; null, the default, for no backpressure
+ * @param start the start position; default {@link Start#NOW}
+ * @param scheduler the scheduler that calls the subscriber, see {@link Topic#deliverOn}; null (the default) for the
+ *     node's delivery threads
+ * @param undecodable the callback for messages that the codec fails to decode; null (the default) to log them
+ * @param acknowledge the buffer of every subscriber, and the acknowledgement options of {@link Topic#handle} and
+ *     {@link Topic#acknowledgeable()}. By default, these deliver one message at a time and make up to 10 attempts, with
+ *     an initial redelivery delay of 200 ms
+ * @param maxRedeliveryDelay the upper bound of the redelivery backoff; default 10 s. The delay after the n-th failure
+ *     is chosen at random between the minimum delay and 2ⁿ times that delay, so that members do not retry in lockstep
+ * @param stallTimeout see {@link #withBackpressure}; null (the default) for no backpressure
  * @param ownMessages whether the subscriber receives what its own node publishes; default true
  */
 public record SubscriberOptions(
@@ -42,9 +44,9 @@ public record SubscriberOptions(
             Duration.ofSeconds(10));
 
     /**
-     * Checks the bounds.
+     * Validates the options.
      *
-     * @throws IllegalArgumentException if the buffer, a pause or the stall timeout is out of them
+     * @throws IllegalArgumentException if the buffer size, a redelivery delay or the stall timeout is out of range
      */
     public SubscriberOptions {
         if (acknowledge.buffer() < 1
@@ -80,15 +82,15 @@ public record SubscriberOptions(
     }
 
     /**
-     * Returns these options with end-to-end backpressure: every publisher of the topic runs at this subscriber's pace.
+     * Returns a copy with end-to-end backpressure, which slows every publisher of the topic to this subscriber's rate.
      * {@link Topic#publishAll} requests less from its source and {@link Topic#publish} completes later.
      *
-     * <p>Backpressure takes precedence over {@link #withBuffer}. It does not reach publishers of release 0.2.0, or remote publishers in
-     * partial-view mode; that is logged once. See {@code docs/backpressure.md}.
+     * <p>Backpressure takes precedence over {@link #withBuffer}. It does not reach publishers of release 0.2.0, or
+     * remote publishers in partial-view mode; that is logged once. See {@code docs/backpressure.md}.
      *
-     * @param stallTimeout how long the subscriber may take no message while publishers wait for it. After that they are released until it
-     *     resumes, and what the node's backlog cannot hold meanwhile becomes a {@link Gap}
-     * @return a changed copy
+     * @param stallTimeout how long the subscriber may take no message while publishers wait for it. After that they are
+     *     released until it resumes, and what the node's backlog cannot hold meanwhile becomes a {@link Gap}
+     * @return the modified copy
      * @throws IllegalArgumentException if the timeout is not positive
      */
     public SubscriberOptions withBackpressure(Duration stallTimeout) {
@@ -98,10 +100,11 @@ public record SubscriberOptions(
     }
 
     /**
-     * Returns these options with or without the messages of the subscriber's own node. Excluded messages take no buffer space.
+     * Returns a copy that includes or excludes the messages of the subscriber's own node. Excluded messages take no
+     * buffer space.
      *
      * @param ownMessages false to receive only what other members publish
-     * @return a changed copy
+     * @return the modified copy
      */
     public SubscriberOptions withOwnMessages(boolean ownMessages) {
         return new SubscriberOptions(
@@ -109,10 +112,10 @@ public record SubscriberOptions(
     }
 
     /**
-     * Returns these options with another start.
+     * Returns a copy with the given start position.
      *
      * @param start see {@link #start()}
-     * @return a changed copy
+     * @return the modified copy
      */
     public SubscriberOptions withStart(Start start) {
         return new SubscriberOptions(
@@ -120,10 +123,10 @@ public record SubscriberOptions(
     }
 
     /**
-     * Returns these options with another scheduler.
+     * Returns a copy with the given scheduler.
      *
      * @param scheduler see {@link #scheduler()}
-     * @return a changed copy
+     * @return the modified copy
      */
     public SubscriberOptions withScheduler(@Nullable Scheduler scheduler) {
         return new SubscriberOptions(
@@ -131,10 +134,10 @@ public record SubscriberOptions(
     }
 
     /**
-     * Returns these options with another hook for messages that the codec cannot read.
+     * Returns a copy with the given callback for messages that the codec fails to decode.
      *
      * @param undecodable see {@link #undecodable()}
-     * @return a changed copy
+     * @return the modified copy
      */
     public SubscriberOptions withUndecodable(@Nullable UndecodableHandler undecodable) {
         return new SubscriberOptions(
@@ -142,44 +145,45 @@ public record SubscriberOptions(
     }
 
     /**
-     * Returns these options with a buffer of the subscriber's own, in place of the node's shared backlog and outside its budget.
+     * Returns a copy with a dedicated buffer per subscriber, which replaces the node's shared backlog and does not
+     * count towards its budget.
      *
-     * @param buffer how many messages may wait for the subscriber, 1 to 1,048,576, and as many critical ones besides
-     * @param overflow what happens when the buffer is full
-     * @return a changed copy
+     * @param buffer the maximum number of buffered messages, 1 to 1,048,576, plus the same number of critical messages
+     * @param overflow the strategy to apply when the buffer is full
+     * @return the modified copy
      */
     public SubscriberOptions withBuffer(int buffer, Overflow overflow) {
         return with(acknowledge.withBuffer(buffer, overflow), maxRedeliveryDelay);
     }
 
     /**
-     * Returns these options with another number of messages that are handled at a time.
+     * Returns a copy with the given limit on concurrently handled messages.
      *
-     * @param maxUnacknowledged how many messages are handled, or wait to be handled again, at a time. With more than one,
-     *     messages pass those that failed, and their order is lost
-     * @return a changed copy
+     * @param maxUnacknowledged the maximum number of messages that are being handled or awaiting redelivery. Above 1,
+     *     later messages overtake failed ones, so order is not preserved
+     * @return the modified copy
      */
     public SubscriberOptions withMaxUnacknowledged(int maxUnacknowledged) {
         return with(acknowledge.withMaxUnacknowledged(maxUnacknowledged), maxRedeliveryDelay);
     }
 
     /**
-     * Returns these options with another time limit for handlers and answers.
+     * Returns a copy with the given timeout for handlers and acknowledgements.
      *
-     * @param timeout how long a handler or an answer may take before it counts as failed
-     * @return a changed copy
+     * @param timeout how long a handler or an acknowledgement may take before the attempt counts as failed
+     * @return the modified copy
      */
     public SubscriberOptions withTimeout(Duration timeout) {
         return with(acknowledge.withTimeout(timeout), maxRedeliveryDelay);
     }
 
     /**
-     * Returns these options with other rules for giving a message again.
+     * Returns a copy with the given redelivery policy.
      *
-     * @param redeliveryDelay the shortest pause before a message is given again; may be zero
-     * @param maxRedeliveryDelay see {@link #maxRedeliveryDelay()}; the same for pauses that do not grow
-     * @param maxAttempts how often a message is given before it is given up
-     * @return a changed copy
+     * @param redeliveryDelay the minimum delay before a redelivery; may be zero
+     * @param maxRedeliveryDelay see {@link #maxRedeliveryDelay()}; pass {@code redeliveryDelay} for a fixed delay
+     * @param maxAttempts the maximum number of delivery attempts per message
+     * @return the modified copy
      */
     public SubscriberOptions withRedelivery(Duration redeliveryDelay, Duration maxRedeliveryDelay, int maxAttempts) {
         return with(
@@ -187,10 +191,10 @@ public record SubscriberOptions(
     }
 
     /**
-     * Returns these options with other {@link #acknowledge()} options, whose pauses do not grow.
+     * Returns a copy with the given acknowledgement options and a fixed redelivery delay, without backoff.
      *
      * @param acknowledge see {@link #acknowledge()}
-     * @return a changed copy
+     * @return the modified copy
      */
     public SubscriberOptions withAcknowledge(AcknowledgeOptions acknowledge) {
         return with(acknowledge, acknowledge.redeliveryDelay());

@@ -1,15 +1,15 @@
 package dev.grapevine.topic;
 
-/** This error ends the subscription of a subscriber that chose {@link Overflow#ERROR} and was too slow for its buffer. */
+/** Signals that the buffer of a subscriber with the {@link Overflow#ERROR} strategy overflowed. */
 public final class SubscriberOverflowException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
 
     /**
-     * Creates the error for a subscription.
+     * Creates the exception.
      *
-     * @param topic the topic
-     * @param buffer how many messages the buffer takes, of large ones fewer
+     * @param topic the topic name
+     * @param buffer the buffer capacity in messages; the buffer holds fewer if they are large
      */
     public SubscriberOverflowException(String topic, int buffer) {
         super("A subscriber of topic '" + topic + "' was too slow: its buffer for " + buffer + " messages is full");

@@ -7,15 +7,16 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * A topic carries messages from any member to the subscribers on every live member, the publisher's own included.
+ * A publish-subscribe channel that delivers messages from any member to the subscribers on every live member, including
+ * the publishing one.
  *
- * <p>Messages of one publisher and {@link Priority} come in order, each at most once. Lost messages are repaired while their
- * publisher retains them. A {@link Gap} announces those that cannot be repaired.
+ * <p>Messages with the same publisher and {@link Priority} are delivered in order and at most once. Lost messages are
+ * retransmitted as long as their publisher retains them; those that cannot be recovered are reported as a {@link Gap}.
  *
- * <p>Most subscribers want {@link #handle}, which also tries failed messages again. {@link #messages()} gives the plain stream
- * and hides gaps. The manual has more: {@code docs/topics.md}.
+ * <p>Most subscribers should use {@link #handle}, which retries failed messages. {@link #messages()} is the plain
+ * stream, without gaps. See {@code docs/topics.md}.
  *
- * @param <T> type of the values
+ * @param <T> the value type
  */
 public interface Topic<T> {
 
@@ -23,195 +24,204 @@ public interface Topic<T> {
     int DEFAULT_BUFFER = 1024;
 
     /**
-     * Returns the topic's name.
+     * Returns the topic name.
      *
      * @return the name
      */
     String name();
 
     /**
-     * Publishes one value.
+     * Publishes a value.
      *
-     * <p>The result completes when the node has taken the message over, not when it has arrived. Where there is room, that is
-     * at once. A call that has to wait for room completes on another thread; {@code docs/topics.md#publish} lists the cases.
+     * <p>The returned {@code Mono} completes when the local node has accepted the message; it does not confirm
+     * delivery. If the send buffers have capacity, it completes immediately. Under backpressure, it completes later and
+     * on another thread; {@code docs/topics.md#publish} lists the cases. A subscriber
+     * {@linkplain SubscriberOptions#withBackpressure with backpressure} also delays completion until it has capacity.
      *
-     * <p>A subscriber {@linkplain SubscriberOptions#withBackpressure with backpressure} delays completion until it has capacity.
-     *
-     * <p>Values go in the order of the calls. A value of at most 48 KiB may pass longer ones that wait for room.
+     * <p>Values are published in call order, except that a value of at most 48 KiB may overtake larger ones that are
+     * waiting for capacity.
      *
      * @param value the value
-     * @return publishes on subscription. Fails with {@link IllegalArgumentException} if the encoded value is above the payload
-     *     limit, with the codec's error if it cannot be encoded, and with {@link IllegalStateException} if the node has stopped,
-     *     publishes to as many topics as it may ({@code DisseminationSettings.maxStreams()}), or has 65,536 publish calls or
-     *     64 MiB of them under way
+     * @return a {@code Mono} that publishes on subscription. It fails with {@link IllegalArgumentException} if the
+     *     encoded value exceeds the payload limit, and with the codec's error if encoding fails. It fails with
+     *     {@link IllegalStateException} if the node has stopped, already publishes to the maximum number of topics
+     *     ({@code DisseminationSettings.maxStreams()}), or has 65,536 publish calls or 64 MiB in flight
      */
     default Mono<Void> publish(T value) {
         return publish(value, Priority.NORMAL);
     }
 
     /**
-     * Publishes one value with a priority.
+     * Publishes a value with the given priority.
      *
      * @param value the value
-     * @param priority {@link Priority#CRITICAL} lets the message pass normal ones that wait
-     * @return as {@link #publish(Object)}
+     * @param priority the priority; a {@link Priority#CRITICAL} message overtakes queued normal messages
+     * @return a {@code Mono}, as for {@link #publish(Object)}
      */
     Mono<Void> publish(T value, Priority priority);
 
     /**
-     * Publishes all values of a source, in its order, and asks it for more only as there is room.
+     * Publishes all values of a source in order, with backpressure.
      *
-     * <p>So a fast source is slowed to what the cluster takes. Up to about 1 MiB and 8,192 values are taken ahead.
+     * <p>Values are requested only as capacity becomes available, so a fast source is slowed to the rate that the
+     * cluster sustains. The prefetch is limited to about 1 MiB and 8,192 values.
      *
      * @param values the source
-     * @return subscribes to the source on subscription, on a delivery thread. Completes when the last value was handed to the
-     *     links. Fails as {@link #publish(Object)} does, or with the error of the source; what was published before stays
-     *     published. Cancelling cancels the source
+     * @return a {@code Mono} that, on subscription, subscribes to the source on a delivery thread. It completes when
+     *     the last value has been passed to the links. It fails like {@link #publish(Object)}, or with the source's
+     *     error; values that were already published are unaffected. Cancelling it cancels the source
      */
     default Mono<Void> publishAll(Publisher<? extends T> values) {
         return publishAll(values, Priority.NORMAL);
     }
 
     /**
-     * Publishes all values of a source with a priority.
+     * Publishes all values of a source with the given priority.
      *
      * @param values the source
-     * @param priority of all of them; critical values are slowed by other critical ones only
-     * @return as {@link #publishAll(Publisher)}
+     * @param priority the priority of all values; critical values are slowed only by other critical values
+     * @return a {@code Mono}, as for {@link #publishAll(Publisher)}
      */
     Mono<Void> publishAll(Publisher<? extends T> values, Priority priority);
 
     /**
-     * Calls a handler for one message after the other, and calls it again with a message that it failed to handle.
+     * Invokes a handler for each message in turn, and retries messages for which it fails.
      *
-     * <p>A message is tried up to 10 times within about half a minute. Then it is given up and the next one follows. Other
-     * messages wait in the subscriber's buffer meanwhile. {@link #with} changes these numbers.
+     * <p>A message is attempted up to 10 times within about 30 s, and then given up in favour of the next one. Later
+     * messages wait in the subscriber's buffer meanwhile. Use {@link #with} to change these limits.
      *
-     * <p>A failure of the handler does not end the subscription, so no operator for errors is needed behind it.
+     * <p>A handler failure does not terminate the subscription, so no error-handling operator is needed downstream.
      *
-     * @param handler has handled a message when the returned publisher completes; its elements are ignored. It has failed if
-     *     it throws, returns null, fails, or takes longer than 30 s, which cancels it. A handler that fails after it has done
-     *     its work gets the message a second time
-     * @return handles messages on subscription, while there is demand. Emits each message that was given up, with its error, and
-     *     each {@linkplain Gap gap}. Both are logged too, so {@code subscribe()} is enough. Cancelling cancels the handler.
-     *     Completes when the node has stopped and the handler is done
+     * @param handler the handler. It succeeds when the publisher that it returns completes; elements are ignored. It
+     *     fails if it throws, returns null, signals an error, or takes longer than 30 s, in which case it is cancelled.
+     *     A handler that fails after doing its work receives the message again
+     * @return a {@code Flux} that handles messages while it is subscribed and has demand. It emits each message that
+     *     was given up, with its error, and each {@linkplain Gap gap}. Both are also logged, so a plain
+     *     {@code subscribe()} is sufficient. Cancelling it cancels the handler. It completes when the node has stopped
+     *     and the handler has finished
      */
     default Flux<Unhandled<T>> handle(Function<? super Message<T>, ? extends Publisher<?>> handler) {
         return Handling.of(acknowledgeable(), handler);
     }
 
     /**
-     * Returns this topic with other options for its subscribers.
+     * Returns a view of this topic with the given subscriber options.
      *
-     * <p>{@link #from}, {@link #deliverOn} and the arguments of {@link #messages(int, Overflow)} are short forms of this method.
-     * Options do not change how messages are published.
+     * <p>{@link #from}, {@link #deliverOn} and the arguments of {@link #messages(int, Overflow)} are shortcuts for this
+     * method. The options do not affect publishing.
      *
-     * @param options replace all that was chosen before
-     * @return the same topic
-     * @throws IllegalArgumentException for {@link Start#RETAINED} of a causal topic
-     * @throws UnsupportedOperationException if the topic is not Grapevine's own and has no such method
+     * @param options the options, which replace all previously chosen ones
+     * @return a view of the same topic
+     * @throws IllegalArgumentException if {@link Start#RETAINED} is requested for a causal topic
+     * @throws UnsupportedOperationException if this is a third-party implementation that does not override this method
      */
     default Topic<T> with(SubscriberOptions options) {
         throw new UnsupportedOperationException(getClass().getName() + " takes no options for subscribers");
     }
 
     /**
-     * Returns this topic with another start for its subscriptions: {@code topic.from(Start.RETAINED).messages()}.
+     * Returns a view of this topic with the given start position: {@code topic.from(Start.RETAINED).messages()}.
      *
-     * <p>From {@link Start#RETAINED} a subscriber first gets what each publisher still retains. A subscriber that takes longer
-     * than the publishers publish does not catch up, and gets gaps. See {@code docs/topics.md#begin-with-what-is-retained}.
+     * <p>With {@link Start#RETAINED}, a subscriber first receives the messages that each publisher still retains. A
+     * subscriber that is slower than the publishers never catches up, and receives gaps. See
+     * {@code docs/topics.md#begin-with-what-is-retained}.
      *
-     * @param start where subscriptions begin
-     * @return the same topic. Its subscriptions fail with {@link IllegalStateException} if this node has 1,024 already that
-     *     began with retained messages
-     * @throws IllegalArgumentException for {@link Start#RETAINED} of a causal topic
+     * @param start the start position of subscriptions
+     * @return a view of the same topic. Its subscriptions fail with {@link IllegalStateException} if this node already
+     *     has 1,024 subscriptions that started from retained messages
+     * @throws IllegalArgumentException if {@link Start#RETAINED} is requested for a causal topic
      */
     Topic<T> from(Start start);
 
     /**
-     * Returns this topic with a scheduler on which its subscribers are called: {@code topic.deliverOn(Schedulers.parallel())}.
+     * Returns a view of this topic that calls its subscribers on the given scheduler:
+     * {@code topic.deliverOn(Schedulers.parallel())}.
      *
-     * <p>This saves the second hop of a {@code publishOn}. A subscriber is called by one thread at a time.
+     * <p>This avoids the extra thread hop of {@code publishOn}. Calls to a subscriber are serialized.
      *
-     * <p>{@link reactor.core.scheduler.Schedulers#immediate()} calls subscribers on the node's own thread. That is fastest, but
-     * a subscriber that takes longer than microseconds holds up the whole node. See {@code docs/topics.md#threads}.
+     * <p>{@link reactor.core.scheduler.Schedulers#immediate()} calls subscribers on the node's event loop. This is the
+     * fastest option, but a subscriber that takes more than a few microseconds stalls the whole node. See
+     * {@code docs/topics.md#threads}.
      *
-     * @param scheduler calls the subscribers. The node neither disposes it nor waits for it when it stops. A scheduler that
-     *     rejects a task ends the subscription with {@link IllegalStateException}; one that drops a task tells nobody
-     * @return the same topic
-     * @throws NullPointerException if there is no scheduler
+     * @param scheduler the scheduler. The node neither disposes it nor waits for it on shutdown. If it rejects a task,
+     *     the subscription fails with {@link IllegalStateException}; if it drops a task, no error is signalled
+     * @return a view of the same topic
+     * @throws NullPointerException if the scheduler is null
      */
     Topic<T> deliverOn(Scheduler scheduler);
 
     /**
-     * Streams the messages that arrive from now on and skips those that are missing: it hides {@linkplain Gap gaps}.
+     * Streams the messages that arrive after subscribing, and skips {@linkplain Gap gaps}.
      *
-     * <p>Use {@link #deliveries()} or {@link #handle} to learn of missing messages. Hidden gaps are counted and logged as warnings.
+     * <p>Skipped gaps are counted and logged as warnings. Use {@link #deliveries()} or {@link #handle} to receive them.
      *
-     * @return as {@link #messages(int, Overflow)}, but messages wait in the node's shared backlog unless
-     *     {@linkplain #with options} say otherwise
+     * @return a stream as for {@link #messages(int, Overflow)}, except that messages wait in the node's shared backlog
+     *     unless the {@linkplain #with options} specify otherwise
      */
     default Flux<Message<T>> messages() {
         return messages(DEFAULT_BUFFER, Overflow.DROP_OLDEST);
     }
 
     /**
-     * Streams messages as {@link #messages()} does, gaps hidden, with a buffer of the subscriber's choice.
+     * Streams messages like {@link #messages()}, skipping gaps, with a dedicated buffer.
      *
-     * @param buffer how many messages may wait for this subscriber, 1 to 1,048,576, and as many critical ones besides.
-     *     Messages longer than 48 KiB take at most 128 MiB of it
-     * @param overflow what happens when the buffer is full
-     * @return a hot stream with a buffer for each subscriber. It calls subscribers on a delivery thread, where they may block,
-     *     unless {@link #deliverOn} names another. It completes when the node stops
+     * @param buffer the maximum number of messages buffered for this subscriber, 1 to 1,048,576, plus the same number
+     *     of critical messages. Messages larger than 48 KiB are also limited to 128 MiB in total
+     * @param overflow the strategy to apply when the buffer is full
+     * @return a hot stream with one buffer per subscriber. It calls subscribers on a delivery thread, where blocking is
+     *     allowed, unless {@link #deliverOn} selects a scheduler. It completes when the node stops
      */
     Flux<Message<T>> messages(int buffer, Overflow overflow);
 
     /**
-     * Streams the messages that arrive from now on, and a {@link Gap} in the place of those that are missing.
+     * Streams the messages that arrive after subscribing, with a {@link Gap} in place of missing messages.
      *
-     * @return as {@link #messages()}
+     * @return a stream as for {@link #messages()}
      */
     default Flux<Delivery<T>> deliveries() {
         return deliveries(DEFAULT_BUFFER, Overflow.DROP_OLDEST);
     }
 
     /**
-     * Streams messages and gaps as {@link #deliveries()} does, with a buffer of the subscriber's choice.
+     * Streams messages and gaps like {@link #deliveries()}, with a dedicated buffer.
      *
-     * @param buffer as for {@link #messages(int, Overflow)}
-     * @param overflow what happens when the buffer is full
-     * @return as {@link #messages(int, Overflow)}
+     * @param buffer the buffer size, as for {@link #messages(int, Overflow)}
+     * @param overflow the strategy to apply when the buffer is full
+     * @return a stream as for {@link #messages(int, Overflow)}
      */
     Flux<Delivery<T>> deliveries(int buffer, Overflow overflow);
 
     /**
-     * Streams messages and gaps as {@link #deliveries()} does, and tells a hook of messages that the codec cannot read.
+     * Streams messages and gaps like {@link #deliveries()}, with a callback for messages that the codec fails to
+     * decode.
      *
-     * @param buffer as for {@link #messages(int, Overflow)}
-     * @param overflow what happens when the buffer is full
-     * @param handler is told of each unreadable message, which is logged otherwise
-     * @return as {@link #messages(int, Overflow)}
+     * @param buffer the buffer size, as for {@link #messages(int, Overflow)}
+     * @param overflow the strategy to apply when the buffer is full
+     * @param handler the callback that receives each undecodable message, which would otherwise be logged
+     * @return a stream as for {@link #messages(int, Overflow)}
      */
     Flux<Delivery<T>> deliveries(int buffer, Overflow overflow, UndecodableHandler handler);
 
     /**
-     * Streams messages that the subscriber answers itself, by default one at a time.
+     * Streams messages for manual acknowledgement, by default one at a time.
      *
-     * @return as {@link #acknowledgeable(AcknowledgeOptions)}, with the {@linkplain #with options} of this topic
+     * @return a stream as for {@link #acknowledgeable(AcknowledgeOptions)}, with the {@linkplain #with options} of this
+     *     topic
      */
     default Flux<Acknowledgeable<T>> acknowledgeable() {
         return acknowledgeable(SubscriberOptions.DEFAULT.acknowledge());
     }
 
     /**
-     * Streams messages that the subscriber answers itself, and gives it those again that it rejects or does not answer in time.
+     * Streams messages for manual acknowledgement, and redelivers those that are rejected or not acknowledged in time.
      *
-     * <p>A message that comes again comes behind others that were given meanwhile. The last failure gives a {@link Gap} with
-     * {@link Gap.Reason#GIVEN_UP}. Nothing is written to disk, and the publisher hears nothing of the answers.
+     * <p>A redelivered message follows any messages that were delivered in the meantime. When the last attempt fails,
+     * the stream emits a {@link Gap} with reason {@link Gap.Reason#GIVEN_UP}. Acknowledgements are local: nothing is
+     * written to disk, and the publisher is not notified.
      *
-     * @param options how many messages may be unanswered, and when a message is given again
-     * @return as {@link #messages(int, Overflow)}. When the node stops, unanswered messages do not come again, and rejected ones
-     *     are given up
+     * @param options the limit on unacknowledged messages and the redelivery policy
+     * @return a stream as for {@link #messages(int, Overflow)}. When the node stops, unacknowledged messages are not
+     *     redelivered and rejected messages are given up
      */
     Flux<Acknowledgeable<T>> acknowledgeable(AcknowledgeOptions options);
 }

@@ -2,15 +2,15 @@ package dev.grapevine.topic;
 
 import dev.grapevine.bytes.Bytes;
 
-/** This hook tells a subscriber of each message that its codec cannot read. The stream goes on. */
+/** A callback for messages that a subscriber's codec fails to decode. The subscription continues. */
 @FunctionalInterface
 public interface UndecodableHandler {
 
     /**
-     * Takes a message that could not be read. It is called on the thread that delivers. Errors that it throws are logged.
+     * Handles an undecodable message. It is called on the delivering thread, and any error that it throws is logged.
      *
-     * @param message the message as it came
-     * @param error what the codec threw
+     * @param message the message with its raw payload
+     * @param error the error that the codec threw
      */
     void undecodable(Message<Bytes> message, Throwable error);
 }

@@ -3,10 +3,11 @@ package dev.grapevine.topic;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This is a message that a {@linkplain Topic#handle handler} failed to handle each time, or a gap.
+ * A message for which every attempt of a {@linkplain Topic#handle handler} failed, or a gap.
  *
- * @param delivery the message, which the application may keep elsewhere, or the gap
- * @param error the handler's last error, a {@link java.util.concurrent.TimeoutException} if it took too long; null for a gap
- * @param <T> type of the values
+ * @param delivery the gap, or the message, which the application can store as a dead letter
+ * @param error the handler's last error, which is a {@link java.util.concurrent.TimeoutException} if it timed out; null
+ *     for a gap
+ * @param <T> the value type
  */
 public record Unhandled<T>(Delivery<T> delivery, @Nullable Throwable error) {}

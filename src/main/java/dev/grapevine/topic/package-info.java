@@ -1,6 +1,4 @@
-/**
- * Publish and subscribe. {@link dev.grapevine.topic.Topic} is the place to begin.
- */
+/** Publish-subscribe messaging. Start with {@link dev.grapevine.topic.Topic}. */
 @NullMarked
 package dev.grapevine.topic;
 

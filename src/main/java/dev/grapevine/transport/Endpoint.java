@@ -5,21 +5,21 @@ import dev.grapevine.tls.TlsStatus;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** An endpoint is a bound transport, which accepts and opens links. All its signals come on the transport's scheduler. */
+/** A bound transport that accepts and opens links. All signals are emitted on the transport's scheduler. */
 public interface Endpoint {
 
     /**
-     * Returns the bound address, with the port that is really in use.
+     * Returns the bound address, with the actual port.
      *
      * @return the address
      */
     Address address();
 
     /**
-     * Streams the links that peers opened, each after its handshake.
+     * Streams inbound links, each after its handshake has completed.
      *
-     * <p>Links that this endpoint opened itself to replace a dialled one come here too; see {@link Link#dialled()}. One subscriber
-     * may subscribe. Links that arrive before that are refused as not ready.
+     * <p>The stream also emits links that this endpoint opened to replace a dialled link; see {@link Link#dialled()}.
+     * It supports a single subscriber. Links that arrive before the subscription are refused as not ready.
      *
      * @return the links; completes when the endpoint closes
      */
@@ -28,27 +28,28 @@ public interface Endpoint {
     /**
      * Opens a link to an address.
      *
-     * @param address the address to dial; its host is resolved anew each time
-     * @return dials on subscription. Emits the link after its handshake, or fails with {@link LinkRefusedException} within the
-     *     handshake timeout
+     * @param address the address to dial; its host is resolved on every attempt
+     * @return a {@code Mono} that dials on subscription. It emits the link after the handshake, or fails with
+     *     {@link LinkRefusedException} within the handshake timeout
      */
     Mono<Link> connect(Address address);
 
     /**
-     * Streams how the links are secured, and each change.
+     * Streams the TLS status of the links.
      *
-     * @return the latest status first; nothing without TLS; completes when the endpoint closes
+     * @return the current status, followed by each change. It emits nothing without TLS, and completes when the
+     *     endpoint closes
      */
     default Flux<TlsStatus> tls() {
         return Flux.empty();
     }
 
     /**
-     * Closes every link and gives the port back.
+     * Closes all links and releases the port. This method is idempotent.
      *
-     * <p>A peer has two seconds to take what was sent to it. Closing twice is the same as once.
+     * <p>Each peer has two seconds to consume the data already sent to it.
      *
-     * @return completes when the links are closed and the port is free
+     * @return a {@code Mono} that completes when the links are closed and the port is free
      */
     Mono<Void> close();
 }

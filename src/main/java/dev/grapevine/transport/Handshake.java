@@ -7,41 +7,41 @@ import dev.grapevine.wire.Hello;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transport asks this part of a node what to say of it to peers, and which peers to admit.
+ * The node's side of the link handshake: supplies the local hello and decides which peers to admit.
  *
- * <p>It does so on its scheduler, for links in both directions.
+ * <p>The transport calls it on its scheduler, for both inbound and outbound links.
  */
 public interface Handshake {
 
     /**
-     * Returns what this member says of itself.
+     * Returns the hello that describes the local member to a peer.
      *
      * @return the hello
      */
     Hello hello();
 
     /**
-     * Decides whether a peer is admitted.
+     * Decides whether to admit a peer.
      *
-     * @param remote what the peer says of itself, within every limit of the wire
+     * @param remote the peer's hello, already validated against the limits of the wire format
      * @param dialled whether this side opened the connection
-     * @return null to admit it, or why it is refused, which the peer is told
+     * @return null to admit the peer, or the reason for refusing it, which is sent to the peer
      */
     @Nullable DialFailure judge(Hello remote, boolean dialled);
 
     /**
-     * Counts and logs that a connection was refused or broken off, or that a part of what came over it was skipped.
+     * Counts and logs a refused or aborted connection, or input that was skipped.
      *
-     * @param reason why
-     * @param detail what was seen, for people
+     * @param reason the reason
+     * @param detail a human-readable description
      */
     void rejected(RejectReason reason, String detail);
 
     /**
-     * Logs that TLS or the admission rule has ended a connection, on either side.
+     * Logs a connection that either side closed because of TLS or the admission rule.
      *
      * @param peer the remote address
-     * @param cause the cause, for people
+     * @param cause a human-readable description of the cause
      */
     default void distrusted(Address peer, String cause) {}
 }

@@ -1,29 +1,34 @@
 package dev.grapevine.transport;
 
 /**
- * How many bytes may be on their way over a link at a time, over all lanes: as many as keep it busy, and few enough that
- * what is sent now arrives soon, however deep the queues of the network are.
+ * A delay-based congestion window: the number of bytes that may be in flight on a link, across all lanes. It is large
+ * enough to keep the link busy, and small enough to keep latency low however deep the network's queues are.
  *
- * <p>The controller of LEDBAT (RFC 6817, section 2.4.2): the delay of what was taken by the peer, less the least of late, is
- * what the queues add; while that is below the target the limit grows, above it shrinks, in proportion to the distance and to
- * the bytes taken. Unlike there the delay is that of the whole round trip, and the limit shrinks at most by half for each
- * limit's worth of bytes.
+ * <p>This is the LEDBAT controller (RFC 6817, section 2.4.2). The queuing delay is the delay of the acknowledged bytes
+ * minus the base delay, which is the recent minimum. The limit grows while the queuing delay is below the target and
+ * shrinks while it is above, in proportion to the distance from the target and to the acknowledged bytes. Unlike
+ * LEDBAT, it measures the round-trip delay, and shrinks the limit by at most half per window of bytes.
  */
 final class InFlightLimit {
 
-    /** What queues may add to the time on the way, in nanoseconds: LEDBAT++ (draft-irtf-iccrg-ledbat-plus-plus) aims at 60 ms, RFC 6817 allows 100. */
+    /**
+     * The target queuing delay. LEDBAT++ (draft-irtf-iccrg-ledbat-plus-plus) uses 60 ms, and RFC 6817 allows 100 ms.
+     */
     static final long TARGET_NANOS = 60_000_000;
 
-    /** How long the least delay holds; twice that at the most. RFC 6817, section 4.2, remembers 10 minutes. */
+    /** A base delay is remembered for one to two of these periods. RFC 6817, section 4.2, uses 10 minutes. */
     static final long PERIOD_NANOS = 300_000_000_000L;
 
-    /** The least: twice what the peer may have taken without having told, so that a link never waits for itself. */
+    /**
+     * The minimum limit: twice what the peer can consume without acknowledging it, so that a link never stalls itself.
+     */
     static final int LEAST_BYTES = 2 * LaneScheduler.LANES * LaneScheduler.GRANT_BYTES;
 
     private final long most;
     private long limit;
 
-    // The least delay of this period and of the one before: a way that has become longer is not a queue for ever.
+    // The minimum delay of this period and the previous one. They expire so that a longer route is not mistaken for
+    // queuing forever.
     private long leastDelay = Long.MAX_VALUE;
     private long leastBefore = Long.MAX_VALUE;
     private long periodEnd;
@@ -39,12 +44,12 @@ final class InFlightLimit {
     }
 
     /**
-     * Bytes were taken by the peer.
+     * Adjusts the limit after the peer has acknowledged bytes.
      *
-     * @param bytes how many
-     * @param delay nanoseconds since they were sent
-     * @param wasFull whether the limit has been reached since then: if not, it says nothing about the limit to grow
-     * @param now time in nanoseconds
+     * @param bytes the number of bytes
+     * @param delay the nanoseconds since they were sent
+     * @param wasFull whether the limit was reached since they were sent; if not, the sample is no reason to raise it
+     * @param now the current time in nanoseconds
      */
     void taken(long bytes, long delay, boolean wasFull, long now) {
         remember(delay, now);

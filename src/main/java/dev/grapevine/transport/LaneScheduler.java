@@ -10,37 +10,37 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This scheduler decides which lane of a link sends its next batch, and whether any may. All lanes share one budget of bytes in
- * flight.
+ * A weighted scheduler that decides which lane of a link, if any, sends the next batch. All lanes share one limit on
+ * the bytes in flight.
  *
- * <p>Between lanes that have something to send the bytes are shared by weight: surplus round robin (Adiseshu, Parulkar and
- * Varghese, "A reliable and scalable striping protocol", 1996), which is deficit round robin (Shreedhar and Varghese, 1995)
- * for senders that do not know how long the next batch is before they have it: a lane goes on while its account is in
- * credit, may overdraw it by one batch, and gets its quantum in the next round. In each round the lanes go in their order,
- * control first. Accounts are filled up to a quantum and not beyond, so nobody saves for later.
+ * <p>Busy lanes share the link by weight, using surplus round robin (Adiseshu, Parulkar and Varghese, "A reliable and
+ * scalable striping protocol", 1996). This is a variant of deficit round robin (Shreedhar and Varghese, 1995) for
+ * senders that do not know the size of the next batch in advance. A lane sends while its balance is positive, may
+ * overdraw it by one batch, and receives its quantum in the next round. Each round serves the lanes in order, control
+ * first. A balance is capped at one quantum, so an idle lane cannot accumulate credit.
  *
- * <p>What the network holds cannot be overtaken, so what may be in flight (sent, and not told of as taken) is limited by
- * {@link InFlightLimit}. When it is reached, control and critical may still send a part of it each: they would wait behind
- * the rest in any case. What they send so is charged to their accounts, and the rounds stand still meanwhile, so that the
- * shares stay those of the weights as far as such a part is not more than that.
+ * <p>Data that is already in the network cannot be overtaken, so {@link InFlightLimit} bounds the bytes that are sent
+ * but unacknowledged. At that limit, the control and critical lanes may each still send a fraction of it, since their
+ * frames would queue behind the rest in any case. These bytes are charged to their balances and the rounds are
+ * suspended, so the shares follow the weights as long as that fraction does not exceed them.
  *
- * <p>A lane that was asked and had nothing may answer at any later moment, so the limit may be passed by one batch a lane.
- * Pure: the time is an argument. Single-threaded.
+ * <p>A lane that was polled while empty may produce its batch at any later time, so the limit can be exceeded by one
+ * batch per lane. This class reads no clock and is not thread-safe.
  */
 public final class LaneScheduler {
 
-    /** A receiver tells that it has taken bytes at the latest when there are so many, on each lane. */
+    /** The number of consumed bytes on a lane after which a receiver must acknowledge them. */
     public static final int GRANT_BYTES = 16 << 10;
 
     static final int LANES = Lane.values().length;
 
-    /** How much a lane of weight 1 sends in a round; a batch has up to 64 KiB by default. */
+    /** The bytes that a lane of weight 1 sends per round. A batch has up to 64 KiB by default. */
     private static final int QUANTUM_BYTES = 16 << 10;
 
-    /** How many rounds a lane can have used up beforehand: it has to wait for no more. */
+    /** The maximum debt of a lane in quanta, which bounds the number of rounds that it has to wait. */
     private static final long MOST_DEBT = 64;
 
-    /** The part of the limit that control and critical may each send when it is reached. */
+    /** At the limit, the control and critical lanes may each have {@code limit / RESERVE_PART} bytes in flight. */
     private static final int RESERVE_PART = 4;
 
     private static final List<Lane> ORDER = List.of(Lane.values());
@@ -52,9 +52,9 @@ public final class LaneScheduler {
     private long lastFull;
 
     /**
-     * Creates the scheduler of a new link, on which nothing may be sent yet.
+     * Creates the scheduler for a new link, with no lane open yet.
      *
-     * @param limits the weights, and how much may be in flight
+     * @param limits the lane weights and the maximum bytes in flight
      */
     public LaneScheduler(LinkLimits limits) {
         this.limit = new InFlightLimit(limits.maxBytesInFlight());
@@ -64,21 +64,21 @@ public final class LaneScheduler {
     }
 
     /**
-     * Notes that the peer has opened a lane.
+     * Records that the peer has opened a lane.
      *
      * @param lane the lane
-     * @param frames how many wire frames it takes ahead
+     * @param frames the initial credit, in wire frames
      */
     public void opened(Lane lane, long frames) {
         account(lane).granted(frames);
     }
 
     /**
-     * Chooses the lane that sends the next batch.
+     * Selects the lane that sends the next batch.
      *
-     * @param ready whether a lane can be asked: it has something to send, or it may have and was not asked yet
-     * @param now time in nanoseconds
-     * @return the lane, or null if none is ready or none may send now
+     * @param ready tests whether a lane can be polled: it has data, or it may have data and has not been polled yet
+     * @param now the current time in nanoseconds
+     * @return the lane, or null if no lane is ready and allowed to send
      */
     public @Nullable Lane next(Predicate<Lane> ready, long now) {
         boolean full = inFlight >= limit.bytes();
@@ -91,8 +91,8 @@ public final class LaneScheduler {
     }
 
     /**
-     * While the limit is reached there are no rounds: the lanes that wait for it would have their accounts filled without
-     * a chance to use them. Who sends all the same is charged for it, and has less of the rounds that follow.
+     * Selects a lane at the limit, without starting a round: that would refill the balances of blocked lanes, which
+     * cannot use them. A lane that sends now is charged, and gets less in the following rounds.
      */
     private @Nullable Lane furthestBehind(Predicate<Lane> waiting) {
         Lane furthest = null;
@@ -134,11 +134,11 @@ public final class LaneScheduler {
     }
 
     /**
-     * Notes that a batch was sent.
+     * Records that a batch was sent.
      *
-     * @param lane its lane
-     * @param bytes its length
-     * @param now time in nanoseconds
+     * @param lane the lane
+     * @param bytes the size of the batch
+     * @param now the current time in nanoseconds
      */
     public void sent(Lane lane, int bytes, long now) {
         account(lane).sent(bytes, now);
@@ -146,11 +146,11 @@ public final class LaneScheduler {
     }
 
     /**
-     * Notes that the peer has taken the oldest batches of a lane, and takes as many more.
+     * Records that the peer has consumed the oldest batches of a lane and granted credit for as many more.
      *
      * @param lane the lane
-     * @param frames how many; more than were sent are credit alone
-     * @param now time in nanoseconds
+     * @param frames the number of wire frames; any excess over those in flight only adds credit
+     * @param now the current time in nanoseconds
      */
     public void taken(Lane lane, long frames, long now) {
         Account account = account(lane);
@@ -163,7 +163,7 @@ public final class LaneScheduler {
         }
     }
 
-    /** How many bytes are in flight. */
+    /** Returns the number of bytes in flight. */
     long inFlight() {
         return inFlight;
     }
@@ -174,7 +174,7 @@ public final class LaneScheduler {
 
     private record Sent(int bytes, long time) {}
 
-    /** What a lane may send, and what it has sent. */
+    /** The credit, balance and in-flight batches of one lane. */
     private static final class Account {
         private final int quantum;
         private final ArrayDeque<Sent> sent = new ArrayDeque<>();
@@ -186,7 +186,7 @@ public final class LaneScheduler {
             this.quantum = quantum;
         }
 
-        /** In quanta. */
+        /** Returns the balance in quanta. */
         private double credit() {
             return (double) balance / quantum;
         }

@@ -3,27 +3,27 @@ package dev.grapevine.transport;
 import dev.grapevine.protocol.frame.Lane;
 
 /**
- * These weights say how the lanes of a busy link share its bytes.
+ * The relative bandwidth shares of the lanes on a saturated link.
  *
- * <p>A lane that has nothing to send leaves its part to the others.
+ * <p>The share of an idle lane is available to the others.
  *
- * @param control weight of membership; default 4
- * @param critical weight of critical messages; default 4
- * @param data weight of messages and new writes to maps; default 2
- * @param bulk weight of repairs and state transfer; default 1
+ * @param control the weight of membership traffic; default 4
+ * @param critical the weight of critical messages; default 4
+ * @param data the weight of normal messages and new map writes; default 2
+ * @param bulk the weight of repairs and state transfer; default 1
  */
 public record LaneWeights(int control, int critical, int data, int bulk) {
 
-    /** Largest weight. */
+    /** The maximum weight. */
     public static final int MAX_WEIGHT = 64;
 
     /** The default weights. When all lanes are busy, control and critical get 36 % each, data gets 18 %, and bulk 9 %. */
     public static final LaneWeights DEFAULT = new LaneWeights(4, 4, 2, 1);
 
     /**
-     * Checks the weights.
+     * Validates the weights.
      *
-     * @throws IllegalArgumentException if one is not 1 to {@value #MAX_WEIGHT}
+     * @throws IllegalArgumentException if a weight is not between 1 and {@value #MAX_WEIGHT}
      */
     public LaneWeights {
         for (int weight : new int[] {control, critical, data, bulk}) {

@@ -9,56 +9,57 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * A link is an open connection to one peer, which both sides use in both directions.
+ * An open, bidirectional connection to one peer.
  *
- * <p>It keeps the order of each lane and loses nothing while it is open. What is in flight when it ends may be lost. All signals come
- * on the transport's scheduler.
+ * <p>While it is open, a link is lossless and preserves the order within each lane. Frames that are in flight when it
+ * closes may be lost. All signals are emitted on the transport's scheduler.
  */
 public interface Link {
 
     /**
-     * Returns what the peer said of itself.
+     * Returns the hello that the peer sent in the handshake.
      *
      * @return the peer's hello
      */
     Hello remote();
 
     /**
-     * Tells whether this side opened the connection.
+     * Returns whether this side opened the connection.
      *
-     * @return true if dialled here
+     * @return {@code true} for an outbound link
      */
     boolean dialled();
 
     /**
-     * Streams what arrives on all lanes, one element for each wire frame.
+     * Streams the inbound batches of all lanes, one element per wire frame.
      *
-     * <p>One subscriber subscribes as soon as it has the link. Its demand is passed on to the peer lane by lane. Without demand the
-     * peer sends only what is in flight.
+     * <p>A single subscriber must subscribe as soon as it obtains the link. Its demand is propagated to the peer per
+     * lane; without demand, the peer sends no more than what is already in flight.
      *
-     * @return the batches; completes when the link ends
+     * @return the batches; completes when the link closes
      */
     Flux<List<Frame>> receive();
 
     /**
-     * Sends the batches of a stream on a lane, one wire frame each. It is called once for each lane.
+     * Sends a stream of batches on a lane, one wire frame per batch. Call it once per lane.
      *
-     * <p>The transport requests the next batch when the peer has room for it and the lane has its turn, see {@link LaneScheduler}. So
-     * a source that collects frames until it is asked makes batches by itself.
+     * <p>The transport requests the next batch when the peer has granted credit and the {@link LaneScheduler} selects
+     * the lane. A source that accumulates frames until they are requested therefore batches naturally under load.
      *
      * @param lane the lane
-     * @param batches batches of at most {@link LinkLimits#maxBatchBytes()} by {@link Frame#size()}, or a single frame
-     * @return completes when the publisher completes or the link ends; never fails
+     * @param batches the batches, each either a single frame or at most {@link LinkLimits#maxBatchBytes()} as measured
+     *     by {@link Frame#size()}
+     * @return a {@code Mono} that completes when the source completes or the link closes; it never fails
      */
     Mono<Void> send(Lane lane, Flux<List<Frame>> batches);
 
     /**
-     * Tells when and why the link ends.
+     * Signals that the link has closed.
      *
-     * @return emits why it ended
+     * @return a {@code Mono} that emits the reason
      */
     Mono<LinkLoss> onClose();
 
-    /** Closes the link at once. The other side sees {@link LinkLoss#LOST}. */
+    /** Closes the link immediately. The peer sees {@link LinkLoss#LOST}. */
     void close();
 }

@@ -3,21 +3,24 @@ package dev.grapevine.transport;
 import java.time.Duration;
 
 /**
- * These limits hold for the links of a node. The manual says when to change them: {@code docs/operations.md#links}.
+ * The size limits and timeouts of a node's links. See {@code docs/operations.md#links} for when to change them.
  *
- * @param maxFrameBytes longest wire frame that is accepted, in bytes; default 1 MiB. A longer one closes the link before memory is
- *     taken for it
- * @param maxBatchBytes how many bytes are put into one wire frame, unless a single frame is longer; default 64 KiB
- * @param framesInFlight how many wire frames a peer may send on a lane before they are consumed; default 32
- * @param maxBytesInFlight how many bytes may be on their way to a peer, over all lanes; default 2 MiB. Fewer are while the network
- *     delays them, so that its queues do not defeat priorities. A link carries at most this many in a round trip
- * @param weights how the lanes of a busy link share it
- * @param maxConnections how many connections with members may be open, in both directions; default 512. Further ones are refused
- * @param maxHandshakes how many connections of others may be open that have not shown yet that they are members; default 256. Beyond
- *     it the oldest gives way to the new one
+ * @param maxFrameBytes the maximum size of an inbound wire frame, in bytes; default 1 MiB. A larger frame closes the
+ *     link before any memory is allocated for it
+ * @param maxBatchBytes the maximum number of bytes batched into one wire frame, unless a single frame is larger;
+ *     default 64 KiB
+ * @param framesInFlight the number of unconsumed wire frames that a peer may send per lane; default 32
+ * @param maxBytesInFlight the maximum number of bytes in flight to a peer across all lanes, and so per round trip;
+ *     default 2 MiB. The effective limit drops while the network adds delay, so that network queues do not defeat
+ *     priorities
+ * @param weights the bandwidth shares of the lanes on a saturated link
+ * @param maxConnections the maximum number of member connections, inbound and outbound; default 512. Further
+ *     connections are refused
+ * @param maxHandshakes the maximum number of inbound connections that have not completed the handshake; default 256. At
+ *     the limit, a new connection evicts the oldest
  * @param handshakeTimeout how long a handshake may take before the connection is closed; default 5 s
- * @param keepAliveInterval how often an idle link says that it lives; default 2 s
- * @param silenceTimeout how long a peer may be silent before its link is given up; default 15 s
+ * @param keepAliveInterval the interval between keep-alives on an idle link; default 2 s
+ * @param silenceTimeout how long a peer may be silent before its link is closed; default 15 s
  */
 public record LinkLimits(
         int maxFrameBytes,
@@ -31,7 +34,7 @@ public record LinkLimits(
         Duration keepAliveInterval,
         Duration silenceTimeout) {
 
-    /** The longest frame that RSocket carries, in bytes: 16 MiB less 64 for its header. */
+    /** The largest frame that RSocket can carry, in bytes: 16 MiB minus 64 bytes for its header. */
     public static final int LARGEST_FRAME_BYTES = (1 << 24) - 64;
 
     /** The default limits. */
@@ -48,10 +51,11 @@ public record LinkLimits(
             Duration.ofSeconds(15));
 
     /**
-     * Checks the limits.
+     * Validates the limits.
      *
-     * @throws IllegalArgumentException if one is not positive, fewer than 128 KiB may be in flight, a batch does not fit into a frame, or
-     *     a frame is longer than {@link #LARGEST_FRAME_BYTES}
+     * @throws IllegalArgumentException if a limit is not positive, {@code maxBytesInFlight} is below 128 KiB,
+     *     {@code maxBatchBytes} is below 1 KiB or above half a frame, {@code maxFrameBytes} exceeds
+     *     {@link #LARGEST_FRAME_BYTES}, or {@code silenceTimeout} does not exceed {@code keepAliveInterval}
      */
     public LinkLimits {
         if (maxFrameBytes > LARGEST_FRAME_BYTES || maxBatchBytes > maxFrameBytes / 2 || maxBatchBytes < 1024) {

@@ -2,20 +2,20 @@ package dev.grapevine.transport;
 
 import dev.grapevine.protocol.step.DialFailure;
 
-/** This error says why an address could not be dialled. */
+/** Signals that a link to an address could not be established. */
 public final class LinkRefusedException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
 
-    /** Why there is no link. */
+    /** The kind of failure. */
     private final DialFailure failure;
 
     /**
-     * Creates the error.
+     * Creates the exception.
      *
-     * @param failure why there is no link
-     * @param message what happened, for people; names the address
-     * @param cause what caused it, or null
+     * @param failure the kind of failure
+     * @param message a human-readable description that names the address
+     * @param cause the cause, or null
      */
     public LinkRefusedException(
             DialFailure failure, String message, @org.jspecify.annotations.Nullable Throwable cause) {
@@ -26,7 +26,7 @@ public final class LinkRefusedException extends RuntimeException {
     /**
      * Returns the kind of failure.
      *
-     * @return why there is no link
+     * @return the reason why the link could not be established
      */
     public DialFailure failure() {
         return failure;

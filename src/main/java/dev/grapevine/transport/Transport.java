@@ -6,18 +6,18 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * A transport carries frames between members: by RSocket over TCP in production, by a seeded network in simulation.
+ * Carries frames between members: over RSocket and TCP in production, or over a seeded network in simulations.
  *
- * <p>One instance serves one node.
+ * <p>Each instance serves one node.
  */
 public interface Transport {
 
     /**
-     * Returns the scheduler of the one thread on which all signals of the transport come.
+     * Returns the scheduler of the event loop, on which the transport emits all signals.
      *
-     * <p>The node's core runs on it too, so that no frame hops between threads.
+     * <p>The node's protocol core also runs on it, so frames need no thread hop.
      *
-     * @return a single-threaded scheduler, which the transport owns
+     * @return a single-threaded scheduler owned by the transport
      */
     Scheduler scheduler();
 
@@ -31,32 +31,35 @@ public interface Transport {
     /**
      * Binds an address.
      *
-     * @param address the address to listen on; port 0 for any free one
-     * @param handshake the node's part of opening links
-     * @return binds on subscription. Emits the endpoint, or fails with an error that names the address
+     * @param address the address to listen on; port 0 selects a free port
+     * @param handshake the node's side of the link handshake
+     * @return a {@code Mono} that binds on subscription. It emits the endpoint, or fails with an error that names the
+     *     address
      */
     Mono<Endpoint> bind(Address address, Handshake handshake);
 
     /**
-     * Looks up all IPv4 and IPv6 addresses of a host.
+     * Resolves all IPv4 and IPv6 addresses of a host.
      *
-     * @param host a name or a literal address, and a port
-     * @return looks up on subscription. Emits the addresses, at least one, each with the same port; fails if the name is not known
+     * @param host a host name or literal address, with a port
+     * @return a {@code Mono} that resolves on subscription. It emits at least one address, each with the given port, or
+     *     fails if the name is unknown
      */
     Mono<List<Address>> resolve(Address host);
 
     /**
-     * Looks up the hosts that DNS names for a service (SRV records, RFC 2782).
+     * Resolves the SRV records (RFC 2782) of a DNS service.
      *
-     * @param service the full name of the service
-     * @return looks up on subscription. Emits host and port of each record, at least one; fails if there are none
+     * @param service the fully qualified service name
+     * @return a {@code Mono} that resolves on subscription. It emits the host and port of each record, or fails if
+     *     there are none
      */
     Mono<List<Address>> resolveService(String service);
 
     /**
-     * Gives back the threads, once the endpoint is closed.
+     * Releases the threads after the endpoint has closed.
      *
-     * @return completes when the threads are gone
+     * @return a {@code Mono} that completes when the threads have terminated
      */
     Mono<Void> dispose();
 }

@@ -1,5 +1,6 @@
 /**
- * The interface to whatever carries frames between members. {@link dev.grapevine.transport.LinkLimits} has the limits that users set.
+ * The transport SPI, which carries frames between members. {@link dev.grapevine.transport.LinkLimits} holds the
+ * user-configurable limits.
  */
 @NullMarked
 package dev.grapevine.transport;
