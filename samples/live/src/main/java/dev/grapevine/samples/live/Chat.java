@@ -16,38 +16,38 @@ import reactor.core.publisher.Mono;
 @Component
 class Chat implements DisposableBean {
 
-    private static final int REMEMBERED = 100;
+    private static final int HISTORY_SIZE = 100;
 
     /** What travels. */
     record Line(String author, String text, String instance, long at) {}
 
     /** What a page is shown: the id lets it tell a line that it has from a new one. */
-    record Shown(String id, String author, String text, String instance, long at) {}
+    record View(String id, String author, String text, String instance, long at) {}
 
     private final Grapevine grapevine;
     private final Topic<Line> topic;
-    private final Flux<Shown> lines;
+    private final Flux<View> lines;
     private final Disposable.Swap listening = Disposables.swap();
 
     Chat(Grapevine grapevine, GrapevineJson json) {
         this.grapevine = grapevine;
         this.topic = grapevine.topic("chat", json.codec(Line.class));
-        this.lines = topic.messages().map(Chat::shown).replay(REMEMBERED).autoConnect(0, listening::update);
+        this.lines = topic.messages().map(Chat::view).replay(HISTORY_SIZE).autoConnect(0, listening::update);
     }
 
-    Mono<Void> say(String author, String text) {
+    Mono<Void> send(String author, String text) {
         return Mono.defer(
                 () -> topic.publish(new Line(author, text, grapevine.self().name(), System.currentTimeMillis())));
     }
 
-    Flux<Shown> lines() {
-        return lines.onBackpressureBuffer(REMEMBERED, BufferOverflowStrategy.DROP_OLDEST);
+    Flux<View> lines() {
+        return lines.onBackpressureBuffer(HISTORY_SIZE, BufferOverflowStrategy.DROP_OLDEST);
     }
 
-    private static Shown shown(Message<Line> message) {
+    private static View view(Message<Line> message) {
         Line line = message.value();
         String id = message.publisher() + "/" + message.sequence();
-        return new Shown(id, line.author(), line.text(), line.instance(), line.at());
+        return new View(id, line.author(), line.text(), line.instance(), line.at());
     }
 
     @Override

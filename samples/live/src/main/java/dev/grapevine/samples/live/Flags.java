@@ -17,7 +17,7 @@ class Flags {
     record Flag(boolean enabled, String instance, long at) {}
 
     /** What a page is shown; without a flag if it was removed. */
-    record Shown(String name, Flag flag) {}
+    record View(String name, Flag flag) {}
 
     private final Grapevine grapevine;
     private final ReplicatedMap<String, Flag> map;
@@ -41,11 +41,11 @@ class Flags {
     }
 
     /** The flags as they are, and then every change. */
-    Flux<Shown> changes() {
-        return map.changes().map(Flags::shown);
+    Flux<View> changes() {
+        return map.changes().map(Flags::view);
     }
 
-    private static Shown shown(MapChange<String, Flag> change) {
-        return new Shown(change.key(), change.value());
+    private static View view(MapChange<String, Flag> change) {
+        return new View(change.key(), change.value());
     }
 }

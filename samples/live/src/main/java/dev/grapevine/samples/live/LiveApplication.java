@@ -11,7 +11,7 @@ public class LiveApplication {
     /** Starts the instance. With {@code --exit-with-parent} it ends when the process that started it does. */
     public static void main(String[] args) {
         if (List.of(args).contains("--exit-with-parent")) {
-            ParentWatch.start();
+            ParentProcessWatcher.start();
         }
         SpringApplication.run(LiveApplication.class, args);
     }

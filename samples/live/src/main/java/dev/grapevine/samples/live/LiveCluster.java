@@ -30,11 +30,11 @@ public final class LiveCluster {
     static final int FIRST_GOSSIP_PORT = 7941;
 
     private static final int SIZE = 3;
-    private static final int SECONDS_UNTIL_RETURN = 15;
+    private static final int RESTART_DELAY_SECONDS = 15;
     private static final int SECONDS_TO_STOP = 10;
 
     private final LiveInstance[] instances = new LiveInstance[SIZE];
-    private final ScheduledExecutorService returns = Executors.newSingleThreadScheduledExecutor(task -> {
+    private final ScheduledExecutorService restarts = Executors.newSingleThreadScheduledExecutor(task -> {
         Thread thread = new Thread(task, "returns");
         thread.setDaemon(true);
         return thread;
@@ -50,7 +50,7 @@ public final class LiveCluster {
             requireFree(FIRST_HTTP_PORT + index);
             requireFree(FIRST_GOSSIP_PORT + index);
         }
-        TrialTls.prepare();
+        DemoTls.prepare();
         LiveCluster cluster = new LiveCluster();
         Runtime.getRuntime().addShutdownHook(new Thread(cluster::stop, "stop"));
         for (int index = 0; index < SIZE; index++) {
@@ -58,7 +58,7 @@ public final class LiveCluster {
         }
         cluster.ready.await();
         cluster.addExamples();
-        cluster.explain();
+        cluster.printInstructions();
         new CountDownLatch(1).await();
     }
 
@@ -68,21 +68,21 @@ public final class LiveCluster {
         }
         String name = "live-" + (index + 1);
         Ports ports = new Ports(FIRST_HTTP_PORT + index, FIRST_GOSSIP_PORT + index);
-        LiveInstance instance = LiveInstance.start(name, ports, seeds(), line -> heard(name, line));
+        LiveInstance instance = LiveInstance.start(name, ports, seeds(), line -> onOutput(name, line));
         instances[index] = instance;
         instance.ended().thenAccept(code -> ended(index, code));
-        say(name, "process " + instance.pid() + " starts");
+        print(name, "process " + instance.pid() + " starts");
     }
 
     private synchronized void ended(int index, int code) {
         if (stopping) {
             return;
         }
-        say(
+        print(
                 instances[index].name(),
                 "process " + instances[index].pid() + " ended with code " + code + "; it comes back in "
-                        + SECONDS_UNTIL_RETURN + " s");
-        returns.schedule(() -> start(index), SECONDS_UNTIL_RETURN, TimeUnit.SECONDS);
+                        + RESTART_DELAY_SECONDS + " s");
+        restarts.schedule(() -> start(index), RESTART_DELAY_SECONDS, TimeUnit.SECONDS);
     }
 
     /** Something to flip: as any page would, at the first instance. */
@@ -96,12 +96,12 @@ public final class LiveCluster {
             try {
                 http.send(put, HttpResponse.BodyHandlers.discarding());
             } catch (IOException e) {
-                say(instances[0].name(), "did not take the flag " + flag + ": " + e.getMessage());
+                print(instances[0].name(), "did not take the flag " + flag + ": " + e.getMessage());
             }
         }
     }
 
-    private synchronized void explain() {
+    private synchronized void printInstructions() {
         StringBuilder text = new StringBuilder("\nA cluster of three. Open any of them, or all:\n");
         for (LiveInstance instance : instances) {
             text.append("  ")
@@ -115,14 +115,14 @@ public final class LiveCluster {
                 .append(instances[SIZE - 1].pid())
                 .append('\n');
         text.append("A fourth, in a second terminal:      mvn -Prun-live,one -Dport=8084")
-                .append(TrialTls.isWanted() ? " -Dlive.tls\n" : "\n");
+                .append(DemoTls.isEnabled() ? " -Dlive.tls\n" : "\n");
         text.append("Stop with Ctrl-C.\n");
         System.out.println(text);
     }
 
     private synchronized void stop() {
         stopping = true;
-        returns.shutdownNow();
+        restarts.shutdownNow();
         List<LiveInstance> started =
                 Stream.of(instances).filter(Objects::nonNull).toList();
         started.forEach(LiveInstance::stop);
@@ -150,14 +150,14 @@ public final class LiveCluster {
         return List.of(FIRST_GOSSIP_PORT, FIRST_GOSSIP_PORT + 1, FIRST_GOSSIP_PORT + 2);
     }
 
-    private void heard(String name, String line) {
-        say(name, line);
+    private void onOutput(String name, String line) {
+        print(name, line);
         if (line.contains("Started " + LiveApplication.class.getSimpleName())) {
             ready.countDown();
         }
     }
 
-    private static void say(String name, String line) {
+    private static void print(String name, String line) {
         System.out.println(name + " | " + line);
     }
 }

@@ -40,33 +40,33 @@ class LiveController {
     private static final Pattern FLAG_NAME = Pattern.compile("[a-z0-9][a-z0-9._-]{0,39}");
 
     /** A line of chat from a page. */
-    record Said(String author, String text) {}
+    record ChatRequest(String author, String text) {}
 
     /** So that a page can tell a quiet instance from one that stands still. */
-    record Beat(long count) {}
+    record Heartbeat(long count) {}
 
     /** The new state of a flag from a page. */
-    record Toggled(boolean enabled) {}
+    record FlagRequest(boolean enabled) {}
 
     /** Whether this instance is to be cut off from the others. */
-    record Link(boolean cut) {}
+    record LinkRequest(boolean cut) {}
 
     private final Grapevine grapevine;
     private final Members members;
     private final Chat chat;
     private final Flags flags;
-    private final Load load;
+    private final LoadMonitor load;
     private final Replica replica;
-    private final Partition partition;
+    private final PartitionSwitch partition;
 
     LiveController(
             Grapevine grapevine,
             Members members,
             Chat chat,
             Flags flags,
-            Load load,
+            LoadMonitor load,
             Replica replica,
-            Partition partition) {
+            PartitionSwitch partition) {
         this.grapevine = grapevine;
         this.members = members;
         this.chat = chat;
@@ -93,7 +93,7 @@ class LiveController {
                         named("load", load.readings()),
                         named(
                                 "heartbeat",
-                                Flux.interval(HEARTBEAT).onBackpressureDrop().map(Beat::new))))
+                                Flux.interval(HEARTBEAT).onBackpressureDrop().map(Heartbeat::new))))
                 .takeUntilOther(leaving)
                 .concatWith(named("goodbye", Mono.just(Map.of())));
     }
@@ -106,15 +106,15 @@ class LiveController {
 
     @PostMapping("/chat")
     @ResponseStatus(HttpStatus.ACCEPTED)
-    Mono<Void> say(@RequestBody Said said) {
-        String author = checked("author", said.author(), MAX_AUTHOR);
-        return chat.say(author, checked("text", said.text(), MAX_TEXT));
+    Mono<Void> send(@RequestBody ChatRequest request) {
+        String author = checked("author", request.author(), MAX_AUTHOR);
+        return chat.send(author, checked("text", request.text(), MAX_TEXT));
     }
 
     @PutMapping("/flags/{name}")
     @ResponseStatus(HttpStatus.NO_CONTENT)
-    Mono<Void> set(@PathVariable String name, @RequestBody Toggled toggled) {
-        return flags.set(checkedFlag(name), toggled.enabled());
+    Mono<Void> set(@PathVariable String name, @RequestBody FlagRequest request) {
+        return flags.set(checkedFlag(name), request.enabled());
     }
 
     @DeleteMapping("/flags/{name}")
@@ -124,19 +124,19 @@ class LiveController {
     }
 
     @GetMapping("/replica")
-    Replica.Shown replica() {
-        return replica.shown();
+    Replica.View replica() {
+        return replica.view();
     }
 
     @PutMapping("/link")
     @ResponseStatus(HttpStatus.NO_CONTENT)
-    Mono<Void> link(@RequestBody Link link) {
+    Mono<Void> link(@RequestBody LinkRequest link) {
         return link.cut() ? partition.cut() : partition.heal();
     }
 
-    private static String checked(String field, String value, int longest) {
-        if (value == null || value.isBlank() || value.length() > longest) {
-            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, field + " has 1 to " + longest + " characters");
+    private static String checked(String field, String value, int maxLength) {
+        if (value == null || value.isBlank() || value.length() > maxLength) {
+            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, field + " has 1 to " + maxLength + " characters");
         }
         return value.strip();
     }

@@ -45,7 +45,7 @@ final class LiveInstance {
             command.addAll(List.of("--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow"));
         }
         command.addAll(List.of(
-                TrialTls.option(),
+                DemoTls.option(),
                 "-cp",
                 System.getProperty("java.class.path"),
                 LiveApplication.class.getName(),

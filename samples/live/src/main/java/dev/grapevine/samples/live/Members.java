@@ -11,10 +11,10 @@ import reactor.core.publisher.Flux;
 class Members {
 
     /** What a page is shown. */
-    record Shown(String change, String id, String name, String address, String http, String pid, long since) {}
+    record View(String change, String id, String name, String address, String http, String pid, long since) {}
 
     /** Who a page is talking to. */
-    record Hello(String cluster, Shown self) {}
+    record Hello(String cluster, View self) {}
 
     private final Grapevine grapevine;
 
@@ -23,16 +23,16 @@ class Members {
     }
 
     Hello hello() {
-        return new Hello(grapevine.cluster(), shown(MembershipEvent.Type.JOINED, grapevine.self()));
+        return new Hello(grapevine.cluster(), view(MembershipEvent.Type.JOINED, grapevine.self()));
     }
 
     /** The members as they are, and then every change. */
-    Flux<Shown> changes() {
-        return grapevine.membership().map(event -> shown(event.type(), event.member()));
+    Flux<View> changes() {
+        return grapevine.membership().map(event -> view(event.type(), event.member()));
     }
 
-    private static Shown shown(MembershipEvent.Type change, Member member) {
-        return new Shown(
+    private static View view(MembershipEvent.Type change, Member member) {
+        return new View(
                 change.name(),
                 member.id().toString(),
                 member.name(),

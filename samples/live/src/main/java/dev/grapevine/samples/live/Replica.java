@@ -20,24 +20,24 @@ class Replica {
      * @param flags its copy of the map
      * @param ports web ports of all instances that it has met: a page also asks those that this one cannot reach
      */
-    record Shown(String name, long cutSince, int sees, Map<String, Flags.Flag> flags, Set<String> ports) {}
+    record View(String name, long cutSince, int sees, Map<String, Flags.Flag> flags, Set<String> ports) {}
 
     private final Grapevine grapevine;
     private final Flags flags;
-    private final Partition partition;
+    private final PartitionSwitch partition;
     private final Set<String> ports = new TreeSet<>();
 
-    Replica(Grapevine grapevine, Flags flags, Partition partition) {
+    Replica(Grapevine grapevine, Flags flags, PartitionSwitch partition) {
         this.grapevine = grapevine;
         this.flags = flags;
         this.partition = partition;
     }
 
-    synchronized Shown shown() {
+    synchronized View view() {
         for (Member member : grapevine.members()) {
             ports.add(member.metadata().getOrDefault("http.port", ""));
         }
-        return new Shown(
+        return new View(
                 grapevine.self().name(),
                 partition.since(),
                 grapevine.members().size(),

@@ -22,7 +22,7 @@ final class Cluster implements AutoCloseable {
     private final HttpClient http = HttpClient.newHttpClient();
 
     Cluster() throws IOException, InterruptedException {
-        TrialTls.prepare();
+        DemoTls.prepare();
         List<ServerSocket> sockets = new ArrayList<>();
         for (int i = 0; i < 2 * SIZE; i++) {
             sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));

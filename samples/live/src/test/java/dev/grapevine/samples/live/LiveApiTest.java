@@ -66,7 +66,7 @@ class LiveApiTest {
     void whatIsSaidComesOnTheStreamAndIsRememberedForTheNextPage() {
         client.post()
                 .uri("/api/chat")
-                .bodyValue(new LiveController.Said("Ann", "hello"))
+                .bodyValue(new LiveController.ChatRequest("Ann", "hello"))
                 .exchange()
                 .expectStatus()
                 .isAccepted();
@@ -139,10 +139,10 @@ class LiveApiTest {
 
     @Test
     void emptyAndEndlessTalkIsRefused() {
-        for (LiveController.Said said : List.of(
-                new LiveController.Said("Ann", "  "),
-                new LiveController.Said("Ann", "x".repeat(501)),
-                new LiveController.Said(null, "hello"))) {
+        for (LiveController.ChatRequest said : List.of(
+                new LiveController.ChatRequest("Ann", "  "),
+                new LiveController.ChatRequest("Ann", "x".repeat(501)),
+                new LiveController.ChatRequest(null, "hello"))) {
             client.post()
                     .uri("/api/chat")
                     .bodyValue(said)
@@ -192,7 +192,7 @@ class LiveApiTest {
     private void link(boolean cut) {
         client.put()
                 .uri("/api/link")
-                .bodyValue(new LiveController.Link(cut))
+                .bodyValue(new LiveController.LinkRequest(cut))
                 .exchange()
                 .expectStatus()
                 .isNoContent();

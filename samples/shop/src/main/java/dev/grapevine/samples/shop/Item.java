@@ -7,9 +7,9 @@ enum Item {
     CHEESE(780);
 
     /** The price until it is changed. */
-    final int firstCents;
+    final int initialCents;
 
-    Item(int firstCents) {
-        this.firstCents = firstCents;
+    Item(int initialCents) {
+        this.initialCents = initialCents;
     }
 }

@@ -32,7 +32,7 @@ class Prices {
 
     @Cacheable(cacheNames = "prices", sync = true)
     public Mono<Price> find(Item item) {
-        return Mono.fromCallable(() -> read(folder.resolve(item.name()), item.firstCents))
+        return Mono.fromCallable(() -> read(folder.resolve(item.name()), item.initialCents))
                 .subscribeOn(Schedulers.boundedElastic())
                 .delaySubscription(BUSY)
                 .map(cents -> new Price(cents, System.nanoTime()));

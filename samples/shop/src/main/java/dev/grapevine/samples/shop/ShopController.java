@@ -20,13 +20,13 @@ class ShopController {
     private static final int MAX_CENTS = 99_999;
 
     /** A price, and whether this instance had it in its cache. */
-    record Answer(Item item, int cents, boolean cached) {}
+    record PriceView(Item item, int cents, boolean cached) {}
 
     /** Where the page finds an instance. */
     record Instance(String name, String port) {}
 
     /** All that an instance answers. */
-    record Shop(String name, String notice, List<Answer> prices, List<Instance> instances) {}
+    record Shop(String name, String notice, List<PriceView> prices, List<Instance> instances) {}
 
     private final Prices prices;
     private final ShopProperties properties;
@@ -45,7 +45,7 @@ class ShopController {
         long asked = System.nanoTime();
         return Flux.fromArray(Item.values())
                 .flatMapSequential(item ->
-                        prices.find(item).map(price -> new Answer(item, price.cents(), price.readAt() - asked <= 0)))
+                        prices.find(item).map(price -> new PriceView(item, price.cents(), price.readAt() - asked <= 0)))
                 .collectList()
                 .map(answers -> new Shop(grapevine.self().name(), properties.getNotice(), answers, instances()));
     }

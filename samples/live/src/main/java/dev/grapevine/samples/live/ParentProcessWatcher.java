@@ -3,12 +3,12 @@ package dev.grapevine.samples.live;
 import java.io.IOException;
 
 /** Ends this process when the one that started it is gone, however that ended: its end closes our standard input. */
-final class ParentWatch implements Runnable {
+final class ParentProcessWatcher implements Runnable {
 
-    private ParentWatch() {}
+    private ParentProcessWatcher() {}
 
     static void start() {
-        Thread thread = new Thread(new ParentWatch(), "parent-watch");
+        Thread thread = new Thread(new ParentProcessWatcher(), "parent-watch");
         thread.setDaemon(true);
         thread.start();
     }

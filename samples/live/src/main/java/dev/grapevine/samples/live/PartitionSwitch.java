@@ -9,14 +9,14 @@ import reactor.core.publisher.Mono;
 
 /** Cuts this instance off from the others and heals that. Its web server goes on, so a page can still read and write here. */
 @Component
-class Partition implements GrapevineBuilderCustomizer {
+class PartitionSwitch implements GrapevineBuilderCustomizer {
 
-    private volatile CuttableTransport transport;
+    private volatile PartitionableTransport transport;
 
     /** A transport serves one node, and this is called for each. */
     @Override
     public void customize(GrapevineBuilder builder) {
-        transport = new CuttableTransport(RSocketTransport.create(LinkLimits.DEFAULT, "live", true, TrialTls.get()));
+        transport = new PartitionableTransport(RSocketTransport.create(LinkLimits.DEFAULT, "live", true, DemoTls.get()));
         builder.transport(transport);
     }
 

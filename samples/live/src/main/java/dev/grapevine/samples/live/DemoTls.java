@@ -11,31 +11,31 @@ import java.util.List;
  * TLS between the instances, with {@code -Dlive.tls}: an authority that signs one certificate for all of them and is
  * forgotten, made by the JDK's {@code keytool}. For a trial on one machine: its password is no secret.
  */
-final class TrialTls {
+final class DemoTls {
 
-    private static final String WANTED = "live.tls";
+    private static final String PROPERTY = "live.tls";
     private static final Path STORE = Path.of("target", "tls", "live.p12");
     private static final String PASSWORD = "no-secret";
 
-    private TrialTls() {}
+    private DemoTls() {}
 
-    static boolean isWanted() {
-        return Boolean.getBoolean(WANTED);
+    static boolean isEnabled() {
+        return Boolean.getBoolean(PROPERTY);
     }
 
     /** What tells another process of this machine the same. */
     static String option() {
-        return "-D" + WANTED + "=" + isWanted();
+        return "-D" + PROPERTY + "=" + isEnabled();
     }
 
     /** How an instance secures its links, or null if it does not. */
     static Tls get() {
-        return isWanted() ? Tls.files(STORE, STORE, STORE, PASSWORD) : null;
+        return isEnabled() ? Tls.files(STORE, STORE, STORE, PASSWORD) : null;
     }
 
     /** Makes the certificate if it is wanted. */
     static void prepare() throws IOException, InterruptedException {
-        if (isWanted()) {
+        if (isEnabled()) {
             Files.createDirectories(STORE.getParent());
             Files.deleteIfExists(STORE);
             keytool("-genkeypair", "-alias", "ca", "-keyalg", "EC", "-dname", "CN=trial CA", "-ext", "bc:c");

@@ -19,13 +19,13 @@ import reactor.core.scheduler.Scheduler;
  * A transport that can be cut: then its port is closed, its links end, and it dials nobody, until it is healed. The node above goes on
  * and knows no more of it than of a pulled cable.
  */
-final class CuttableTransport implements Transport {
+final class PartitionableTransport implements Transport {
 
-    private final Transport real;
-    private volatile CuttableEndpoint endpoint;
+    private final Transport delegate;
+    private volatile PartitionableEndpoint endpoint;
 
-    CuttableTransport(Transport real) {
-        this.real = real;
+    PartitionableTransport(Transport delegate) {
+        this.delegate = delegate;
     }
 
     /** Since when it is cut, in milliseconds since 1970; 0 if it is not. */
@@ -43,35 +43,35 @@ final class CuttableTransport implements Transport {
 
     @Override
     public Scheduler scheduler() {
-        return real.scheduler();
+        return delegate.scheduler();
     }
 
     @Override
     public LinkLimits limits() {
-        return real.limits();
+        return delegate.limits();
     }
 
     @Override
     public Mono<Endpoint> bind(Address address, Handshake handshake) {
-        return real.bind(address, handshake).map(bound -> endpoint = new CuttableEndpoint(bound, handshake));
+        return delegate.bind(address, handshake).map(bound -> endpoint = new PartitionableEndpoint(bound, handshake));
     }
 
     @Override
     public Mono<List<Address>> resolve(Address host) {
-        return real.resolve(host);
+        return delegate.resolve(host);
     }
 
     @Override
     public Mono<List<Address>> resolveService(String service) {
-        return real.resolveService(service);
+        return delegate.resolveService(service);
     }
 
     @Override
     public Mono<Void> dispose() {
-        return real.dispose();
+        return delegate.dispose();
     }
 
-    private final class CuttableEndpoint implements Endpoint {
+    private final class PartitionableEndpoint implements Endpoint {
 
         private final Address address;
         private final Handshake handshake;
@@ -79,7 +79,7 @@ final class CuttableTransport implements Transport {
         private volatile Endpoint current;
         private volatile long cutSince;
 
-        CuttableEndpoint(Endpoint first, Handshake handshake) {
+        PartitionableEndpoint(Endpoint first, Handshake handshake) {
             this.address = first.address();
             this.handshake = handshake;
             use(first);
@@ -103,7 +103,7 @@ final class CuttableTransport implements Transport {
             return cutSince == 0
                     ? Mono.empty()
                     : current.close()
-                            .then(real.bind(address, handshake))
+                            .then(delegate.bind(address, handshake))
                             .doOnNext(this::use)
                             .then();
         }

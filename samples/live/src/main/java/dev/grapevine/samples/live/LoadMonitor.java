@@ -20,13 +20,13 @@ import reactor.core.publisher.Flux;
 
 /** The load of each instance: every second each publishes its own readings on one topic. */
 @Component
-class Load implements DisposableBean {
+class LoadMonitor implements DisposableBean {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Load.class);
+    private static final Logger LOG = LoggerFactory.getLogger(LoadMonitor.class);
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
     /** About a minute of a cluster of four, so that a new page's curves begin full. */
-    private static final int REMEMBERED = 240;
+    private static final int HISTORY_SIZE = 240;
 
     /**
      * What travels: readings of the process that publishes.
@@ -41,25 +41,25 @@ class Load implements DisposableBean {
     record Reading(double process, double machine, long heapUsed, long heapMax, int threads, long at) {}
 
     /** What a page is shown. */
-    record Shown(String member, Reading reading) {}
+    record View(String member, Reading reading) {}
 
     private final OperatingSystemMXBean system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
     private final Topic<Reading> topic;
-    private final Flux<Shown> readings;
+    private final Flux<View> readings;
     private final Disposable.Swap publishing = Disposables.swap();
     private final Disposable.Swap listening = Disposables.swap();
 
-    Load(Grapevine grapevine, GrapevineJson json) {
+    LoadMonitor(Grapevine grapevine, GrapevineJson json) {
         this.topic = grapevine.topic("load", json.codec(Reading.class));
         this.readings = topic.messages()
-                .map(message -> new Shown(message.publisher().id().toString(), message.value()))
-                .replay(REMEMBERED)
+                .map(message -> new View(message.publisher().id().toString(), message.value()))
+                .replay(HISTORY_SIZE)
                 .autoConnect(0, listening::update);
     }
 
     /** The latest readings of all instances, and then each new one. */
-    Flux<Shown> readings() {
-        return readings.onBackpressureBuffer(REMEMBERED, BufferOverflowStrategy.DROP_OLDEST);
+    Flux<View> readings() {
+        return readings.onBackpressureBuffer(HISTORY_SIZE, BufferOverflowStrategy.DROP_OLDEST);
     }
 
     @EventListener(ApplicationReadyEvent.class)
