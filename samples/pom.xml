@@ -2,8 +2,8 @@
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
-  <!-- Builds the samples together with the library, so that nothing need be installed in a local repository.
-       It is nobody's parent: each sample's pom can be copied out as it stands. -->
+  <!-- Builds the samples together with the library, so that nothing has to be installed in the local repository.
+       This is not a parent pom: each sample's pom can be copied and used on its own. -->
   <groupId>dev.grapevine.samples</groupId>
   <artifactId>samples</artifactId>
   <version>0.3.0-SNAPSHOT</version>

@@ -41,7 +41,7 @@
       <groupId>com.github.ben-manes.caffeine</groupId>
       <artifactId>caffeine</artifactId>
     </dependency>
-    <!-- No Spring Cloud Stream, no binder: the bus goes over Grapevine. -->
+    <!-- Without Spring Cloud Stream and a binder, the bus uses Grapevine as its transport. -->
     <dependency>
       <groupId>org.springframework.cloud</groupId>
       <artifactId>spring-cloud-bus</artifactId>

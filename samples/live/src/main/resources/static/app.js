@@ -1,4 +1,4 @@
-// The page of one instance: what happens comes over one stream of server-sent events; only the copies of the flags are asked for.
+// The page of one instance. Updates arrive as server-sent events; only the flag replicas are polled.
 
 import {byId, element} from './dom.js';
 import {Chat} from './chat.js';
@@ -21,7 +21,7 @@ const copies = new Copies(() => {
 const flags = new Flags(copies);
 let settledAt = Infinity;
 
-// What the stream begins with is the state so far, not news: it moves nothing on the drawing.
+// The stream starts by replaying the current state, which should not be animated.
 const settled = () => Date.now() > settledAt;
 
 function memberNamed(name) {
@@ -39,20 +39,20 @@ function show() {
     link.target = '_blank';
     return link;
   }));
-  // One of the three that come back, rather than one that was started by hand.
+  // Prefer an instance that LiveCluster restarts over one that was started manually.
   const victim = others.filter(member => /^live-\d$/.test(member.name)).pop() ?? others[others.length - 1] ?? present[0];
   if (victim?.pid) byId('kill').textContent = `kill -9 ${victim.pid}`;
   mesh.draw();
 }
 
-const WORDS = {live: 'live', lost: 'looking for this instance', connecting: 'connecting'};
+const WORDS = {live: 'live', lost: 'reconnecting', connecting: 'connecting'};
 
 function state(name) {
   byId('link').dataset.state = name;
   document.body.dataset.state = name;
   members.follow(name === 'live');
   byId('link-text').textContent = WORDS[name];
-  notice(name === 'lost' ? 'This instance does not answer. The others go on; this page waits for its return.' : '');
+  notice(name === 'lost' ? 'This instance is not responding. The others keep running, and this page reconnects when it is back.' : '');
 }
 
 follow('/api/events', {

@@ -1,4 +1,4 @@
-// The chat: lines of a topic. A line that came before, such as after a reconnect, is not shown twice.
+// The chat panel. Duplicate lines, such as those replayed after a reconnect, are skipped.
 
 import {byId, clock, element} from './dom.js';
 import {send} from './send.js';
@@ -14,7 +14,7 @@ export class Chat {
   constructor() {
     this.seen = new Set();
     this.lines = byId('lines');
-    this.lines.dataset.empty = 'Nobody has said anything since this page opened.\nA topic keeps no history; the flags do.';
+    this.lines.dataset.empty = 'No messages yet.\nUnlike the flags, chat messages are transient.';
     this.author = byId('author');
     this.author.value = sessionStorage.getItem('author') ?? `${pick(MOODS)} ${pick(GRAPES)}`;
     this.author.addEventListener('change', () => sessionStorage.setItem('author', this.author.value));
@@ -33,7 +33,7 @@ export class Chat {
     if (!await send('POST', '/api/chat', {author: this.author.value, text: said})) text.value = said;
   }
 
-  /** Shows a line; whether it is a new one. */
+  /** Shows a line. Returns false if it is a duplicate. */
   line({id, author, text, instance, at}) {
     if (this.seen.has(id)) return false;
     this.seen.add(id);

@@ -1,17 +1,17 @@
-// Every instance's copy of the flags, and since when they differ. The page asks all instances itself: it sees both sides of a cut, as
-// no instance can.
+// Tracks each instance's replica of the flags and how long they have differed. The page polls all instances directly, so it sees both
+// sides of a partition.
 
 import {send} from './send.js';
 
 const INTERVAL = 400;
-const PAUSE = 3000; // before an instance that did not answer is asked again
-const ON_ITS_WAY = 800; // a write that is everywhere sooner is no difference worth a word
+const BACKOFF = 3000; // backoff after a failed poll
+const NORMAL_LAG = 800; // shorter differences are normal replication lag and are not shown
 
 export class Copies {
   constructor(changed) {
     this.changed = changed;
     this.instances = new Map([[location.port, {port: location.port, askAt: 0, asked: 0}]]);
-    this.differing = new Map(); // flag -> since when
+    this.differing = new Map(); // flag -> start of the difference
     this.watch();
   }
 
@@ -36,11 +36,11 @@ export class Copies {
       const response = await fetch(`${this.base(instance)}/api/replica`, {signal: AbortSignal.timeout(2000)});
       if (response.ok) copy = await response.json();
     } catch {
-      // It is gone: its column goes too, until it answers again.
+      // The instance is down: hide its column until it responds again.
     }
-    if (asked !== instance.asked) return; // it was asked again, and that answer is newer
+    if (asked !== instance.asked) return; // superseded by a newer request
     instance.copy = copy;
-    instance.askAt = copy ? 0 : Date.now() + PAUSE;
+    instance.askAt = copy ? 0 : Date.now() + BACKOFF;
     for (const port of copy?.ports ?? []) {
       if (port && !this.instances.has(port)) this.instances.set(port, {port, askAt: 0, asked: 0});
     }
@@ -55,7 +55,7 @@ export class Copies {
       .sort((a, b) => a.copy.name.localeCompare(b.copy.name, 'en', {numeric: true}));
   }
 
-  /** Names of the instances that are cut off. */
+  /** Returns the names of the isolated instances. */
   cut() {
     return this.answering().filter(each => each.copy.cutSince > 0).map(each => each.copy.name);
   }
@@ -71,28 +71,28 @@ export class Copies {
     for (const name of this.differing.keys()) if (!names.has(name)) this.differing.delete(name);
   }
 
-  /** The first write of a flag that not all have, also for a page that was opened long after it. A removal leaves no time. */
+  /** Returns the time of the first unreplicated write, even if it predates this page. Removals have no timestamp. */
   firstWrite(copies, held) {
     const cut = Math.min(...copies.map(copy => copy.cutSince || Infinity));
     return Math.min(Date.now(), ...held.filter(flag => flag?.at >= cut).map(flag => flag.at));
   }
 
-  /** How long each flag that differs has done so, in milliseconds. */
+  /** Returns how long each differing flag has differed, in milliseconds. */
   differences() {
     const now = Date.now();
-    return new Map([...this.differing].map(([name, since]) => [name, now - since]).filter(([, lasting]) => lasting > ON_ITS_WAY));
+    return new Map([...this.differing].map(([name, since]) => [name, now - since]).filter(([, lasting]) => lasting > NORMAL_LAG));
   }
 
   /** Writes a flag at one instance, or removes it there. */
   write(instance, name, flag) {
-    return this.tell(instance, flag ? 'PUT' : 'DELETE', `/api/flags/${encodeURIComponent(name)}`, flag);
+    return this.command(instance, flag ? 'PUT' : 'DELETE', `/api/flags/${encodeURIComponent(name)}`, flag);
   }
 
   link(instance, cut) {
-    return this.tell(instance, 'PUT', '/api/link', {cut});
+    return this.command(instance, 'PUT', '/api/link', {cut});
   }
 
-  async tell(instance, method, path, body) {
+  async command(instance, method, path, body) {
     const done = await send(method, this.base(instance) + path, body);
     await this.refresh();
     return done;

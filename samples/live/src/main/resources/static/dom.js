@@ -1,4 +1,4 @@
-// Small helpers: text never becomes markup here, whatever another instance sends.
+// DOM and formatting helpers. Text from other instances is never interpreted as markup.
 
 export const byId = id => document.getElementById(id);
 

@@ -1,11 +1,11 @@
-// The feature flags, a replicated map: a row for each flag, a column for each instance's copy, and whether all agree.
+// The feature flags panel: a row per flag, a column per replica, and whether the replicas have converged.
 
 import {age, byId, element} from './dom.js';
 
 const list = names => new Intl.ListFormat('en').format(names);
 
-/** Only what changed, or a screen reader would repeat it. */
-function say(id, text) {
+/** Sets the text only if it changed, so that screen readers do not repeat it. */
+function setText(id, text) {
   if (byId(id).textContent !== text) byId(id).textContent = text;
 }
 
@@ -13,8 +13,8 @@ export class Flags {
   constructor(copies) {
     this.copies = copies;
     this.rows = new Map();
-    this.healed = undefined; // the instance that was healed last: when, and how long it took until all agreed
-    byId('flags').dataset.empty = 'No flags yet. Add one:\nevery instance has it at once.';
+    this.healed = undefined; // the last healed instance, the time of the heal and the time to converge
+    byId('flags').dataset.empty = 'No flags yet. Add one,\nand it is replicated to every instance.';
     byId('add-flag').addEventListener('submit', event => {
       event.preventDefault();
       this.add();
@@ -32,22 +32,22 @@ export class Flags {
     const ages = [...this.copies.differences().values()];
     const differs = ages.length > 0;
     byId('agreement').dataset.state = shown.length === 0 ? 'unknown' : differs ? 'differs' : 'agree';
-    say('verdict', shown.length === 0 ? 'No instance answers' : differs ? 'The copies differ' : 'All instances agree');
-    say('difference', differs ? `for ${age(Math.max(...ages))}` : '');
+    setText('verdict', shown.length === 0 ? 'No instance is responding' : differs ? 'Replicas diverged' : 'Replicas in sync');
+    setText('difference', differs ? `for ${age(Math.max(...ages))}` : '');
     const together = shown.every(each => each.copy.sees >= shown.length);
     if (this.healed && !this.healed.took && together && !differs) this.healed.took = Date.now() - this.healed.at;
-    say('guide', this.guide(this.copies.cut(), differs));
+    setText('guide', this.guide(this.copies.cut(), differs));
   }
 
   guide(cut, differs) {
     if (cut.length > 0) {
       return differs
-        ? `Heal ${list(cut)}: each side gets the other’s writes. Where both wrote the same flag, the later write is shown.`
-        : `${list(cut)} hears nothing of the others. Flip switches on both sides.`;
+        ? `Heal ${list(cut)} to merge the writes of both sides. If both changed the same flag, the last write wins.`
+        : `The network is partitioned around ${list(cut)}. Toggle flags on both sides.`;
     }
-    if (!this.healed) return 'Each column is one instance’s own copy. Cut one off, flip switches on both sides, then heal it.';
+    if (!this.healed) return 'Each column is one instance’s replica. Isolate one, toggle flags on both sides, then heal the partition.';
     const {name, took} = this.healed;
-    return took ? `${name} and the others agreed ${(took / 1000).toFixed(1)} s after it was healed.` : `${name} looks for the others.`;
+    return took ? `${name} and the others converged ${(took / 1000).toFixed(1)} s after the heal.` : `${name} is reconnecting.`;
   }
 
   showHeads(shown) {
@@ -67,10 +67,10 @@ export class Flags {
       head.dataset.cut = isCut;
       head.querySelector('.copy-name').textContent = copy.name;
       head.querySelector('.sees').textContent = isCut
-        ? `cut off ${age(Date.now() - copy.cutSince)}`
+        ? `isolated ${age(Date.now() - copy.cutSince)}`
         : `sees ${copy.sees} of ${Math.max(copy.sees, shown.length)}`;
       const button = head.querySelector('button');
-      button.textContent = isCut ? 'Heal' : 'Cut off';
+      button.textContent = isCut ? 'Heal' : 'Isolate';
       button.setAttribute('aria-label', `${button.textContent} ${copy.name}`);
     });
   }
@@ -122,8 +122,8 @@ export class Flags {
       const toggle = row.querySelectorAll('.switch')[index];
       toggle.dataset.absent = !flag;
       toggle.setAttribute('aria-checked', String(flag?.enabled ?? false));
-      toggle.setAttribute('aria-label', `${name} at ${copy.name}${flag ? '' : ', not there'}`);
-      toggle.title = flag ? `${flag.enabled ? 'on' : 'off'}, written at ${flag.instance}` : `${copy.name} does not have it`;
+      toggle.setAttribute('aria-label', `${name} at ${copy.name}${flag ? '' : ', absent'}`);
+      toggle.title = flag ? `${flag.enabled ? 'on' : 'off'}, written at ${flag.instance}` : `absent at ${copy.name}`;
     });
   }
 

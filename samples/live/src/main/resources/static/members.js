@@ -1,4 +1,4 @@
-// The members as this instance sees them, each with the curves of its own readings.
+// The members panel: this instance's view of the membership, with load charts for each member.
 
 import {age, byId} from './dom.js';
 import {draw} from './spark.js';
@@ -14,14 +14,14 @@ const history = () => ({cpu: [], heap: []});
 export class Members {
   constructor(changed) {
     this.members = new Map();
-    this.early = new Map(); // readings of members that the stream has not named yet
+    this.early = new Map(); // readings that arrived before their member's event
     this.changed = changed;
     this.followed = true;
     this.cut = [];
     setInterval(() => this.tick(), 1000);
   }
 
-  /** The stream begins anew: who is not named again is no member any more. */
+  /** Clears the list after a reconnect; the new stream replays the current members. */
   reset(self) {
     this.self = self;
     for (const member of this.members.values()) member.card.remove();
@@ -29,12 +29,12 @@ export class Members {
     this.early.clear();
   }
 
-  /** Whether what is shown is the present: if not, no time passes on the cards. */
+  /** Sets whether the stream is connected. The timers on the cards pause while it is not. */
   follow(followed) {
     this.followed = followed;
   }
 
-  /** Names of the instances that are cut off: they live, whatever the other side thinks. */
+  /** Sets the names of the isolated instances, which are running even if declared dead. */
   cutOff(names) {
     if (names.join() === this.cut.join()) return;
     this.cut = names;
@@ -42,12 +42,12 @@ export class Members {
     this.changed();
   }
 
-  /** Gone for this instance, but only since one of the two is cut off. */
+  /** Returns whether the member is declared dead only because it or this instance is isolated. */
   outOfReach(member) {
     return member.status === 'dead' && (this.cut.includes(member.name) || this.cut.includes(this.members.get(this.self)?.name));
   }
 
-  /** Alive and suspect ones first by name, then those that went. */
+  /** Returns all members, including departed ones, sorted by name. */
   all() {
     return [...this.members.values()].sort((a, b) => a.name.localeCompare(b.name, 'en', {numeric: true}));
   }
@@ -57,7 +57,7 @@ export class Members {
   }
 
   member(change) {
-    if (change.change === 'JOINED') this.forgetEarlierLives(change);
+    if (change.change === 'JOINED') this.removePredecessors(change);
     let member = this.members.get(change.id);
     if (!member) {
       member = {...(this.early.get(change.id) ?? history()), id: change.id, card: this.newCard()};
@@ -72,13 +72,13 @@ export class Members {
     this.changed();
   }
 
-  forgetEarlierLives(change) {
+  removePredecessors(change) {
     for (const other of [...this.members.values()]) {
-      if (other.name === change.name && other.id !== change.id && other.gone) this.forget(other);
+      if (other.name === change.name && other.id !== change.id && other.gone) this.remove(other);
     }
   }
 
-  forget(member) {
+  remove(member) {
     member.card.remove();
     this.members.delete(member.id);
   }
@@ -102,7 +102,7 @@ export class Members {
   }
 
   order() {
-    // A card that is moved begins its animation again, so only those out of place are.
+    // Moving a card restarts its animation, so move only those that are out of place.
     const list = byId('members');
     this.all().forEach((member, index) => {
       if (list.children[index] !== member.card) list.insertBefore(member.card, list.children[index] ?? null);
@@ -128,7 +128,7 @@ export class Members {
       alive: `up ${age(Date.now() - member.since)}`,
       suspect: 'suspected',
       left: `left ${age(Date.now() - member.at)} ago`,
-      dead: this.outOfReach(member) ? 'out of reach' : `died ${age(Date.now() - member.at)} ago`
+      dead: this.outOfReach(member) ? 'unreachable' : `died ${age(Date.now() - member.at)} ago`
     }[member.status];
   }
 
@@ -147,7 +147,7 @@ export class Members {
     if (!this.followed) return;
     for (const member of [...this.members.values()]) {
       if (member.gone && !this.outOfReach(member) && Date.now() - member.at > GONE_FOR) {
-        this.forget(member);
+        this.remove(member);
         this.changed();
       } else {
         this.showStatus(member);

@@ -1,4 +1,4 @@
-// The cluster as a drawing: every member linked with every other, as a cluster of this size is, and messages that travel along the links.
+// Draws the cluster as a full mesh, its topology at this size, and animates messages along the links.
 
 import {byId, svg} from './dom.js';
 
@@ -24,7 +24,7 @@ export class Mesh {
     this.nodes.replaceChildren(...members.map(member => this.node(member)));
     if (members.length === 0) {
       const empty = svg('text', {class: 'empty'});
-      empty.textContent = 'Nobody is here yet';
+      empty.textContent = 'No members yet';
       this.nodes.replaceChildren(empty);
     }
   }
@@ -67,7 +67,7 @@ export class Mesh {
   }
 
   loadOf(member) {
-    if (member.gone) return this.members.outOfReach(member) ? 'cut off' : member.status;
+    if (member.gone) return this.members.outOfReach(member) ? 'no link' : member.status;
     return member.reading ? `${(member.reading.process * 100).toFixed(0)} %` : '';
   }
 
@@ -77,7 +77,7 @@ export class Mesh {
     if (member && label) label.textContent = this.loadOf(member);
   }
 
-  /** A message on its way from one member to all others. */
+  /** Animates a message from one member to all others. */
   pulse(from, kind) {
     const start = this.places.get(from);
     if (!start || this.still.matches || document.hidden) return;

@@ -1,4 +1,4 @@
-// Commands to an instance. What is refused is said in the notice, never swallowed.
+// Sends commands to an instance and shows failures in the notice bar.
 
 import {byId} from './dom.js';
 
@@ -19,9 +19,9 @@ export async function send(method, path, body) {
       body: body && JSON.stringify(body)
     });
     if (response.ok) return true;
-    notice(`The instance refused that (${response.status}).`, 5000);
+    notice(`The instance rejected the request (HTTP ${response.status}).`, 5000);
   } catch {
-    notice('The instance does not answer.', 5000);
+    notice('The instance is not responding.', 5000);
   }
   return false;
 }

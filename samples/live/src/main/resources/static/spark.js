@@ -1,4 +1,4 @@
-// A curve of the latest readings, its right end now.
+// A sparkline of recent readings, with the newest on the right.
 
 const WIDTH = 120;
 const HEIGHT = 36;

@@ -1,5 +1,5 @@
-// One stream of events that comes back by itself: after an error, and also when it falls silent, as a stopped process
-// keeps its connections open and says nothing.
+// An event stream that reconnects after an error or an idle timeout. The timeout detects a paused process, whose
+// connections stay open.
 
 const SILENCE = 5000;
 const RETRY = 1000;

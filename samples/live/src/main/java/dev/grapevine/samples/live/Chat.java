@@ -12,16 +12,16 @@ import reactor.core.publisher.BufferOverflowStrategy;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** The chat: one topic. Each instance remembers the latest lines it saw, for pages that are opened later. */
+/** A chat on one topic. Each instance keeps the latest lines it received, for pages that are opened later. */
 @Component
 class Chat implements DisposableBean {
 
     private static final int HISTORY_SIZE = 100;
 
-    /** What travels. */
+    /** The message published to the topic. */
     record Line(String author, String text, String instance, long at) {}
 
-    /** What a page is shown: the id lets it tell a line that it has from a new one. */
+    /** A line as sent to the page, which uses the id to skip duplicates. */
     record View(String id, String author, String text, String instance, long at) {}
 
     private final Grapevine grapevine;

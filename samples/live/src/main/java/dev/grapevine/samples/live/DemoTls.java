@@ -8,8 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * TLS between the instances, with {@code -Dlive.tls}: an authority that signs one certificate for all of them and is
- * forgotten, made by the JDK's {@code keytool}. For a trial on one machine: its password is no secret.
+ * Enables mTLS between the instances with {@code -Dlive.tls}. The JDK's {@code keytool} creates a temporary CA, signs
+ * one certificate for all instances and deletes the CA's key. For local demos only: the password is public.
  */
 final class DemoTls {
 
@@ -23,17 +23,17 @@ final class DemoTls {
         return Boolean.getBoolean(PROPERTY);
     }
 
-    /** What tells another process of this machine the same. */
+    /** Returns the JVM option that passes this setting to a child process. */
     static String option() {
         return "-D" + PROPERTY + "=" + isEnabled();
     }
 
-    /** How an instance secures its links, or null if it does not. */
+    /** Returns the TLS configuration, or null if TLS is disabled. */
     static Tls get() {
         return isEnabled() ? Tls.files(STORE, STORE, STORE, PASSWORD) : null;
     }
 
-    /** Makes the certificate if it is wanted. */
+    /** Generates the certificate if TLS is enabled. */
     static void prepare() throws IOException, InterruptedException {
         if (isEnabled()) {
             Files.createDirectories(STORE.getParent());
@@ -62,7 +62,8 @@ final class DemoTls {
         command.addAll(List.of("-keystore", STORE.toString(), "-storetype", "PKCS12", "-storepass", PASSWORD));
         Process keytool = new ProcessBuilder(command).inheritIO().start();
         if (keytool.waitFor() != 0) {
-            throw new IOException("keytool could not make a certificate");
+            throw new IOException(
+                    "Failed to generate the demo certificate: keytool exited with code " + keytool.exitValue());
         }
     }
 }

@@ -9,14 +9,14 @@ import org.springframework.stereotype.Component;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** The feature flags: one replicated map. */
+/** Feature flags in one replicated map. */
 @Component
 class Flags {
 
-    /** What is stored under a flag's name. */
+    /** The value stored under a flag's name. */
     record Flag(boolean enabled, String instance, long at) {}
 
-    /** What a page is shown; without a flag if it was removed. */
+    /** A change as sent to the page; {@code flag} is null for a removal. */
     record View(String name, Flag flag) {}
 
     private final Grapevine grapevine;
@@ -35,12 +35,12 @@ class Flags {
         return map.remove(name);
     }
 
-    /** This instance's copy. */
+    /** Returns the contents of the local replica. */
     Map<String, Flag> snapshot() {
         return map.snapshot();
     }
 
-    /** The flags as they are, and then every change. */
+    /** Emits the current flags, then every change. */
     Flux<View> changes() {
         return map.changes().map(Flags::view);
     }

@@ -8,7 +8,7 @@ import org.springframework.boot.autoconfigure.SpringBootApplication;
 @SpringBootApplication
 public class LiveApplication {
 
-    /** Starts the instance. With {@code --exit-with-parent} it ends when the process that started it does. */
+    /** Starts the instance. With {@code --exit-with-parent}, it exits when its parent process does. */
     public static void main(String[] args) {
         if (List.of(args).contains("--exit-with-parent")) {
             ParentProcessWatcher.start();

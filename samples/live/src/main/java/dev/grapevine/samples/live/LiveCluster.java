@@ -18,15 +18,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * A cluster of three instances on this machine, each a process of its own. An instance that is killed is started again
- * after a while, so that one can watch the others notice both.
+ * Runs a local cluster of three instances, each in its own process. A killed instance is restarted after a delay, to
+ * demonstrate failure detection and rejoining.
  */
 public final class LiveCluster {
 
-    /** The first web port; the instances take this one and those after it. */
+    /** The HTTP port of the first instance; the others use the following ports. */
     static final int FIRST_HTTP_PORT = 8081;
 
-    /** The first gossip port, in the same way. */
+    /** The gossip port of the first instance; the others use the following ports. */
     static final int FIRST_GOSSIP_PORT = 7941;
 
     private static final int SIZE = 3;
@@ -71,7 +71,7 @@ public final class LiveCluster {
         LiveInstance instance = LiveInstance.start(name, ports, seeds(), line -> onOutput(name, line));
         instances[index] = instance;
         instance.ended().thenAccept(code -> ended(index, code));
-        print(name, "process " + instance.pid() + " starts");
+        print(name, "process " + instance.pid() + " started");
     }
 
     private synchronized void ended(int index, int code) {
@@ -80,12 +80,12 @@ public final class LiveCluster {
         }
         print(
                 instances[index].name(),
-                "process " + instances[index].pid() + " ended with code " + code + "; it comes back in "
+                "process " + instances[index].pid() + " exited with code " + code + "; restarting in "
                         + RESTART_DELAY_SECONDS + " s");
         restarts.schedule(() -> start(index), RESTART_DELAY_SECONDS, TimeUnit.SECONDS);
     }
 
-    /** Something to flip: as any page would, at the first instance. */
+    /** Creates example flags through the HTTP API of the first instance. */
     private void addExamples() throws InterruptedException {
         HttpClient http = HttpClient.newHttpClient();
         for (String flag : List.of("beta-search", "dark-mode", "new-checkout")) {
@@ -96,13 +96,13 @@ public final class LiveCluster {
             try {
                 http.send(put, HttpResponse.BodyHandlers.discarding());
             } catch (IOException e) {
-                print(instances[0].name(), "did not take the flag " + flag + ": " + e.getMessage());
+                print(instances[0].name(), "failed to create flag " + flag + ": " + e.getMessage());
             }
         }
     }
 
     private synchronized void printInstructions() {
-        StringBuilder text = new StringBuilder("\nA cluster of three. Open any of them, or all:\n");
+        StringBuilder text = new StringBuilder("\nThree instances are running. Open any of them:\n");
         for (LiveInstance instance : instances) {
             text.append("  ")
                     .append(instance.url())
@@ -110,11 +110,11 @@ public final class LiveCluster {
                     .append(instance.pid())
                     .append('\n');
         }
-        text.append("\nCut one off on any page, write on both sides, heal it.\n");
-        text.append("Take one away and watch the others:  kill -9 ")
+        text.append("\nIsolate an instance on any page, change flags on both sides, then heal the partition.\n");
+        text.append("Kill an instance and watch the others:  kill -9 ")
                 .append(instances[SIZE - 1].pid())
                 .append('\n');
-        text.append("A fourth, in a second terminal:      mvn -Prun-live,one -Dport=8084")
+        text.append("Add a fourth from a second terminal:    mvn -Prun-live,one -Dport=8084")
                 .append(DemoTls.isEnabled() ? " -Dlive.tls\n" : "\n");
         text.append("Stop with Ctrl-C.\n");
         System.out.println(text);
@@ -140,12 +140,13 @@ public final class LiveCluster {
         try (ServerSocket probe = new ServerSocket()) {
             probe.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
         } catch (IOException e) {
-            System.err.println("Port " + port + " is in use (" + e.getMessage() + "): is a cluster running already?");
+            System.err.println("Port " + port + " is in use (" + e.getMessage()
+                    + "). Stop the process that uses it, such as another sample cluster");
             System.exit(1);
         }
     }
 
-    /** The gossip ports of all three: who names itself does no harm, and so every instance has the same list. */
+    /** Returns the gossip ports of all three instances. A node may list itself as a seed, so all share one list. */
     static List<Integer> seeds() {
         return List.of(FIRST_GOSSIP_PORT, FIRST_GOSSIP_PORT + 1, FIRST_GOSSIP_PORT + 2);
     }

@@ -24,8 +24,8 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * What the page talks to: one stream of everything, and a few commands. The page of another instance on this machine may ask too, since
- * it shows all copies of the flags side by side.
+ * The page's HTTP API: one event stream and a few commands. Cross-origin requests from localhost are allowed, because
+ * each page shows the flag replicas of all instances side by side.
  */
 @RestController
 @CrossOrigin(
@@ -39,16 +39,16 @@ class LiveController {
     private static final int MAX_TEXT = 500;
     private static final Pattern FLAG_NAME = Pattern.compile("[a-z0-9][a-z0-9._-]{0,39}");
 
-    /** A line of chat from a page. */
+    /** A request to publish a chat line. */
     record ChatRequest(String author, String text) {}
 
-    /** So that a page can tell a quiet instance from one that stands still. */
+    /** A periodic event that lets the page distinguish an idle instance from a paused one. */
     record Heartbeat(long count) {}
 
-    /** The new state of a flag from a page. */
+    /** A request to set a flag. */
     record FlagRequest(boolean enabled) {}
 
-    /** Whether this instance is to be cut off from the others. */
+    /** A request to isolate this instance or to heal the partition. */
     record LinkRequest(boolean cut) {}
 
     private final Grapevine grapevine;
@@ -77,8 +77,8 @@ class LiveController {
     }
 
     /**
-     * First who we are, so that the browser sees the stream begin, then the state of everything and its changes. It
-     * ends when this instance leaves, or an endless stream would hold up the server's graceful shutdown.
+     * Emits this instance's identity, which sends the response headers, then the current state and all changes. The
+     * stream completes when this instance leaves, so that it does not delay the server's graceful shutdown.
      */
     @GetMapping("/events")
     Flux<ServerSentEvent<Object>> events() {
@@ -136,7 +136,8 @@ class LiveController {
 
     private static String checked(String field, String value, int maxLength) {
         if (value == null || value.isBlank() || value.length() > maxLength) {
-            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, field + " has 1 to " + maxLength + " characters");
+            throw new ResponseStatusException(
+                    HttpStatus.BAD_REQUEST, field + " must have 1 to " + maxLength + " characters");
         }
         return value.strip();
     }
@@ -144,7 +145,9 @@ class LiveController {
     private static String checkedFlag(String name) {
         if (!FLAG_NAME.matcher(name).matches()) {
             throw new ResponseStatusException(
-                    HttpStatus.BAD_REQUEST, "A flag's name has 1 to 40 lower-case letters, digits, '.', '_' and '-'");
+                    HttpStatus.BAD_REQUEST,
+                    "Flag name must have 1 to 40 lower-case letters, digits, '.', '_' or '-', "
+                            + "and start with a letter or digit");
         }
         return name;
     }

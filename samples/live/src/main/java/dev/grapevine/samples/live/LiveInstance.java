@@ -11,10 +11,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** An instance as a process of its own, on this machine's loopback. */
+/** An instance running in a child process, bound to loopback. */
 final class LiveInstance {
 
-    /** Where the browser and the other instances find it. */
+    /** The ports for browsers and for the other instances. */
     record Ports(int http, int gossip) {}
 
     private final String name;
@@ -28,12 +28,12 @@ final class LiveInstance {
     }
 
     /**
-     * Starts an instance on the class path of this process.
+     * Starts an instance with the class path of this process.
      *
-     * @param name shown to people
-     * @param ports its ports
-     * @param seeds gossip ports of all instances
-     * @param output is given each line that it writes, on a thread of its own
+     * @param name the display name
+     * @param ports the ports to bind
+     * @param seeds the gossip ports of all instances
+     * @param output receives each line of the process's output, on a dedicated thread
      */
     static LiveInstance start(String name, Ports ports, List<Integer> seeds, Consumer<String> output) {
         List<String> command = new ArrayList<>(List.of(
@@ -74,7 +74,7 @@ final class LiveInstance {
         try (BufferedReader lines = process.inputReader(StandardCharsets.UTF_8)) {
             lines.lines().forEach(output);
         } catch (IOException | UncheckedIOException e) {
-            output.accept("(its output ends here: " + e.getMessage() + ")");
+            output.accept("(failed to read further output: " + e.getMessage() + ")");
         }
     }
 
@@ -98,17 +98,17 @@ final class LiveInstance {
         return process.onExit().thenApply(Process::exitValue);
     }
 
-    /** As {@code kill -9} does: it has no chance to say goodbye. */
+    /** Kills the process without a graceful shutdown, like {@code kill -9}. */
     void kill() {
         process.destroyForcibly();
     }
 
-    /** Asks it to stop in good order; not by {@link Process#destroy()}, which closes its streams on its last words. */
+    /** Requests a graceful shutdown. {@link Process#destroy()} would close the streams and lose the last output. */
     void stop() {
         process.toHandle().destroy();
     }
 
-    /** Waits for its end, and kills it if that takes longer. */
+    /** Waits for the process to exit, and kills it after the timeout. */
     void awaitEnd(long seconds) throws InterruptedException {
         if (!process.waitFor(seconds, TimeUnit.SECONDS)) {
             process.destroyForcibly();

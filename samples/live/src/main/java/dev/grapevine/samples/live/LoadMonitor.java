@@ -18,29 +18,29 @@ import reactor.core.Disposables;
 import reactor.core.publisher.BufferOverflowStrategy;
 import reactor.core.publisher.Flux;
 
-/** The load of each instance: every second each publishes its own readings on one topic. */
+/** Publishes this instance's load to a topic every second, and collects the readings of all instances. */
 @Component
 class LoadMonitor implements DisposableBean {
 
     private static final Logger LOG = LoggerFactory.getLogger(LoadMonitor.class);
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
-    /** About a minute of a cluster of four, so that a new page's curves begin full. */
+    /** About a minute of readings from four instances, so that a new page starts with full charts. */
     private static final int HISTORY_SIZE = 240;
 
     /**
-     * What travels: readings of the process that publishes.
+     * The message published to the topic: one sample of the publishing process.
      *
-     * @param process share of the machine's processors that this process used since the last reading, 0 to 1
-     * @param machine share of them that all processes used
-     * @param heapUsed bytes of the heap in use
-     * @param heapMax bytes that the heap can have
-     * @param threads live threads
-     * @param at when, in milliseconds since 1970
+     * @param process the CPU load of this process since the previous reading, 0 to 1
+     * @param machine the CPU load of the whole machine, 0 to 1
+     * @param heapUsed the used heap in bytes
+     * @param heapMax the maximum heap in bytes
+     * @param threads the number of live threads
+     * @param at the time of the reading in epoch milliseconds
      */
     record Reading(double process, double machine, long heapUsed, long heapMax, int threads, long at) {}
 
-    /** What a page is shown. */
+    /** A reading as sent to the page. */
     record View(String member, Reading reading) {}
 
     private final OperatingSystemMXBean system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
@@ -57,7 +57,7 @@ class LoadMonitor implements DisposableBean {
                 .autoConnect(0, listening::update);
     }
 
-    /** The latest readings of all instances, and then each new one. */
+    /** Emits the recent readings of all instances, then each new one. */
     Flux<View> readings() {
         return readings.onBackpressureBuffer(HISTORY_SIZE, BufferOverflowStrategy.DROP_OLDEST);
     }
@@ -66,7 +66,9 @@ class LoadMonitor implements DisposableBean {
     void begin() {
         Flux<Reading> own = Flux.interval(INTERVAL).onBackpressureDrop().map(tick -> read());
         publishing.update(topic.publishAll(own)
-                .subscribe(done -> {}, failure -> LOG.error("This instance no longer publishes its load", failure)));
+                .subscribe(
+                        done -> {},
+                        failure -> LOG.error("Failed to publish load readings; publishing has stopped", failure)));
     }
 
     private Reading read() {

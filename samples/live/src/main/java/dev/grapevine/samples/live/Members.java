@@ -6,14 +6,14 @@ import dev.grapevine.membership.MembershipEvent;
 import org.springframework.stereotype.Component;
 import reactor.core.publisher.Flux;
 
-/** The members as this instance sees them. */
+/** This instance's view of the membership. */
 @Component
 class Members {
 
-    /** What a page is shown. */
+    /** A membership event as sent to the page. */
     record View(String change, String id, String name, String address, String http, String pid, long since) {}
 
-    /** Who a page is talking to. */
+    /** The identity of the instance that serves the page. */
     record Hello(String cluster, View self) {}
 
     private final Grapevine grapevine;
@@ -26,7 +26,7 @@ class Members {
         return new Hello(grapevine.cluster(), view(MembershipEvent.Type.JOINED, grapevine.self()));
     }
 
-    /** The members as they are, and then every change. */
+    /** Emits the current members, then every change. */
     Flux<View> changes() {
         return grapevine.membership().map(event -> view(event.type(), event.member()));
     }

@@ -2,7 +2,7 @@ package dev.grapevine.samples.live;
 
 import java.io.IOException;
 
-/** Ends this process when the one that started it is gone, however that ended: its end closes our standard input. */
+/** Exits this process when its parent terminates for any reason, detected by the end of standard input. */
 final class ParentProcessWatcher implements Runnable {
 
     private ParentProcessWatcher() {}
@@ -17,10 +17,10 @@ final class ParentProcessWatcher implements Runnable {
     public void run() {
         try {
             while (System.in.read() >= 0) {
-                // nothing is ever sent: only the end of the stream tells something
+                // The parent sends no input; only the end of the stream matters.
             }
         } catch (IOException e) {
-            System.err.println("The process that started this one cannot be watched any more: " + e);
+            System.err.println("Failed to watch the parent process; exiting: " + e);
         }
         System.exit(0);
     }

@@ -7,20 +7,24 @@ import dev.grapevine.transport.rsocket.RSocketTransport;
 import org.springframework.stereotype.Component;
 import reactor.core.publisher.Mono;
 
-/** Cuts this instance off from the others and heals that. Its web server goes on, so a page can still read and write here. */
+/**
+ * Isolates this instance from the cluster and heals the partition. The web server is not affected, so a page can still
+ * read and write the local replica.
+ */
 @Component
 class PartitionSwitch implements GrapevineBuilderCustomizer {
 
     private volatile PartitionableTransport transport;
 
-    /** A transport serves one node, and this is called for each. */
+    /** Creates a new transport for each node, because a transport cannot be reused. */
     @Override
     public void customize(GrapevineBuilder builder) {
-        transport = new PartitionableTransport(RSocketTransport.create(LinkLimits.DEFAULT, "live", true, DemoTls.get()));
+        transport =
+                new PartitionableTransport(RSocketTransport.create(LinkLimits.DEFAULT, "live", true, DemoTls.get()));
         builder.transport(transport);
     }
 
-    /** Since when, in milliseconds since 1970; 0 if it is not cut off. */
+    /** Returns the start of the partition in epoch milliseconds, or 0 if there is none. */
     long since() {
         return transport.cutSince();
     }

@@ -16,8 +16,8 @@ import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * A transport that can be cut: then its port is closed, its links end, and it dials nobody, until it is healed. The node above goes on
- * and knows no more of it than of a pulled cable.
+ * A transport that simulates a network partition. Between {@link #cut()} and {@link #heal()} its port and links are
+ * closed and outgoing connections fail. The node keeps running and sees an ordinary network failure.
  */
 final class PartitionableTransport implements Transport {
 
@@ -28,7 +28,7 @@ final class PartitionableTransport implements Transport {
         this.delegate = delegate;
     }
 
-    /** Since when it is cut, in milliseconds since 1970; 0 if it is not. */
+    /** Returns the start of the partition in epoch milliseconds, or 0 if there is none. */
     long cutSince() {
         return endpoint.cutSince;
     }
@@ -98,7 +98,7 @@ final class PartitionableTransport implements Transport {
             return current.close();
         }
 
-        /** The port must be free before it is bound again, and closing takes a moment. */
+        /** Binds the port again, after waiting for the asynchronous close to release it. */
         Mono<Void> heal() {
             return cutSince == 0
                     ? Mono.empty()
@@ -127,7 +127,8 @@ final class PartitionableTransport implements Transport {
         public Mono<Link> connect(Address peer) {
             return Mono.defer(() -> cutSince == 0
                     ? current.connect(peer)
-                    : Mono.error(new LinkRefusedException(DialFailure.UNREACHABLE, "Cut off from " + peer, null)));
+                    : Mono.error(new LinkRefusedException(
+                            DialFailure.UNREACHABLE, "Cannot connect to " + peer + ": simulated partition", null)));
         }
 
         @Override

@@ -7,18 +7,18 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.springframework.stereotype.Component;
 
-/** What this instance holds and whom it sees: for a page that puts all instances side by side. */
+/** Reports this instance's flags and connectivity, for a page that compares all instances. */
 @Component
 class Replica {
 
     /**
-     * What a page is shown.
+     * The replica as sent to the page.
      *
-     * @param name this instance
-     * @param cutSince since when it is cut off, 0 if it is not
-     * @param sees how many instances it sees, itself included
-     * @param flags its copy of the map
-     * @param ports web ports of all instances that it has met: a page also asks those that this one cannot reach
+     * @param name the name of this instance
+     * @param cutSince the start of the partition in epoch milliseconds, or 0 if there is none
+     * @param sees the number of members in this instance's view, including itself
+     * @param flags the contents of the local replica
+     * @param ports the HTTP ports of all instances seen so far, so that the page can also poll unreachable members
      */
     record View(String name, long cutSince, int sees, Map<String, Flags.Flag> flags, Set<String> ports) {}
 

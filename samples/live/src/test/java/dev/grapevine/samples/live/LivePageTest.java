@@ -161,7 +161,7 @@ class LivePageTest {
     @Order(5)
     void theCopiesOfTheTwoSidesOfACutDifferAndHaveTheWritesOfBothWhenItIsHealed() throws IOException {
         browser.switchTo().window(firstTab);
-        await("all to agree", () -> agreement().equals("All instances agree"));
+        await("all to agree", () -> agreement().equals("Replicas in sync"));
         cutButton("live-3").click();
         await("the others to miss it", () -> alive().equals(List.of("live-1", "live-2")));
         toggle("new-checkout", "live-1");
@@ -169,7 +169,7 @@ class LivePageTest {
         await(
                 "the difference to age",
                 () -> browser.findElement(By.id("difference")).getText().matches("for ([2-9]|[1-5]\\d) s"));
-        assertThat(agreement()).isEqualTo("The copies differ");
+        assertThat(agreement()).isEqualTo("Replicas diverged");
         assertThat(isOn("new-checkout", "live-2")).isFalse();
         assertThat(isOn("new-checkout", "live-3")).isTrue();
         assertThat(isOn("dark-launch", "live-2")).isFalse();
@@ -177,14 +177,14 @@ class LivePageTest {
         shoot("cut-off-dark", "dark");
 
         cutButton("live-3").sendKeys(Keys.ENTER);
-        await("all to agree again", () -> agreement().equals("All instances agree"));
+        await("all to agree again", () -> agreement().equals("Replicas in sync"));
         for (String instance : List.of("live-1", "live-2", "live-3")) {
             assertThat(isOn("new-checkout", instance)).as(instance).isFalse();
             assertThat(isOn("dark-launch", instance)).as(instance).isTrue();
         }
         await(
                 "the page to tell how long it took",
-                () -> browser.findElement(By.id("guide")).getText().startsWith("live-3 and the others agreed"));
+                () -> browser.findElement(By.id("guide")).getText().startsWith("live-3 and the others converged"));
         shoot("healed", "light");
         await("the third to be seen", () -> alive().equals(List.of("live-1", "live-2", "live-3")));
         toggle("new-checkout", "live-1");
@@ -215,7 +215,7 @@ class LivePageTest {
         await("the stream", () -> linkState().equals("live"));
         cluster.kill(1);
         await("the page to notice", () -> linkState().equals("lost"));
-        assertThat(browser.findElement(By.id("notice")).getText()).contains("does not answer");
+        assertThat(browser.findElement(By.id("notice")).getText()).contains("is not responding");
         shoot("own-instance-killed", "dark");
 
         cluster.start(1);

@@ -1,12 +1,12 @@
 package dev.grapevine.samples.shop;
 
-/** What the shop sells. */
+/** A product of the shop. */
 enum Item {
     APPLES(320),
     BREAD(450),
     CHEESE(780);
 
-    /** The price until it is changed. */
+    /** The initial price. */
     final int initialCents;
 
     Item(int initialCents) {

@@ -12,17 +12,17 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 /**
- * The prices. They are in files that all instances share, which stand for a busy database, and each instance caches what it
- * has read.
+ * Reads and changes prices. Files shared by all instances stand in for a slow database, and each instance caches the
+ * prices it has read.
  */
 @Service
 class Prices {
 
     /**
-     * A price as it was read.
+     * A price loaded from the files.
      *
      * @param cents the price
-     * @param readAt when, in the time of {@link System#nanoTime()}
+     * @param readAt the {@link System#nanoTime()} at which it was loaded
      */
     record Price(int cents, long readAt) {}
 
@@ -38,7 +38,7 @@ class Prices {
                 .map(cents -> new Price(cents, System.nanoTime()));
     }
 
-    /** With {@code grapevine.caches=prices} the old price is forgotten on all instances. */
+    /** Changes a price. With {@code grapevine.caches=prices}, the old price is evicted on all instances. */
     @CacheEvict(cacheNames = "prices", key = "#item")
     public Mono<Void> change(Item item, int cents) {
         return Mono.fromCallable(() -> write(folder.resolve(item.name()), cents))
@@ -50,7 +50,7 @@ class Prices {
         return Files.exists(file) ? Integer.parseInt(Files.readString(file)) : otherwise;
     }
 
-    /** In one step, so that nobody reads half a price. */
+    /** Replaces the file atomically, so that readers never see a partial write. */
     private static Path write(Path file, int cents) throws IOException {
         Files.createDirectories(file.getParent());
         Path written = Files.createTempFile(file.getParent(), "new", null);

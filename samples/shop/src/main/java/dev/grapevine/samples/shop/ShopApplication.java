@@ -8,7 +8,7 @@ import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.cache.caffeine.CaffeineCacheManager;
 import org.springframework.context.annotation.Bean;
 
-/** One instance of the shop. What it shares with the others is said in its properties, and nowhere in its code. */
+/** One instance of the shop. Cache eviction and the bus are configured entirely in its properties. */
 @SpringBootApplication
 @ConfigurationPropertiesScan
 @EnableCaching
@@ -19,7 +19,7 @@ public class ShopApplication {
         SpringApplication.run(ShopApplication.class, args);
     }
 
-    /** Without it, Caffeine caches no {@code Mono}. */
+    /** Enables the async mode that Caffeine needs to cache a {@code Mono}. */
     @Bean
     CacheManagerCustomizer<CaffeineCacheManager> reactiveCaches() {
         return caches -> caches.setAsyncCacheMode(true);

@@ -11,10 +11,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Three instances of the shop on this machine, each a process of its own. */
+/** Runs three local instances of the shop, each in its own process. */
 public final class ShopCluster implements AutoCloseable {
 
-    /** Ports of an instance: for browsers, and for the other instances. */
+    /** The ports for browsers and for the other instances. */
     record Ports(int web, int gossip) {}
 
     private static final int SECONDS_TO_START = 90;
@@ -38,8 +38,8 @@ public final class ShopCluster implements AutoCloseable {
                 .toList());
         Runtime.getRuntime().addShutdownHook(new Thread(cluster::close, "stop"));
         cluster.awaitStart();
-        System.out.println("\nThree instances of a shop. Open any of them, and change a price:\n  " + cluster.url(0)
-                + "\n  " + cluster.url(1) + "\n  " + cluster.url(2) + "\n\nStop with Ctrl-C.\n");
+        System.out.println("\nThree shop instances are running. Open any of them and change a price:\n  "
+                + cluster.url(0) + "\n  " + cluster.url(1) + "\n  " + cluster.url(2) + "\n\nStop with Ctrl-C.\n");
         new CountDownLatch(1).await();
     }
 
@@ -84,11 +84,11 @@ public final class ShopCluster implements AutoCloseable {
                 started.complete(null);
             }
         });
-        System.out.println(name + " | ended");
-        started.completeExceptionally(new IllegalStateException(name + " ended before it had started"));
+        System.out.println(name + " | exited");
+        started.completeExceptionally(new IllegalStateException(name + " exited during startup; see its output above"));
     }
 
-    /** Waits until all have started, and fails if one has not. */
+    /** Waits until all instances have started, and fails if one exits or times out. */
     void awaitStart() throws Exception {
         CompletableFuture.allOf(starts.toArray(CompletableFuture[]::new)).get(SECONDS_TO_START, TimeUnit.SECONDS);
     }
@@ -97,12 +97,12 @@ public final class ShopCluster implements AutoCloseable {
         return "http://127.0.0.1:" + ports.get(index).web() + "/";
     }
 
-    /** As {@code kill -9} does. */
+    /** Kills an instance, like {@code kill -9}. */
     void kill(int index) {
         instances.get(index).toHandle().destroyForcibly();
     }
 
-    /** Asks all to stop in good order; not by {@link Process#destroy()}, which closes its streams on its last words. */
+    /** Stops all instances gracefully. {@link Process#destroy()} would close the streams and lose the last output. */
     @Override
     public void close() {
         instances.forEach(each -> each.toHandle().destroy());
@@ -116,7 +116,7 @@ public final class ShopCluster implements AutoCloseable {
         instances.forEach(each -> each.toHandle().destroyForcibly());
     }
 
-    /** One of them: it ends with the process that started it, however that ended. */
+    /** The entry point of a child process, which exits when its parent terminates for any reason. */
     static final class Instance {
 
         private Instance() {}

@@ -13,19 +13,19 @@ import org.springframework.web.server.ResponseStatusException;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** What the page talks to. */
+/** The page's HTTP API. */
 @RestController
 class ShopController {
 
     private static final int MAX_CENTS = 99_999;
 
-    /** A price, and whether this instance had it in its cache. */
+    /** A price, and whether it was a cache hit. */
     record PriceView(Item item, int cents, boolean cached) {}
 
-    /** Where the page finds an instance. */
+    /** The name and HTTP port of an instance. */
     record Instance(String name, String port) {}
 
-    /** All that an instance answers. */
+    /** The state of one instance, as sent to the page. */
     record Shop(String name, String notice, List<PriceView> prices, List<Instance> instances) {}
 
     private final Prices prices;
@@ -38,7 +38,7 @@ class ShopController {
         this.grapevine = grapevine;
     }
 
-    /** The page of another instance on this machine asks too, since it shows all of them side by side. */
+    /** Returns this instance's state. Cross-origin requests are allowed because each page polls all instances. */
     @GetMapping("/api/shop")
     @CrossOrigin(originPatterns = {"http://127.0.0.1:[*]", "http://localhost:[*]"})
     Mono<Shop> shop() {
@@ -60,7 +60,8 @@ class ShopController {
     @PutMapping("/api/prices/{item}")
     Mono<Void> change(@PathVariable Item item, @RequestBody int cents) {
         if (cents < 1 || cents > MAX_CENTS) {
-            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, "A price is 1 to " + MAX_CENTS + " cents");
+            throw new ResponseStatusException(
+                    HttpStatus.BAD_REQUEST, "Price must be 1 to " + MAX_CENTS + " cents, but was " + cents);
         }
         return prices.change(item, cents);
     }

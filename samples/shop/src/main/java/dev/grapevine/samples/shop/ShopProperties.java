@@ -2,7 +2,7 @@ package dev.grapevine.samples.shop;
 
 import org.springframework.boot.context.properties.ConfigurationProperties;
 
-/** What Spring Cloud Bus changes on all instances: {@code /actuator/busenv}. */
+/** Properties that Spring Cloud Bus changes on all instances through {@code /actuator/busenv}. */
 @ConfigurationProperties("shop")
 class ShopProperties {
 
