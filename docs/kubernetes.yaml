@@ -1,7 +1,7 @@
-# All that a service needs whose instances share topics, maps and caches: see kubernetes.md.
-# Replace "orders" and the image. What is marked "TLS" needs cert-manager, and can go.
+# A complete manifest for a service that uses Grapevine; see kubernetes.md.
+# Replace "orders" and the image. The parts marked "TLS" are optional and require cert-manager.
 
-# The seed: its name leads to every pod, also to those that are not ready.
+# The seed: its name resolves to every pod, including unready ones.
 apiVersion: v1
 kind: Service
 metadata:
@@ -13,7 +13,7 @@ spec:
   ports:
     - {name: tcp-grapevine, port: 7946}
 ---
-# For whoever calls the service.
+# The Service for the application's clients.
 apiVersion: v1
 kind: Service
 metadata:
@@ -61,7 +61,7 @@ spec:
       volumes:
         - {name: tls, secret: {secretName: orders-tls}} # TLS
 ---
-# Whoever empties a node takes one instance after the other.
+# A node drain evicts one instance at a time.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -71,7 +71,7 @@ spec:
   selector:
     matchLabels: {app: orders}
 ---
-# Only instances reach each other's port; everybody may call the service.
+# Only the service's own pods can reach the Grapevine port; the HTTP port is open to all.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -89,7 +89,7 @@ spec:
         - podSelector:
             matchLabels: {app: orders}
 ---
-# TLS: one certificate for all instances. They have its name in common, and addresses do not count.
+# TLS: one certificate for all instances. Peers are verified by its name, not by their address.
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
