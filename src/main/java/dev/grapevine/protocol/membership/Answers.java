@@ -9,20 +9,20 @@ import org.jspecify.annotations.Nullable;
 /** What a frame asks for or answers, beside the news on its back: each kind goes to whom it concerns. */
 final class Answers {
 
-    private final Self self;
+    private final LocalMember self;
     private final MemberTable table;
-    private final Speaker speaker;
+    private final GossipSender speaker;
     private final Prober prober;
-    private final Relays relays;
+    private final ProbeRelay relays;
     private final MetadataSync metadata;
     private final TableSync sync;
 
     Answers(
-            Self self,
+            LocalMember self,
             MemberTable table,
-            Speaker speaker,
+            GossipSender speaker,
             Prober prober,
-            Relays relays,
+            ProbeRelay relays,
             MetadataSync metadata,
             TableSync sync) {
         this.self = self;
@@ -35,7 +35,7 @@ final class Answers {
     }
 
     /** Takes a frame of a peer; {@code leaving} is this member's own leave, if it goes. */
-    void answer(Origin from, MembershipFrame frame, @Nullable Leaving leaving, Step step) {
+    void answer(Origin from, MembershipFrame frame, @Nullable LeaveAnnouncer leaving, Step step) {
         if (frame instanceof MembershipFrame.Ping ping) {
             acknowledge(from, ping, step);
         } else if (frame instanceof MembershipFrame.Ack ack) {

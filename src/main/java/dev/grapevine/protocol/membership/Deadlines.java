@@ -7,13 +7,14 @@ import dev.grapevine.protocol.step.Time;
 /** Puts off what this member waits for by as long as it was not there itself to hear anybody. */
 final class Deadlines {
 
-    private final OwnPause ownPause;
-    private final Self self;
+    private final LocalPauseDetector ownPause;
+    private final LocalMember self;
     private final Prober prober;
-    private final Jury jury;
+    private final SuspicionTracker jury;
     private final boolean canBePutOff;
 
-    Deadlines(OwnPause ownPause, Self self, Prober prober, Jury jury, boolean canBePutOff) {
+    Deadlines(
+            LocalPauseDetector ownPause, LocalMember self, Prober prober, SuspicionTracker jury, boolean canBePutOff) {
         this.ownPause = ownPause;
         this.self = self;
         this.prober = prober;

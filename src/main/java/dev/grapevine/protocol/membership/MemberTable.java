@@ -68,8 +68,8 @@ final class MemberTable {
         }
         MemberRecord record = roster.recordAt(place);
         return record == null
-                ? !Claims.overrides(claim, MemberStatus.ALIVE, 0)
-                : !Claims.overrides(claim, record.status, record.incarnation);
+                ? !RumorPrecedence.overrides(claim, MemberStatus.ALIVE, 0)
+                : !RumorPrecedence.overrides(claim, record.status, record.incarnation);
     }
 
     boolean isPresent(Origin origin) {

@@ -60,8 +60,8 @@ final class MetadataSync {
 
     private final MembershipSettings settings;
     private final MemberTable table;
-    private final Speaker speaker;
-    private final View view;
+    private final GossipSender speaker;
+    private final ViewUpdater view;
     private final RandomGenerator random;
     private final TreeMap<Origin, Wish> wishes = new TreeMap<>();
 
@@ -73,7 +73,12 @@ final class MetadataSync {
     private int underWay;
     private long serveAnew;
 
-    MetadataSync(MembershipSettings settings, MemberTable table, Speaker speaker, View view, RandomGenerator random) {
+    MetadataSync(
+            MembershipSettings settings,
+            MemberTable table,
+            GossipSender speaker,
+            ViewUpdater view,
+            RandomGenerator random) {
         this.settings = settings;
         this.table = table;
         this.speaker = speaker;

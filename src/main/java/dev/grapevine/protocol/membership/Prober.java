@@ -40,10 +40,10 @@ final class Prober {
     private final MembershipSettings settings;
     private final Set<Refinement> refinements;
     private final MemberTable table;
-    private final Speaker speaker;
+    private final GossipSender speaker;
     private final RandomGenerator random;
     private final LocalHealth health;
-    private final OwnPause ownPause;
+    private final LocalPauseDetector ownPause;
     private final ProbeRing ring;
 
     /** Whom this member is linked to: whom it watches while there are too many for a full mesh. */
@@ -65,9 +65,9 @@ final class Prober {
             MembershipSettings settings,
             Set<Refinement> refinements,
             MemberTable table,
-            Speaker speaker,
+            GossipSender speaker,
             LocalHealth health,
-            OwnPause ownPause,
+            LocalPauseDetector ownPause,
             RandomGenerator random) {
         this.settings = settings;
         this.refinements = refinements;

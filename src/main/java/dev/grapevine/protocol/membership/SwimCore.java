@@ -30,21 +30,21 @@ import org.jspecify.annotations.Nullable;
 public final class SwimCore {
 
     private final MembershipSettings settings;
-    private final OwnPause ownPause;
+    private final LocalPauseDetector ownPause;
     private final MemberTable table;
-    private final Speaker speaker;
+    private final GossipSender speaker;
     private final Prober prober;
-    private final Relays relays;
-    private final View view;
-    private final Jury jury;
-    private final Self self;
+    private final ProbeRelay relays;
+    private final ViewUpdater view;
+    private final SuspicionTracker jury;
+    private final LocalMember self;
     private final Deadlines deadlines;
     private final MetadataSync metadata;
-    private final RumorMill mill;
+    private final RumorHandler mill;
     private final TableSync sync;
-    private final LinkJudge linkJudge;
+    private final LinkAdmissionPolicy linkJudge;
     private final Answers answers;
-    private @Nullable Leaving leaving;
+    private @Nullable LeaveAnnouncer leaving;
 
     /**
      * A member that has not joined yet: it says nothing.
@@ -62,18 +62,18 @@ public final class SwimCore {
         this.settings = settings;
         LocalHealth health = new LocalHealth(refinements.contains(Refinement.LOCAL_HEALTH) ? LocalHealth.MAX : 0);
         this.table = new MemberTable(settings.maxMembers());
-        this.speaker = new Speaker(self.zone(), settings, refinements, table, random);
-        this.ownPause = new OwnPause(settings, now.nanos());
+        this.speaker = new GossipSender(self.zone(), settings, refinements, table, random);
+        this.ownPause = new LocalPauseDetector(settings, now.nanos());
         this.prober = new Prober(settings, refinements, table, speaker, health, ownPause, random);
-        this.relays = new Relays(settings, refinements, table, speaker);
-        this.view = new View(settings, table, speaker, prober);
-        this.jury = new Jury(self.origin(), settings, refinements, table, speaker, prober, view, random);
-        this.self = new Self(self, table, speaker, health);
+        this.relays = new ProbeRelay(settings, refinements, table, speaker);
+        this.view = new ViewUpdater(settings, table, speaker, prober);
+        this.jury = new SuspicionTracker(self.origin(), settings, refinements, table, speaker, prober, view, random);
+        this.self = new LocalMember(self, table, speaker, health);
         this.deadlines = new Deadlines(ownPause, this.self, prober, jury, refinements.contains(Refinement.OWN_PAUSE));
         this.metadata = new MetadataSync(settings, table, speaker, view, random);
-        this.mill = new RumorMill(this.self, table, speaker, view, jury, prober, metadata);
+        this.mill = new RumorHandler(this.self, table, speaker, view, jury, prober, metadata);
         this.sync = new TableSync(settings, table, speaker, view, mill);
-        this.linkJudge = new LinkJudge(this.self, table, speaker, view, mill);
+        this.linkJudge = new LinkAdmissionPolicy(this.self, table, speaker, view, mill);
         this.answers = new Answers(this.self, table, speaker, prober, relays, metadata, sync);
     }
 
@@ -127,7 +127,7 @@ public final class SwimCore {
         Step step = Step.at(now, out);
         MemberRumor.Left left = self.leave(step);
         prober.stop();
-        leaving = new Leaving(left, settings, speaker, step);
+        leaving = new LeaveAnnouncer(left, settings, speaker, step);
     }
 
     /**

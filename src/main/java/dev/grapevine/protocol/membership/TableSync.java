@@ -42,11 +42,11 @@ final class TableSync {
 
     private final MembershipSettings settings;
     private final MemberTable table;
-    private final Speaker speaker;
-    private final View view;
-    private final RumorMill mill;
+    private final GossipSender speaker;
+    private final ViewUpdater view;
+    private final RumorHandler mill;
     private final TableDelta delta;
-    private final WholeTransfers transfers = new WholeTransfers();
+    private final TableTransferTracker transfers = new TableTransferTracker();
     private final SyncQuota quota = new SyncQuota();
     private long next;
     private long turnover;
@@ -55,9 +55,10 @@ final class TableSync {
     private @Nullable Long calm;
 
     /** Null outside the initial sync. */
-    private @Nullable InitialViews initial;
+    private @Nullable InitialViewTracker initial;
 
-    TableSync(MembershipSettings settings, MemberTable table, Speaker speaker, View view, RumorMill mill) {
+    TableSync(
+            MembershipSettings settings, MemberTable table, GossipSender speaker, ViewUpdater view, RumorHandler mill) {
         this.settings = settings;
         this.table = table;
         this.speaker = speaker;
@@ -71,7 +72,7 @@ final class TableSync {
     }
 
     void initialSync(boolean active) {
-        initial = active ? new InitialViews(table, speaker) : null;
+        initial = active ? new InitialViewTracker(table, speaker) : null;
     }
 
     boolean knowsMembersOf(Origin peer, Step step) {
@@ -268,9 +269,9 @@ final class TableSync {
         Map<Origin, MemberRumor> held = new LinkedHashMap<>();
         for (MemberRumor claim : sync.rumors()) {
             mill.hear(claim, from, step);
-            if (!Claims.isAbsurd(claim)) {
+            if (!RumorPrecedence.isAbsurd(claim)) {
                 better.addAll(superseding(claim));
-                held.merge(claim.subject(), claim, Claims::stronger);
+                held.merge(claim.subject(), claim, RumorPrecedence::stronger);
             }
         }
         held.values().forEach(claim -> better.addAll(better(claim)));
@@ -294,7 +295,8 @@ final class TableSync {
     private static boolean isBetter(MemberRecord held, MemberRumor claim) {
         List<MemberRumor> claims = held.claims();
         @Nullable MemberRumor strongest = claims.isEmpty() ? null : claims.get(claims.size() - 1);
-        return strongest != null && Claims.overrides(strongest, Claims.status(claim), claim.incarnation());
+        return strongest != null
+                && RumorPrecedence.overrides(strongest, RumorPrecedence.status(claim), claim.incarnation());
     }
 
     /** Every present member and the latest tombstones; first what the peer has to know of itself. */
@@ -311,7 +313,7 @@ final class TableSync {
     }
 
     private void send(Origin peer, Lane lane, List<MemberRumor> rumors, Step step) {
-        for (List<MemberRumor> part : Speaker.split(rumors)) {
+        for (List<MemberRumor> part : GossipSender.split(rumors)) {
             speaker.send(peer, lane, new Sync(part), step);
         }
     }

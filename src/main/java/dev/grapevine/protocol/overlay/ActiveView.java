@@ -71,14 +71,14 @@ final class ActiveView {
 
     /** Any neighbour that is not among these, each as likely. */
     @Nullable Origin randomBut(List<Origin> these) {
-        return Draws.one(held, peer -> !these.contains(peer), random);
+        return RandomSelection.one(held, peer -> !these.contains(peer), random);
     }
 
     /** Up to so many neighbours, without one. */
     List<Origin> sample(int count, Origin except) {
         List<Origin> others = all();
         others.remove(except);
-        return Draws.some(others, count, random);
+        return RandomSelection.some(others, count, random);
     }
 
     @Nullable Request request(Origin peer) {

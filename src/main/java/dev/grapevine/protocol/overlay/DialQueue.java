@@ -10,7 +10,7 @@ import java.util.List;
 final class DialQueue {
 
     private final int maxDials;
-    private final Targets targets;
+    private final DialTargets targets;
     private final OpenLinks links;
     private final LostMembers lost;
     private final PartialView view;
@@ -20,7 +20,7 @@ final class DialQueue {
 
     private long nextDial;
 
-    DialQueue(int maxDials, Targets targets, OpenLinks links, LostMembers lost, PartialView view) {
+    DialQueue(int maxDials, DialTargets targets, OpenLinks links, LostMembers lost, PartialView view) {
         this.maxDials = maxDials;
         this.targets = targets;
         this.links = links;
@@ -42,11 +42,11 @@ final class DialQueue {
         if (!isDue(now)) {
             return;
         }
-        List<Target> due = targets.select(target -> isWaiting(target) && now - target.notBefore >= 0);
+        List<DialTarget> due = targets.select(target -> isWaiting(target) && now - target.notBefore >= 0);
         // Members before seeds before the lost, and those with the best record first.
         due.sort(Comparator.comparingInt(this::rank).thenComparingInt(target -> target.failures));
         int room = Math.max(0, maxDials - underWay);
-        for (Target target : due.subList(0, Math.min(room, due.size()))) {
+        for (DialTarget target : due.subList(0, Math.min(room, due.size()))) {
             target.dialling = true;
             out.add(new Effect.Dial(target.address));
         }
@@ -59,8 +59,8 @@ final class DialQueue {
     private int look(long now) {
         int underWay = 0;
         settled = true;
-        for (Iterator<Target> all = targets.all().iterator(); all.hasNext(); ) {
-            Target target = all.next();
+        for (Iterator<DialTarget> all = targets.all().iterator(); all.hasNext(); ) {
+            DialTarget target = all.next();
             if (target.dialling) {
                 underWay++;
             } else if (!links.isLinkedAt(target.address)) {
@@ -77,20 +77,20 @@ final class DialQueue {
     }
 
     /** Whether it is remembered only so that it is not dialled again at once. */
-    private boolean isAvoided(Target target, long now) {
+    private boolean isAvoided(DialTarget target, long now) {
         return view.isActive() && now - target.notBefore < 0;
     }
 
-    private boolean isWaiting(Target target) {
+    private boolean isWaiting(DialTarget target) {
         return !target.dialling && isNeeded(target) && !links.isLinkedAt(target.address) && !target.self;
     }
 
-    private boolean isUnlinkedMember(Target target) {
+    private boolean isUnlinkedMember(DialTarget target) {
         return target.member != null && !links.isLinked(target.member);
     }
 
     /** Whether a link to whoever is there would serve. */
-    private boolean isNeeded(Target target) {
+    private boolean isNeeded(DialTarget target) {
         if (view.isActive()) {
             // A seed that is a member known to all is no better than the others, and all would dial it.
             return target.asked
@@ -100,7 +100,7 @@ final class DialQueue {
         return isUnlinkedMember(target) || target.seed || lost.isAt(target.address);
     }
 
-    private int rank(Target target) {
+    private int rank(DialTarget target) {
         return isUnlinkedMember(target) ? 0 : target.seed ? 1 : 2;
     }
 }

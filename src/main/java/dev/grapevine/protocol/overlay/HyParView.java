@@ -40,35 +40,35 @@ import java.util.random.RandomGenerator;
  * <p>While there is a full mesh there is no bound on who is held and nobody is asked: that is how those who go over to
  * views first find those who have not yet.
  *
- * <p>Bounded: the views by {@link ViewSettings}; {@value Requests#MAX_REQUESTS} requests under way, beyond which a walk ends in
- * nothing; what a peer may cause by {@link PeerAllowance}. What is beyond is counted and dropped.
+ * <p>Bounded: the views by {@link ViewSettings}; {@value NeighbourRequester#MAX_REQUESTS} requests under way, beyond which a walk ends in
+ * nothing; what a peer may cause by {@link PeerRateLimiter}. What is beyond is counted and dropped.
  */
 final class HyParView {
 
     private final Origin self;
     private final ViewSettings settings;
-    private final Waits waits;
-    private final Surroundings surroundings;
+    private final DialBackoff waits;
+    private final ViewContext surroundings;
     private final ActiveView active;
     private final PassiveView passive;
-    private final Requests requests;
-    private final Shuffles shuffles;
-    private final PeerAllowance allowance = new PeerAllowance();
+    private final NeighbourRequester requests;
+    private final Shuffler shuffles;
+    private final PeerRateLimiter allowance = new PeerRateLimiter();
 
     private boolean partial;
 
     private long nextShuffle;
     private long nextRenewal;
 
-    HyParView(Origin self, ViewSettings settings, Waits waits, Surroundings surroundings, RandomGenerator random) {
+    HyParView(Origin self, ViewSettings settings, DialBackoff waits, ViewContext surroundings, RandomGenerator random) {
         this.self = self;
         this.settings = settings;
         this.waits = waits;
         this.surroundings = surroundings;
         this.active = new ActiveView(random);
         this.passive = new PassiveView(self, active, settings.passiveView(), random);
-        this.requests = new Requests(settings, waits, surroundings, active, passive);
-        this.shuffles = new Shuffles(self, settings, surroundings, active, passive);
+        this.requests = new NeighbourRequester(settings, waits, surroundings, active, passive);
+        this.shuffles = new Shuffler(self, settings, surroundings, active, passive);
     }
 
     boolean holds(Origin peer) {
@@ -160,7 +160,7 @@ final class HyParView {
             disconnect(from, now, out);
         } else if (frame instanceof Join) {
             join(from, now, out);
-        } else if (allows(from, PeerAllowance.STEP, now, out) && partial) {
+        } else if (allows(from, PeerRateLimiter.STEP, now, out) && partial) {
             if (frame instanceof ForwardJoin walk) {
                 forwardJoin(from, walk, now, out);
             } else if (frame instanceof Shuffle shuffle) {
@@ -201,7 +201,7 @@ final class HyParView {
         }
         ActiveView.Request request = active.request(from);
         boolean asked = request != null && request.sent;
-        if (!asked && !allows(from, PeerAllowance.REQUEST, now, out)) {
+        if (!asked && !allows(from, PeerRateLimiter.REQUEST, now, out)) {
             return;
         }
         boolean makesRoom = urgent || (request != null && request.makesRoom);
@@ -230,7 +230,7 @@ final class HyParView {
     }
 
     private void join(Origin from, long now, Effects out) {
-        if (!allows(from, PeerAllowance.REQUEST, now, out)) {
+        if (!allows(from, PeerRateLimiter.REQUEST, now, out)) {
             return;
         }
         if (!active.holds(from)) {
@@ -275,7 +275,7 @@ final class HyParView {
         if (needs(walk.newcomer())) {
             return;
         }
-        if (active.requests() >= Requests.MAX_REQUESTS) {
+        if (active.requests() >= NeighbourRequester.MAX_REQUESTS) {
             reject(RejectReason.TOO_MANY_REQUESTS, from, "newcomers at a time", out);
         } else {
             requests.ask(walk.newcomer(), walk.address(), true, now, out);

@@ -42,16 +42,16 @@ public final class OverlayCore {
     private static final long GRACE_RETRY_NANOS = 500_000_000L;
 
     private final Member self;
-    private final Waits waits;
+    private final DialBackoff waits;
     private final JoinTracker joinTracker = new JoinTracker();
-    private final PresentOthers present = new PresentOthers();
+    private final RemoteMembers present = new RemoteMembers();
     private final OpenLinks links = new OpenLinks();
-    private final Targets targets = new Targets(present);
+    private final DialTargets targets = new DialTargets(present);
     private final LostMembers lost;
     private final PartialView view;
-    private final Attendance attendance;
+    private final MemberChangeHandler attendance;
     private final DialQueue queue;
-    private final Attempts attempts;
+    private final DialOutcomeHandler attempts;
     private boolean dialling;
     private long nextSweep;
 
@@ -78,12 +78,14 @@ public final class OverlayCore {
      */
     public OverlayCore(Member self, OverlaySettings settings, RandomGenerator random) {
         this.self = self;
-        this.waits = new Waits(settings, random);
+        this.waits = new DialBackoff(settings, random);
         this.lost = new LostMembers(settings.lostRetention().toNanos(), MAX_LOST);
         this.view = new PartialView(self.origin(), settings, waits, random, present, links, targets, lost);
-        this.attendance = new Attendance(self.id(), settings.maxPeers(), waits, present, links, targets, lost, view);
+        this.attendance =
+                new MemberChangeHandler(self.id(), settings.maxPeers(), waits, present, links, targets, lost, view);
         this.queue = new DialQueue(settings.maxDials(), targets, links, lost, view);
-        this.attempts = new Attempts(settings.retryMax().toNanos(), waits, present, links, targets, lost, view);
+        this.attempts =
+                new DialOutcomeHandler(settings.retryMax().toNanos(), waits, present, links, targets, lost, view);
     }
 
     /**
@@ -263,7 +265,7 @@ public final class OverlayCore {
         return dialling && (seedsAwaited || targets.any(this::isUntried));
     }
 
-    private boolean isUntried(Target target) {
+    private boolean isUntried(DialTarget target) {
         boolean wanted = target.seed || (target.member != null && !view.isActive());
         return wanted
                 && !target.self
@@ -277,7 +279,7 @@ public final class OverlayCore {
         if (abandoned != null) {
             return abandoned;
         }
-        List<Target> unreached = targets.select(this::isUnreached);
+        List<DialTarget> unreached = targets.select(this::isUnreached);
         List<String> refusals = unreached.stream()
                 .map(target -> target.refusal)
                 .filter(Objects::nonNull)
@@ -287,7 +289,7 @@ public final class OverlayCore {
 
     /** Caps the backoff of unreached addresses, which could otherwise outlast the grace period. */
     public void retrySoon(Time now, Effects out) {
-        for (Target target : targets.select(this::isUnreached)) {
+        for (DialTarget target : targets.select(this::isUnreached)) {
             if (target.notBefore - now.nanos() > GRACE_RETRY_NANOS) {
                 target.notBefore = now.nanos() + waits.jittered(GRACE_RETRY_NANOS);
             }
@@ -295,7 +297,7 @@ public final class OverlayCore {
         step(now, out);
     }
 
-    private boolean isUnreached(Target target) {
+    private boolean isUnreached(DialTarget target) {
         boolean wanted = target.seed || (!view.isActive() && (target.member != null || lost.isAt(target.address)));
         boolean alias = target.detours > 0 && !links.isEmpty();
         return wanted && !target.self && !alias && !links.isLinkedAt(target.address);

@@ -41,14 +41,14 @@ final class PartialView {
     private static final long RENEWAL_NANOS = 1_000_000_000L;
 
     private final OverlaySettings settings;
-    private final Waits waits;
+    private final DialBackoff waits;
     private final RandomGenerator random;
-    private final PresentOthers present;
+    private final RemoteMembers present;
     private final OpenLinks links;
-    private final Targets targets;
+    private final DialTargets targets;
     private final LostMembers lost;
     private final HyParView views;
-    private final Neighbourhood neighbourhood = new Neighbourhood();
+    private final NeighbourTracker neighbourhood = new NeighbourTracker();
     private final List<Origin> gone = new ArrayList<>();
     private boolean active;
     private long nextLost;
@@ -58,11 +58,11 @@ final class PartialView {
     PartialView(
             Origin self,
             OverlaySettings settings,
-            Waits waits,
+            DialBackoff waits,
             RandomGenerator random,
-            PresentOthers present,
+            RemoteMembers present,
             OpenLinks links,
-            Targets targets,
+            DialTargets targets,
             LostMembers lost) {
         this.settings = settings;
         this.waits = waits;
@@ -72,7 +72,7 @@ final class PartialView {
         this.targets = targets;
         this.lost = lost;
         this.views = new HyParView(
-                self, settings.views(), waits, new ViewSurroundings(present, links, targets, random), random);
+                self, settings.views(), waits, new NodeViewContext(present, links, targets, random), random);
     }
 
     boolean isActive() {
@@ -97,7 +97,7 @@ final class PartialView {
     /** Nobody is chosen any more. Who is a neighbour remains one as long as the link is open. */
     void end() {
         views.leave();
-        for (Target target : targets.all()) {
+        for (DialTarget target : targets.all()) {
             target.candidate = null;
             target.asked = false;
         }
@@ -168,7 +168,7 @@ final class PartialView {
         if (!active || !present.contains(member.origin()) || targets.asked() >= MAX_ASKED) {
             return false;
         }
-        Target target = targets.of(member, now);
+        DialTarget target = targets.of(member, now);
         target.asked = true;
         target.notBefore = now;
         return true;

@@ -73,11 +73,11 @@ final class PassiveView {
 
     /** Any that fits, each as likely. */
     @Nullable Origin random(Predicate<Origin> wanted) {
-        return Draws.one(members, wanted, random);
+        return RandomSelection.one(members, wanted, random);
     }
 
     /** Up to so many of them. */
     List<Origin> sample(int count) {
-        return Draws.some(members, count, random);
+        return RandomSelection.some(members, count, random);
     }
 }

@@ -140,8 +140,8 @@ class HostilePeerTest {
 
         private long number() {
             return switch (random.nextInt(8)) {
-                case 0 -> Claims.MAX_LEAP - random.nextInt(3);
-                case 1 -> Claims.MAX_INCARNATION + random.nextInt(3) - 1;
+                case 0 -> RumorPrecedence.MAX_LEAP - random.nextInt(3);
+                case 1 -> RumorPrecedence.MAX_INCARNATION + random.nextInt(3) - 1;
                 case 2 -> random.nextLong();
                 default -> random.nextInt(6);
             };

@@ -170,17 +170,17 @@ class LyingMemberTest {
     @Test
     void incarnationsOutOfReachAreRejectedAndNotTaken() {
         SwimScript script = linkedTo(two, three);
-        long far = Claims.MAX_LEAP + 1;
+        long far = RumorPrecedence.MAX_LEAP + 1;
         for (MemberRumor claim : List.of(
                 dead(script.self, far, two),
-                suspect(script.self, Claims.MAX_INCARNATION - 1, two, Evidence.SILENCE),
+                suspect(script.self, RumorPrecedence.MAX_INCARNATION - 1, two, Evidence.SILENCE),
                 left(script.self, far),
                 alive(script.self, far),
                 dead(three, far, two),
                 suspect(three, far, two, Evidence.REFUSED),
                 left(three, far),
                 alive(three, far),
-                alive(member(4), Claims.MAX_INCARNATION))) {
+                alive(member(4), RumorPrecedence.MAX_INCARNATION))) {
             assertOnlyRejected(script.gossip(two, claim));
         }
         assertThat(script.gossip(two, dead(script.self, 0, two)))
@@ -191,8 +191,8 @@ class LyingMemberTest {
     @Test
     void aMemberIsBelievedWhateverIncarnationItTakesItself() {
         SwimScript script = linkedTo(two, three);
-        script.gossip(three, alive(three, Claims.MAX_INCARNATION));
-        assertOnlyRejected(script.gossip(three, alive(three, Claims.MAX_INCARNATION + 1)));
+        script.gossip(three, alive(three, RumorPrecedence.MAX_INCARNATION));
+        assertOnlyRejected(script.gossip(three, alive(three, RumorPrecedence.MAX_INCARNATION + 1)));
         assertThat(script.gossip(two, dead(three, 0, two)))
                 .as("refuted already")
                 .isEmpty();

@@ -92,7 +92,7 @@ public final class RumorRace {
             links.add(new TreeSet<>());
         }
         drawLinks(n, degree);
-        List<List<MemberRumor>> table = Speaker.split(members.stream()
+        List<List<MemberRumor>> table = GossipSender.split(members.stream()
                 .map(member -> (MemberRumor) SwimScript.alive(member, 0))
                 .toList());
         for (int i = 0; i < n; i++) {
@@ -203,7 +203,7 @@ public final class RumorRace {
     private boolean everybodyKnows(MemberRumor claim) {
         for (int i = 0; i < cores.size() - dead; i++) {
             MemberStatus status = cores.get(i).status(claim.subject());
-            if (status != Claims.status(claim)) {
+            if (status != RumorPrecedence.status(claim)) {
                 return false;
             }
         }

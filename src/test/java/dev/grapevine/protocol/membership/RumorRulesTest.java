@@ -131,7 +131,8 @@ class RumorRulesTest {
         SwimScript script = linkedTo(two);
         assertOnlyRejected(script.gossip(two, alive(member(1, 11), 0)), RejectReason.INVALID_RUMOR);
         assertOnlyRejected(
-                script.gossip(two, dead(script.self, Claims.MAX_INCARNATION, two)), RejectReason.INVALID_RUMOR);
+                script.gossip(two, dead(script.self, RumorPrecedence.MAX_INCARNATION, two)),
+                RejectReason.INVALID_RUMOR);
         assertThat(script.gossip(two, alive(member(1, 9), 0)))
                 .as("an earlier life is no news")
                 .isEmpty();
@@ -148,12 +149,12 @@ class RumorRulesTest {
         SwimScript script = linkedTo(two, three);
         List<MemberRumor> absurd = List.of(
                 alive(four, -1),
-                alive(four, Claims.MAX_INCARNATION + 1),
+                alive(four, RumorPrecedence.MAX_INCARNATION + 1),
                 alive(member(4, 0), 0),
                 suspect(three, 0, three, Evidence.REFUSED),
                 suspect(three, 0, member(9), Evidence.REFUSED),
                 dead(three, -1, two),
-                left(three, Claims.MAX_INCARNATION + 1));
+                left(three, RumorPrecedence.MAX_INCARNATION + 1));
         for (MemberRumor claim : absurd) {
             assertOnlyRejected(script.gossip(two, claim), RejectReason.INVALID_RUMOR);
         }

@@ -109,7 +109,7 @@ class SpreadLimitsTest {
     @Test
     void inAMeshInWhichItsSourceToldAllItWaitsForTheInterval() {
         Member doomed = member(5);
-        SwimScript script = meshOf(Speaker.URGENT_FANOUT + 1);
+        SwimScript script = meshOf(GossipSender.URGENT_FANOUT + 1);
         assertThat(whenADeathIsHeardOf(script, doomed)).isEmpty();
         assertThat(tellingOf(doomed.origin(), script.run(INTERVAL))).hasSize(4);
     }
@@ -129,13 +129,13 @@ class SpreadLimitsTest {
                         .map(Send.class::cast)
                         .filter(send -> ((MembershipFrame) send.frame())
                                 .rumors().stream().anyMatch(MemberRumor.Dead.class::isInstance)))
-                .hasSize(Speaker.URGENT_FANOUT);
+                .hasSize(GossipSender.URGENT_FANOUT);
     }
 
     @Test
     void ofThousandsOfNewsThatWaitThoseBeyondAThousandArePassedOnEightTimesOnly() {
         SwimScript script = meshOf(62);
-        int newcomers = 3 * Speaker.BURST;
+        int newcomers = 3 * GossipSender.BURST;
         for (int i = 0; i < newcomers; i++) {
             script.gossip(member(2), alive(member(60_000 + i), 0));
         }
@@ -152,6 +152,6 @@ class SpreadLimitsTest {
                         .count())
                 .isZero();
         assertThat(told.values().stream().filter(times -> times > 9).count())
-                .isBetween(Speaker.BURST * 3L / 4, Speaker.BURST + 50L);
+                .isBetween(GossipSender.BURST * 3L / 4, GossipSender.BURST + 50L);
     }
 }

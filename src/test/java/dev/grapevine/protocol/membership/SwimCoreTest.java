@@ -211,7 +211,7 @@ class SwimCoreTest {
     @Test
     void pingsForOthersAreBounded() {
         SwimScript script = linkedTo(two, three);
-        for (int i = 0; i < Relays.MAX; i++) {
+        for (int i = 0; i < ProbeRelay.MAX; i++) {
             assertThat(frames(script.receive(two, new PingRequest(i, three.origin(), List.of())), three, Ping.class))
                     .hasSize(1);
         }

@@ -74,7 +74,7 @@ public final class TableFootprint {
     public double memberOfACore(int cores) {
         Member self = SwimScript.member(60_001);
         Member peer = SwimScript.member(60_002);
-        List<List<MemberRumor>> parts = Speaker.split(members.stream()
+        List<List<MemberRumor>> parts = GossipSender.split(members.stream()
                 .map(member -> (MemberRumor) SwimScript.alive(member, 0))
                 .toList());
         Time now = new Time(1, 1);

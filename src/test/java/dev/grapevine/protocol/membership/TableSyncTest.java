@@ -54,7 +54,7 @@ class TableSyncTest {
             core.linkUp(FEEDER, false, now, effect -> {});
             // As a newcomer is told everything, so that nothing of it counts as news.
             core.receive(FEEDER.origin(), new SyncDigest(1 << 20, 1, List.of()), now, effect -> {});
-            for (List<MemberRumor> part : Speaker.split(table)) {
+            for (List<MemberRumor> part : GossipSender.split(table)) {
                 core.receive(FEEDER.origin(), new Sync(part), now, effect -> {});
             }
             core.linkDown(FEEDER.origin(), LinkLoss.LOCAL, now, effect -> {});
@@ -208,7 +208,7 @@ class TableSyncTest {
         assertThat(newcomer.present()).hasSize(1_000);
         assertThat(room.recordsSent().stream().distinct()).hasSizeLessThan(1_003);
         assertThat(room.recordsSent()).hasSizeLessThan(1_006);
-        assertThat(room.sent(Sync.class)).allMatch(sync -> sync.size() <= Speaker.FRAME_BYTES + 48);
+        assertThat(room.sent(Sync.class)).allMatch(sync -> sync.size() <= GossipSender.FRAME_BYTES + 48);
         assertThat(newcomer.present()).isEqualTo(room.core(member(4)).present());
     }
 

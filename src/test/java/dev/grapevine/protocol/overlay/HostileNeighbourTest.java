@@ -123,8 +123,8 @@ class HostileNeighbourTest {
                     script.hears(1, new ForwardJoin(member(number), SimulatedOverlay.address(number), 0)),
                     RejectReason.TOO_MANY_REQUESTS);
         }
-        assertThat(script.dialled).hasSize(Requests.MAX_REQUESTS);
-        assertThat(refusals).isEqualTo(1_000 - Requests.MAX_REQUESTS);
+        assertThat(script.dialled).hasSize(NeighbourRequester.MAX_REQUESTS);
+        assertThat(refusals).isEqualTo(1_000 - NeighbourRequester.MAX_REQUESTS);
     }
 
     @Test
@@ -138,7 +138,7 @@ class HostileNeighbourTest {
             script.hears(3, new Disconnect());
             script.hears(2, new Neighbour(true));
         }
-        assertThat(driven).isLessThanOrEqualTo(64 / PeerAllowance.REQUEST);
+        assertThat(driven).isLessThanOrEqualTo(64 / PeerRateLimiter.REQUEST);
     }
 
     @Test
@@ -149,6 +149,6 @@ class HostileNeighbourTest {
                     .filter(effect -> effect instanceof Effect.Send send && send.frame() instanceof ForwardJoin)
                     .count();
         }
-        assertThat(walks).isLessThanOrEqualTo(64 / PeerAllowance.REQUEST);
+        assertThat(walks).isLessThanOrEqualTo(64 / PeerRateLimiter.REQUEST);
     }
 }

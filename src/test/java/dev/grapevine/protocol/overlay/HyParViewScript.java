@@ -39,8 +39,8 @@ class HyParViewScript {
     final HyParView views = new HyParView(
             member(0),
             SMALL,
-            new Waits(OverlaySettings.DEFAULT, random),
-            new Surroundings() {
+            new DialBackoff(OverlaySettings.DEFAULT, random),
+            new ViewContext() {
                 @Override
                 public Address addressOf(Origin member) {
                     int number = SimulatedOverlay.numberOf(member);

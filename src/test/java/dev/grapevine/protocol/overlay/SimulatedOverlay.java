@@ -40,7 +40,7 @@ public final class SimulatedOverlay {
         void neighbourDown(int member, int peer);
     }
 
-    final class Node implements Surroundings {
+    final class Node implements ViewContext {
         final int number;
         final Origin origin;
         final HyParView views;
@@ -55,7 +55,7 @@ public final class SimulatedOverlay {
             this.number = number;
             this.origin = new Origin(new MemberId(0, number), 1);
             SplittableRandom own = random.split();
-            this.views = new HyParView(origin, settings, new Waits(OverlaySettings.DEFAULT, own), this, own);
+            this.views = new HyParView(origin, settings, new DialBackoff(OverlaySettings.DEFAULT, own), this, own);
         }
 
         @Override

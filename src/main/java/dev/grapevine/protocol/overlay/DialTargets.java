@@ -10,53 +10,54 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The addresses that may be dialled, one target each. */
-final class Targets {
+final class DialTargets {
 
-    private final TreeMap<Address, Target> byAddress = new TreeMap<>();
-    private final PresentOthers present;
+    private final TreeMap<Address, DialTarget> byAddress = new TreeMap<>();
+    private final RemoteMembers present;
 
-    Targets(PresentOthers present) {
+    DialTargets(RemoteMembers present) {
         this.present = present;
     }
 
-    @Nullable Target get(Address address) {
+    @Nullable DialTarget get(Address address) {
         return byAddress.get(address);
     }
 
     /** All of them; whoever goes through them may remove some. */
-    Collection<Target> all() {
+    Collection<DialTarget> all() {
         return byAddress.values();
     }
 
     /** The target of an address that was named from outside. */
-    Target at(Address address, long now) {
-        return byAddress.computeIfAbsent(address, added -> new Target(added, present.searchAt(added), now));
+    DialTarget at(Address address, long now) {
+        return byAddress.computeIfAbsent(address, added -> new DialTarget(added, present.searchAt(added), now));
     }
 
     /** The target of a present member. */
-    Target of(Member member, long now) {
-        Target target = byAddress.computeIfAbsent(member.address(), added -> new Target(added, member.origin(), now));
+    DialTarget of(Member member, long now) {
+        DialTarget target =
+                byAddress.computeIfAbsent(member.address(), added -> new DialTarget(added, member.origin(), now));
         target.member = member.origin();
         return target;
     }
 
     /** Whether nothing is known against dialling an address right now, and nobody is about to. */
     boolean isFree(Address address, long now) {
-        Target target = byAddress.get(address);
+        DialTarget target = byAddress.get(address);
         return target == null
                 || (!target.dialling && !target.asked && target.candidate == null && now - target.notBefore >= 0);
     }
 
     int asked() {
         int asked = 0;
-        for (Target target : byAddress.values()) {
+        for (DialTarget target : byAddress.values()) {
             asked += target.asked ? 1 : 0;
         }
         return asked;
     }
 
-    boolean any(Predicate<Target> kind) {
-        for (Target target : byAddress.values()) {
+    boolean any(Predicate<DialTarget> kind) {
+        for (DialTarget target : byAddress.values()) {
             if (kind.test(target)) {
                 return true;
             }
@@ -64,9 +65,9 @@ final class Targets {
         return false;
     }
 
-    List<Target> select(Predicate<Target> wanted) {
-        List<Target> selected = new ArrayList<>();
-        for (Target target : byAddress.values()) {
+    List<DialTarget> select(Predicate<DialTarget> wanted) {
+        List<DialTarget> selected = new ArrayList<>();
+        for (DialTarget target : byAddress.values()) {
             if (wanted.test(target)) {
                 selected.add(target);
             }
@@ -77,8 +78,8 @@ final class Targets {
     /**
      * After the loss of a link: at once if it was the last one. Detours, which may have led there, no longer wait so long.
      */
-    void seekSeedsAgain(@Nullable Target lost, boolean wasLast, Waits waits, long now) {
-        for (Target seed : byAddress.values()) {
+    void seekSeedsAgain(@Nullable DialTarget lost, boolean wasLast, DialBackoff waits, long now) {
+        for (DialTarget seed : byAddress.values()) {
             if (seed.seed && seed != lost && wasLast) {
                 seed.failures = 0;
                 seed.notBefore = now;

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * and when it is urgent at once, from its source to everybody linked and from whoever hears of it to as many as gossip
  * goes to. Who has passed a piece of news on often enough stops: blind counting (Demers et al. 1987, section 1.4).
  */
-final class Speaker {
+final class GossipSender {
 
     /** Most bytes of news on the back of one frame: about what fits one packet. */
     static final int NEWS_BYTES = 1400;
@@ -70,7 +70,7 @@ final class Speaker {
     /** Bytes of gossip since the last round, and what is owed from before. */
     private long spent;
 
-    Speaker(
+    GossipSender(
             String ownZone,
             MembershipSettings settings,
             Set<Refinement> refinements,

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * longer and longer. Who cannot be reached leaves the passive view; who refuses is not asked again before the next shuffle.
  * When nobody is left to ask, the free places of the passive view are drawn from all who are present.
  */
-final class Requests {
+final class NeighbourRequester {
 
     /** Most requests under way; only newcomers in great numbers come near it. */
     static final int MAX_REQUESTS = 16;
@@ -35,8 +35,8 @@ final class Requests {
     private static final long JOIN_NANOS = 1_000_000_000L;
 
     private final ViewSettings settings;
-    private final Waits waits;
-    private final Surroundings surroundings;
+    private final DialBackoff waits;
+    private final ViewContext surroundings;
     private final ActiveView active;
     private final PassiveView passive;
 
@@ -53,7 +53,12 @@ final class Requests {
 
     private long nextRequest;
 
-    Requests(ViewSettings settings, Waits waits, Surroundings surroundings, ActiveView active, PassiveView passive) {
+    NeighbourRequester(
+            ViewSettings settings,
+            DialBackoff waits,
+            ViewContext surroundings,
+            ActiveView active,
+            PassiveView passive) {
         this.settings = settings;
         this.waits = waits;
         this.surroundings = surroundings;

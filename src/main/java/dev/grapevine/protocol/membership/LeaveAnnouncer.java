@@ -8,17 +8,17 @@ import java.util.List;
 import java.util.TreeSet;
 
 /** An announced departure: told to everybody linked, again while it is not confirmed, until all did or time is up. */
-final class Leaving {
+final class LeaveAnnouncer {
 
     private final MembershipSettings settings;
-    private final Speaker speaker;
+    private final GossipSender speaker;
     private final MembershipFrame.Leave announcement;
     private final TreeSet<Origin> unconfirmed;
     private final long until;
     private long nextReminder;
     private boolean ended;
 
-    Leaving(MemberRumor.Left left, MembershipSettings settings, Speaker speaker, Step step) {
+    LeaveAnnouncer(MemberRumor.Left left, MembershipSettings settings, GossipSender speaker, Step step) {
         this.settings = settings;
         this.speaker = speaker;
         this.announcement = new MembershipFrame.Leave(List.of(left));

@@ -14,16 +14,16 @@ import java.util.Map;
 import java.util.Objects;
 
 /** This member in its own table, and what it does about claims made of it: only it raises its incarnation. */
-final class Self {
+final class LocalMember {
 
     final Origin origin;
     private final MemberTable table;
-    private final Speaker speaker;
+    private final GossipSender speaker;
     private final LocalHealth health;
     private final MemberRecord record;
     private boolean joined;
 
-    Self(Member member, MemberTable table, Speaker speaker, LocalHealth health) {
+    LocalMember(Member member, MemberTable table, GossipSender speaker, LocalHealth health) {
         this.origin = member.origin();
         this.table = table;
         this.speaker = speaker;
@@ -99,7 +99,8 @@ final class Self {
             }
             return; // not in the view: nothing to defend
         }
-        if (Claims.isLeap(claim, record.incarnation) || claim.incarnation() >= Claims.MAX_INCARNATION) {
+        if (RumorPrecedence.isLeap(claim, record.incarnation)
+                || claim.incarnation() >= RumorPrecedence.MAX_INCARNATION) {
             step.reject(RejectReason.INVALID_RUMOR, from, "an incarnation out of reach: " + claim);
             return;
         }

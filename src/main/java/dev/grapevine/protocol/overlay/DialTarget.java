@@ -5,7 +5,7 @@ import dev.grapevine.membership.Origin;
 import org.jspecify.annotations.Nullable;
 
 /** An address that may be dialled, and how that went so far. */
-final class Target {
+final class DialTarget {
 
     final Address address;
     boolean seed;
@@ -41,7 +41,7 @@ final class Target {
     /** Times in a row that it led to a member that is linked anyway and gives itself another address. */
     int detours;
 
-    Target(Address address, @Nullable Origin member, long now) {
+    DialTarget(Address address, @Nullable Origin member, long now) {
         this.address = address;
         this.member = member;
         this.notBefore = now;

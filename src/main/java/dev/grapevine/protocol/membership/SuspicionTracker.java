@@ -26,25 +26,25 @@ import java.util.random.RandomGenerator;
  *       So it is beyond a full mesh with a death that is heard of no later than the accusations.
  * </ul>
  */
-final class Jury {
+final class SuspicionTracker {
 
     private final Origin self;
     private final MembershipSettings settings;
     private final Set<Refinement> refinements;
     private final MemberTable table;
-    private final Speaker speaker;
+    private final GossipSender speaker;
     private final Prober prober;
-    private final View view;
+    private final ViewUpdater view;
     private final RandomGenerator random;
 
-    Jury(
+    SuspicionTracker(
             Origin self,
             MembershipSettings settings,
             Set<Refinement> refinements,
             MemberTable table,
-            Speaker speaker,
+            GossipSender speaker,
             Prober prober,
-            View view,
+            ViewUpdater view,
             RandomGenerator random) {
         this.self = self;
         this.settings = settings;
@@ -97,7 +97,7 @@ final class Jury {
     /** An accusation that may be heard, about a present member: of another accuser, or of this member. */
     void accuse(MemberRecord record, MemberRumor.Suspect claim, Step step) {
         boolean own = claim.accuser().equals(self);
-        if (Claims.overrides(claim, record.status, record.incarnation)) {
+        if (RumorPrecedence.overrides(claim, record.status, record.incarnation)) {
             view.suspect(record, claim.incarnation(), step);
         }
         Suspicion suspicion = record.suspicion;

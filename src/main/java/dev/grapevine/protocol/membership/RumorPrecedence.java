@@ -21,7 +21,7 @@ import dev.grapevine.protocol.frame.MemberRumor;
  * been refuted already has no force. A claim that somebody left can be refuted in the same way, so that nobody can remove
  * a member by saying so in its name; who did leave never raises its incarnation again.
  */
-final class Claims {
+final class RumorPrecedence {
 
     /** Greatest incarnation that is believed. */
     static final long MAX_INCARNATION = 1L << 62;
@@ -33,7 +33,7 @@ final class Claims {
      */
     static final long MAX_LEAP = 1L << 24;
 
-    private Claims() {}
+    private RumorPrecedence() {}
 
     /** Whether the claim changes a member that is held with this status and incarnation. */
     static boolean overrides(MemberRumor claim, MemberStatus held, long i) {

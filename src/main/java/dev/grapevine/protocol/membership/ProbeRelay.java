@@ -14,7 +14,7 @@ import java.util.TreeMap;
  * time-out (Lifeguard, section IV-A). Without a link to the target one is asked for, and the ping goes out when it is
  * there in time. Bounded: beyond the bound, or if the target is no member, the nack comes at once.
  */
-final class Relays {
+final class ProbeRelay {
 
     /** Most pings for others under way at a time. */
     static final int MAX = 256;
@@ -38,10 +38,10 @@ final class Relays {
     private final MembershipSettings settings;
     private final MemberTable table;
     private final boolean nacks;
-    private final Speaker speaker;
+    private final GossipSender speaker;
     private final TreeMap<Long, Relay> underWay = new TreeMap<>();
 
-    Relays(MembershipSettings settings, Set<Refinement> refinements, MemberTable table, Speaker speaker) {
+    ProbeRelay(MembershipSettings settings, Set<Refinement> refinements, MemberTable table, GossipSender speaker) {
         this.settings = settings;
         this.nacks = refinements.contains(Refinement.LOCAL_HEALTH);
         this.table = table;

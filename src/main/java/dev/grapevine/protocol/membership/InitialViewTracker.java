@@ -7,12 +7,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Tracks the view digests of linked peers during the initial sync, to decide whether their members are known locally. */
-final class InitialViews {
+final class InitialViewTracker {
 
     private static final long RETRY_NANOS = 1_000_000_000L;
 
     private final MemberTable table;
-    private final Speaker speaker;
+    private final GossipSender speaker;
     private final Map<Origin, Peer> peers = new TreeMap<>();
 
     private static final class Peer {
@@ -21,7 +21,7 @@ final class InitialViews {
         private long nextQuery;
     }
 
-    InitialViews(MemberTable table, Speaker speaker) {
+    InitialViewTracker(MemberTable table, GossipSender speaker) {
         this.table = table;
         this.speaker = speaker;
     }

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class ClaimsTest {
+class RumorPrecedenceTest {
 
     private static final Origin SUBJECT = new Origin(new MemberId(0, 1), 1);
     private static final Origin ACCUSER = new Origin(new MemberId(0, 2), 1);
@@ -50,24 +50,25 @@ class ClaimsTest {
     })
     void theOrderOfPreferenceIsTotal(
             MemberStatus claimed, MemberStatus held, boolean older, boolean same, boolean newer) {
-        assertThat(Claims.overrides(claim(claimed, 4), held, 5)).isEqualTo(older);
-        assertThat(Claims.overrides(claim(claimed, 5), held, 5)).isEqualTo(same);
-        assertThat(Claims.overrides(claim(claimed, 6), held, 5)).isEqualTo(newer);
-        assertThat(Claims.status(claim(claimed, 1))).isEqualTo(claimed);
+        assertThat(RumorPrecedence.overrides(claim(claimed, 4), held, 5)).isEqualTo(older);
+        assertThat(RumorPrecedence.overrides(claim(claimed, 5), held, 5)).isEqualTo(same);
+        assertThat(RumorPrecedence.overrides(claim(claimed, 6), held, 5)).isEqualTo(newer);
+        assertThat(RumorPrecedence.status(claim(claimed, 1))).isEqualTo(claimed);
     }
 
     @Test
     void whatNoHonestMemberCanClaimIsAbsurd() {
-        assertThat(Claims.isAbsurd(claim(MemberStatus.DEAD, -1))).isTrue();
-        assertThat(Claims.isAbsurd(claim(MemberStatus.DEAD, Claims.MAX_INCARNATION + 1)))
+        assertThat(RumorPrecedence.isAbsurd(claim(MemberStatus.DEAD, -1))).isTrue();
+        assertThat(RumorPrecedence.isAbsurd(claim(MemberStatus.DEAD, RumorPrecedence.MAX_INCARNATION + 1)))
                 .isTrue();
-        assertThat(Claims.isAbsurd(new MemberRumor.Left(new Origin(new MemberId(0, 1), 0), 1)))
+        assertThat(RumorPrecedence.isAbsurd(new MemberRumor.Left(new Origin(new MemberId(0, 1), 0), 1)))
                 .isTrue();
-        assertThat(Claims.isAbsurd(new MemberRumor.Suspect(SUBJECT, 1, SUBJECT, Evidence.SILENCE)))
+        assertThat(RumorPrecedence.isAbsurd(new MemberRumor.Suspect(SUBJECT, 1, SUBJECT, Evidence.SILENCE)))
                 .isTrue();
         for (MemberStatus status : MemberStatus.values()) {
-            assertThat(Claims.isAbsurd(claim(status, 0))).isFalse();
-            assertThat(Claims.isAbsurd(claim(status, Claims.MAX_INCARNATION))).isFalse();
+            assertThat(RumorPrecedence.isAbsurd(claim(status, 0))).isFalse();
+            assertThat(RumorPrecedence.isAbsurd(claim(status, RumorPrecedence.MAX_INCARNATION)))
+                    .isFalse();
         }
     }
 }

@@ -21,11 +21,11 @@ import org.jspecify.annotations.Nullable;
  * <p>An answer is taken only while one is awaited, and only from the neighbour through which the shuffle went out. Who is
  * named and not present here is left out, and counted once a frame.
  */
-final class Shuffles {
+final class Shuffler {
 
     private final Origin self;
     private final ViewSettings settings;
-    private final Surroundings surroundings;
+    private final ViewContext surroundings;
     private final ActiveView active;
     private final PassiveView passive;
 
@@ -34,7 +34,7 @@ final class Shuffles {
 
     private List<Origin> named = List.of();
 
-    Shuffles(Origin self, ViewSettings settings, Surroundings surroundings, ActiveView active, PassiveView passive) {
+    Shuffler(Origin self, ViewSettings settings, ViewContext surroundings, ActiveView active, PassiveView passive) {
         this.self = self;
         this.settings = settings;
         this.surroundings = surroundings;

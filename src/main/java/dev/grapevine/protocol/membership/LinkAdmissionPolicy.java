@@ -11,15 +11,16 @@ import org.jspecify.annotations.Nullable;
  * Whether a peer that shows itself may have a link. Of two processes with one id the one that started later stays; of two
  * that even started at the same time, the one with the lower address.
  */
-final class LinkJudge {
+final class LinkAdmissionPolicy {
 
-    private final Self self;
+    private final LocalMember self;
     private final MemberTable table;
-    private final Speaker speaker;
-    private final View view;
-    private final RumorMill mill;
+    private final GossipSender speaker;
+    private final ViewUpdater view;
+    private final RumorHandler mill;
 
-    LinkJudge(Self self, MemberTable table, Speaker speaker, View view, RumorMill mill) {
+    LinkAdmissionPolicy(
+            LocalMember self, MemberTable table, GossipSender speaker, ViewUpdater view, RumorHandler mill) {
         this.self = self;
         this.table = table;
         this.speaker = speaker;

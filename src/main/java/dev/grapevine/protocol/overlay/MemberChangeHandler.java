@@ -12,24 +12,24 @@ import org.jspecify.annotations.Nullable;
  * way to a partial view above {@link OverlaySettings#maxPeers}, and comes back only when there are an eighth fewer, so that
  * a size that hovers around the bound does not open and close links all the time.
  */
-final class Attendance {
+final class MemberChangeHandler {
 
     private final MemberId self;
     private final int maxPeers;
-    private final Waits waits;
-    private final PresentOthers present;
+    private final DialBackoff waits;
+    private final RemoteMembers present;
     private final OpenLinks links;
-    private final Targets targets;
+    private final DialTargets targets;
     private final LostMembers lost;
     private final PartialView view;
 
-    Attendance(
+    MemberChangeHandler(
             MemberId self,
             int maxPeers,
-            Waits waits,
-            PresentOthers present,
+            DialBackoff waits,
+            RemoteMembers present,
             OpenLinks links,
-            Targets targets,
+            DialTargets targets,
             LostMembers lost,
             PartialView view) {
         this.self = self;
@@ -67,7 +67,7 @@ final class Attendance {
         if (before != null) {
             forget(before);
         }
-        Target target = targets.get(member.address());
+        DialTarget target = targets.get(member.address());
         if (!view.isActive() && present.size() <= maxPeers) {
             found(member, now);
         } else if (target != null) {
@@ -83,14 +83,14 @@ final class Attendance {
         }
         lost.add(member.origin(), member.address(), now);
         if (!view.isActive()) {
-            Target target = targets.at(member.address(), now);
+            DialTarget target = targets.at(member.address(), now);
             boolean onlyHope = target.seed && links.isEmpty();
             target.notBefore = now + (onlyHope ? waits.backoff(target.failures) : waits.slow());
         }
     }
 
     private void forget(Member member) {
-        Target target = targets.get(member.address());
+        DialTarget target = targets.get(member.address());
         if (target != null && member.origin().equals(target.member)) {
             target.member = null;
             target.candidate = null;
@@ -118,7 +118,7 @@ final class Attendance {
 
     /** A member without a link was heard of: the smaller id dials first. */
     private void found(Member member, long now) {
-        Target target = targets.of(member, now);
+        DialTarget target = targets.of(member, now);
         target.failures = 0;
         boolean first = self.compareTo(member.id()) < 0;
         if (!target.dialling && (first || !target.seed)) {

@@ -7,7 +7,7 @@ import java.util.TreeMap;
  * How much work of the overlay a peer may still cause: an allowance for each link that is used up by what it sends and comes
  * back with time, so that no peer makes this member send or dial without end.
  */
-final class PeerAllowance {
+final class PeerRateLimiter {
 
     /** What a step of a walk costs. */
     static final int STEP = 1;

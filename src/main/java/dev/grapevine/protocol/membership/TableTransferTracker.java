@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * Transfers of whole tables under way: a newcomer that is told by all its new peers at once how much they know takes it
  * from one of them only, and compares with the others afterwards. Holds linked peers only.
  */
-final class WholeTransfers {
+final class TableTransferTracker {
 
     /** How long a newcomer waits for more, and how soon a peer is sent everything again. */
     static final long PATIENCE = Duration.ofSeconds(2).toNanos();

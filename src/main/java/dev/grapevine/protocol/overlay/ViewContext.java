@@ -5,7 +5,7 @@ import dev.grapevine.membership.Origin;
 import org.jspecify.annotations.Nullable;
 
 /** What the views of a member ask of what is around them: who is present, and links. */
-interface Surroundings {
+interface ViewContext {
 
     /** Where a present member is dialled; null if nobody of this origin is present. */
     @Nullable Address addressOf(Origin member);

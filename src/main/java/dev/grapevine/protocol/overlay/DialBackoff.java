@@ -3,7 +3,7 @@ package dev.grapevine.protocol.overlay;
 import java.util.random.RandomGenerator;
 
 /** How long to wait before a dial is tried again: doubled each time up to a longest wait, each jittered by half. */
-final class Waits {
+final class DialBackoff {
 
     private static final int DETOUR_DOUBLINGS = 3;
 
@@ -14,7 +14,7 @@ final class Waits {
     private final long max;
     private final RandomGenerator random;
 
-    Waits(OverlaySettings settings, RandomGenerator random) {
+    DialBackoff(OverlaySettings settings, RandomGenerator random) {
         this.min = settings.retryMin().toNanos();
         this.max = settings.retryMax().toNanos();
         this.random = random;

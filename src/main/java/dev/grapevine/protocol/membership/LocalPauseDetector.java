@@ -5,7 +5,7 @@ package dev.grapevine.protocol.membership;
  * Either its process stood still, which a late timer shows; or its timers ran but nothing came in, which shows when even
  * those who were asked to probe for it did not answer.
  */
-final class OwnPause {
+final class LocalPauseDetector {
 
     private static final long NEVER = Long.MIN_VALUE;
 
@@ -15,7 +15,7 @@ final class OwnPause {
     private long lastHeard;
     private long deafSince = NEVER;
 
-    OwnPause(MembershipSettings settings, long now) {
+    LocalPauseDetector(MembershipSettings settings, long now) {
         threshold = settings.probeInterval().toNanos() / 2;
         lastTick = now;
         restingUntil = now;

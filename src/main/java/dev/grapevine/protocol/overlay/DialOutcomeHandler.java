@@ -9,24 +9,24 @@ import dev.grapevine.protocol.step.LinkLoss;
 import org.jspecify.annotations.Nullable;
 
 /** How dials and links ended, and what that means for the next dial of the same address. */
-final class Attempts {
+final class DialOutcomeHandler {
 
     /** A link that held for so long counts as one that lasts. */
     private final long lasting;
 
-    private final Waits waits;
-    private final PresentOthers present;
+    private final DialBackoff waits;
+    private final RemoteMembers present;
     private final OpenLinks links;
-    private final Targets targets;
+    private final DialTargets targets;
     private final LostMembers lost;
     private final PartialView view;
 
-    Attempts(
+    DialOutcomeHandler(
             long lasting,
-            Waits waits,
-            PresentOthers present,
+            DialBackoff waits,
+            RemoteMembers present,
             OpenLinks links,
-            Targets targets,
+            DialTargets targets,
             LostMembers lost,
             PartialView view) {
         this.lasting = lasting;
@@ -40,7 +40,7 @@ final class Attempts {
 
     /** A link is open. */
     void succeeded(Member peer, @Nullable Address dialled, long now, Effects out) {
-        Target target = targets.get(peer.address());
+        DialTarget target = targets.get(peer.address());
         if (target != null) {
             reached(target, peer, now, out);
             target.superseding = false;
@@ -49,14 +49,14 @@ final class Attempts {
             target.shortLinks = peer.origin().equals(target.lastPeer) ? target.shortLinks : 0;
             target.lastPeer = peer.origin();
         }
-        Target alias = dialled == null || dialled.equals(peer.address()) ? null : targets.get(dialled);
+        DialTarget alias = dialled == null || dialled.equals(peer.address()) ? null : targets.get(dialled);
         if (alias != null) {
             reached(alias, peer, now, out);
             detour(alias, now);
         }
     }
 
-    private void reached(Target target, Member peer, long now, Effects out) {
+    private void reached(DialTarget target, Member peer, long now, Effects out) {
         Origin wanted = target.candidate;
         target.reached();
         if (wanted != null && !wanted.equals(peer.origin())) {
@@ -66,7 +66,7 @@ final class Attempts {
 
     /** A link is gone, and no longer among those that are open. */
     void ended(OpenLink link, LinkLoss cause, long now) {
-        Target target = view.isActive() ? targets.get(link.address()) : targets.at(link.address(), now);
+        DialTarget target = view.isActive() ? targets.get(link.address()) : targets.at(link.address(), now);
         if (!link.released) {
             lost(link, cause, now);
         } else if (target != null) {
@@ -80,7 +80,7 @@ final class Attempts {
         if (view.isActive() && !present.contains(link.origin())) {
             return;
         }
-        Target target = targets.at(link.address(), now);
+        DialTarget target = targets.at(link.address(), now);
         target.shortLinks = now - link.since >= lasting ? 0 : target.shortLinks + 1;
         boolean atOnce = cause != LinkLoss.LOCAL && target.shortLinks <= 1;
         target.notBefore = now + (atOnce ? 0 : waits.backoff(target.shortLinks));
@@ -91,7 +91,7 @@ final class Attempts {
 
     /** A dial gave no link; false if nobody is to be dialled there any more. */
     boolean failed(Address address, DialFailure cause, String detail, long now, Effects out) {
-        Target target = targets.get(address);
+        DialTarget target = targets.get(address);
         if (target == null) {
             return false;
         }
@@ -116,7 +116,7 @@ final class Attempts {
     }
 
     /** The other link is there or about to be; unless this address is another name of it, it ends the dialling. */
-    private void duplicate(Target target, long now) {
+    private void duplicate(DialTarget target, long now) {
         target.asked = false;
         if (target.member != null) {
             target.notBefore = now + waits.backoff(1);
@@ -125,7 +125,7 @@ final class Attempts {
         }
     }
 
-    private void failed(Target target, DialFailure cause, long now, Effects out) {
+    private void failed(DialTarget target, DialFailure cause, long now, Effects out) {
         target.detours = 0;
         target.superseding = cause == DialFailure.SUPERSEDED;
         target.failures++;
@@ -142,12 +142,12 @@ final class Attempts {
      * A seed is another name of a member that is linked. It is not forgotten: a name can stand for several members, and
      * when they started apart it may be all that ever brings them together. But it is seldom dialled.
      */
-    private void detour(Target target, long now) {
+    private void detour(DialTarget target, long now) {
         target.detours = links.isEmpty() ? 1 : target.detours + 1;
         target.notBefore = now + waits.detour(target.detours) * view.stretch();
     }
 
-    private long waitAfterFailure(Target target, DialFailure cause) {
+    private long waitAfterFailure(DialTarget target, DialFailure cause) {
         boolean hopeless = cause == DialFailure.FOREIGN_CLUSTER
                 || cause == DialFailure.WRONG_VERSION
                 || cause == DialFailure.SUPERSEDED

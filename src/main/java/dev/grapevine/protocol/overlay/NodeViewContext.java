@@ -8,14 +8,14 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /** What the views see of a node: the members that membership knows, the node's links and its dials. */
-final class ViewSurroundings implements Surroundings {
+final class NodeViewContext implements ViewContext {
 
-    private final PresentOthers present;
+    private final RemoteMembers present;
     private final OpenLinks links;
-    private final Targets targets;
+    private final DialTargets targets;
     private final RandomGenerator random;
 
-    ViewSurroundings(PresentOthers present, OpenLinks links, Targets targets, RandomGenerator random) {
+    NodeViewContext(RemoteMembers present, OpenLinks links, DialTargets targets, RandomGenerator random) {
         this.present = present;
         this.links = links;
         this.targets = targets;
@@ -49,7 +49,7 @@ final class ViewSurroundings implements Surroundings {
         if (links.isLinkedAt(address)) {
             return false; // a link that is about to close, or somebody else's
         }
-        Target target = targets.get(address);
+        DialTarget target = targets.get(address);
         boolean underWay = target != null && (target.dialling || target.asked) && target.candidate == null;
         if (!underWay && !targets.isFree(address, now)) {
             return false;

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * The members that are present, without this one: one reference each in the order of their origins, so that 10,000 members
  * can know 10,000 each, and any is drawn as easily as any other.
  */
-final class PresentOthers {
+final class RemoteMembers {
 
     private final List<Member> sorted = new ArrayList<>();
 

@@ -9,7 +9,7 @@ import java.util.TreeSet;
  * Who counts as a neighbour, told when it changes: in a mesh whoever has a link, else whom the active view holds, and, while
  * a mesh gives way to views, the links of the mesh until they are released.
  */
-final class Neighbourhood {
+final class NeighbourTracker {
 
     private final TreeSet<Origin> told = new TreeSet<>();
 

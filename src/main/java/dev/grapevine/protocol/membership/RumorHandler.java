@@ -11,18 +11,24 @@ import org.jspecify.annotations.Nullable;
  * What is done about a claim that arrives, by its kind (SWIM, section 4.2). A claim that is merely late is dropped in
  * silence; one that no honest member can make is counted.
  */
-final class RumorMill {
+final class RumorHandler {
 
-    private final Self self;
+    private final LocalMember self;
     private final MemberTable table;
-    private final Speaker speaker;
-    private final View view;
-    private final Jury jury;
+    private final GossipSender speaker;
+    private final ViewUpdater view;
+    private final SuspicionTracker jury;
     private final Prober prober;
     private final MetadataSync metadata;
 
-    RumorMill(
-            Self self, MemberTable table, Speaker speaker, View view, Jury jury, Prober prober, MetadataSync metadata) {
+    RumorHandler(
+            LocalMember self,
+            MemberTable table,
+            GossipSender speaker,
+            ViewUpdater view,
+            SuspicionTracker jury,
+            Prober prober,
+            MetadataSync metadata) {
         this.self = self;
         this.table = table;
         this.speaker = speaker;
@@ -34,13 +40,13 @@ final class RumorMill {
 
     void hear(MemberRumor claim, Origin from, Step step) {
         Origin subject = claim.subject();
-        if (Claims.isAbsurd(claim)) {
+        if (RumorPrecedence.isAbsurd(claim)) {
             step.reject(RejectReason.INVALID_RUMOR, from, "absurd: " + claim);
         } else if (self.has(subject)) {
             self.hear(claim, from, step);
         } else if (subject.id().equals(self.origin.id())) {
             self.hearOfOtherLife(claim, from, step);
-        } else if (claim.incarnation() > Claims.MAX_LEAP && isLeap(claim, from)) {
+        } else if (claim.incarnation() > RumorPrecedence.MAX_LEAP && isLeap(claim, from)) {
             step.reject(RejectReason.INVALID_RUMOR, from, "an incarnation out of reach: " + claim);
         } else if (claim instanceof MemberRumor.Alive alive) {
             alive(alive, from, step);
@@ -55,7 +61,7 @@ final class RumorMill {
 
     private boolean isLeap(MemberRumor claim, Origin from) {
         MemberRecord known = table.peek(claim.subject());
-        return !from.equals(claim.subject()) && Claims.isLeap(claim, known == null ? 0 : known.incarnation);
+        return !from.equals(claim.subject()) && RumorPrecedence.isLeap(claim, known == null ? 0 : known.incarnation);
     }
 
     private void alive(MemberRumor.Alive claim, Origin from, Step step) {
@@ -149,7 +155,7 @@ final class RumorMill {
         MemberRecord record = table.get(claim.subject());
         if (record == null) {
             entomb(claim, from, step);
-        } else if (Claims.overrides(claim, record.status, record.incarnation)) {
+        } else if (RumorPrecedence.overrides(claim, record.status, record.incarnation)) {
             if (record.isPresent()) {
                 jury.condemn(record, claim, step);
             } else {
@@ -179,7 +185,7 @@ final class RumorMill {
             if (!known) {
                 depart(record, claim.incarnation(), step);
             }
-        } else if (Claims.overrides(claim, record.status, record.incarnation)) {
+        } else if (RumorPrecedence.overrides(claim, record.status, record.incarnation)) {
             if (jury.holdsNothingAgainst(record)) {
                 putToTheTest(record, claim, step);
             } else {

@@ -14,11 +14,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Changes the table and tells of it: admission, burial, departure. What may change when is decided by its callers. */
-final class View {
+final class ViewUpdater {
 
     private final MembershipSettings settings;
     private final MemberTable table;
-    private final Speaker speaker;
+    private final GossipSender speaker;
     private final Prober prober;
 
     /** Members whose admission has not been told of, and until when that waits for their labels. */
@@ -26,7 +26,7 @@ final class View {
 
     private long turnover;
 
-    View(MembershipSettings settings, MemberTable table, Speaker speaker, Prober prober) {
+    ViewUpdater(MembershipSettings settings, MemberTable table, GossipSender speaker, Prober prober) {
         this.settings = settings;
         this.table = table;
         this.speaker = speaker;
@@ -182,7 +182,7 @@ final class View {
     /** Remembers that a life that was never in the view is over. */
     void entomb(MemberRumor claim, Origin from, Step step) {
         Origin origin = claim.subject();
-        MemberRecord tomb = new MemberRecord(origin, null, Claims.status(claim), claim.incarnation());
+        MemberRecord tomb = new MemberRecord(origin, null, RumorPrecedence.status(claim), claim.incarnation());
         tomb.buriedBy = claim instanceof MemberRumor.Dead dead ? dead.accuser() : null;
         if (!table.add(tomb, step.now())) {
             step.reject(RejectReason.TOO_MANY_MEMBERS, from, "no room for a tombstone of " + origin);

@@ -9,9 +9,9 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /** Draws out of a few members. */
-final class Draws {
+final class RandomSelection {
 
-    private Draws() {}
+    private RandomSelection() {}
 
     /** Any that fits, each as likely. */
     static @Nullable Origin one(Collection<Origin> members, Predicate<Origin> wanted, RandomGenerator random) {
