@@ -11,7 +11,7 @@ final class Answers {
 
     private final LocalMember self;
     private final MemberTable table;
-    private final GossipSender speaker;
+    private final GossipSender sender;
     private final Prober prober;
     private final ProbeRelay relays;
     private final MetadataSync metadata;
@@ -20,14 +20,14 @@ final class Answers {
     Answers(
             LocalMember self,
             MemberTable table,
-            GossipSender speaker,
+            GossipSender sender,
             Prober prober,
             ProbeRelay relays,
             MetadataSync metadata,
             TableSync sync) {
         this.self = self;
         this.table = table;
-        this.speaker = speaker;
+        this.sender = sender;
         this.prober = prober;
         this.relays = relays;
         this.metadata = metadata;
@@ -61,7 +61,7 @@ final class Answers {
 
     private void acknowledge(Origin from, MembershipFrame.Ping ping, Step step) {
         if (self.has(ping.target())) {
-            speaker.send(from, new MembershipFrame.Ack(ping.sequence(), speaker.newsFor(from)), step);
+            sender.send(from, new MembershipFrame.Ack(ping.sequence(), sender.rumorsFor(from)), step);
         } else {
             step.reject(RejectReason.FORGED_ORIGIN, from, "ping for somebody else: " + ping.target());
         }
@@ -70,7 +70,7 @@ final class Answers {
     private void confirmLeave(Origin from, Step step) {
         MemberRecord record = table.peek(from);
         if (record != null && record.status == MemberStatus.LEFT) {
-            speaker.send(from, new MembershipFrame.LeaveAck(speaker.newsFor(from)), step);
+            sender.send(from, new MembershipFrame.LeaveAck(sender.rumorsFor(from)), step);
         } else {
             step.reject(RejectReason.INVALID_RUMOR, from, "leaves without saying so of itself");
         }

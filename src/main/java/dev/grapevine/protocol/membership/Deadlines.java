@@ -7,38 +7,42 @@ import dev.grapevine.protocol.step.Time;
 /** Puts off what this member waits for by as long as it was not there itself to hear anybody. */
 final class Deadlines {
 
-    private final LocalPauseDetector ownPause;
+    private final LocalPauseDetector pauseDetector;
     private final LocalMember self;
     private final Prober prober;
-    private final SuspicionTracker jury;
+    private final SuspicionTracker suspicions;
     private final boolean canBePutOff;
 
     Deadlines(
-            LocalPauseDetector ownPause, LocalMember self, Prober prober, SuspicionTracker jury, boolean canBePutOff) {
-        this.ownPause = ownPause;
+            LocalPauseDetector pauseDetector,
+            LocalMember self,
+            Prober prober,
+            SuspicionTracker suspicions,
+            boolean canBePutOff) {
+        this.pauseDetector = pauseDetector;
         this.self = self;
         this.prober = prober;
-        this.jury = jury;
+        this.suspicions = suspicions;
         this.canBePutOff = canBePutOff;
     }
 
     /** Before anything else is looked at, whatever comes first after a pause: a timer or what waited in the inbox. */
     Step begin(Time now, Effects out) {
         Step step = Step.at(now, out);
-        putOff(ownPause.awake(step.now()), step);
+        putOff(pauseDetector.awake(step.now()), step);
         return step;
     }
 
     /** A frame came in: if none did for long, that was a pause too. */
     void heard(Step step) {
-        putOff(ownPause.heard(step.now()), step);
+        putOff(pauseDetector.heard(step.now()), step);
     }
 
     private void putOff(long gap, Step step) {
         if (gap > 0 && self.hasJoined() && canBePutOff) {
             step.note(ProtocolEvent.OWN_PAUSE_NOTICED);
             prober.shift(gap, step.now());
-            jury.shift(gap, step.now());
+            suspicions.shift(gap, step.now());
         }
     }
 }

@@ -25,10 +25,10 @@ import org.jspecify.annotations.Nullable;
 final class GossipSender {
 
     /** Most bytes of news on the back of one frame: about what fits one packet. */
-    static final int NEWS_BYTES = 1400;
+    static final int PIGGYBACK_BYTES = 1400;
 
     /** Most rumors on the back of one frame. */
-    static final int NEWS_RUMORS = 32;
+    static final int PIGGYBACK_RUMORS = 32;
 
     /** Most peers that hear urgent news at once; where more are linked, these are chosen by chance and gossip does the rest. */
     static final int URGENT_FANOUT = 8;
@@ -37,7 +37,7 @@ final class GossipSender {
     static final int GOSSIP_BYTES = 16 * 1024;
 
     /** How often news is passed on at the least: few members lose proportionally more with a frame. */
-    static final int LEAST_TIMES = 8;
+    static final int MIN_TRANSMISSIONS = 8;
 
     /** While more news than this waits, as when thousands start, none is passed on more often than that. */
     static final int BURST = 1024;
@@ -49,23 +49,23 @@ final class GossipSender {
     private final Set<Refinement> refinements;
     private final MemberTable table;
     private final PeerSampler peers;
-    private final RumorQueue news;
+    private final RumorQueue queue;
     private final TreeSet<Origin> linked = new TreeSet<>();
     private final List<MemberRumor> urgent = new ArrayList<>();
     private final List<MemberRumor> eager = new ArrayList<>();
 
     /** Urgent news was passed on in this gossip interval already; what comes yet goes in its batch. */
-    private boolean passedOn;
+    private boolean forwarded;
 
-    private boolean speaking;
-    private boolean hushed;
+    private boolean started;
+    private boolean suppressed;
     private long nextGossip;
     private long sequence;
 
     /** How gossip is to go, or null: as set, for so many members. */
     private @Nullable Pace pace;
 
-    private @Nullable Pace asSet;
+    private @Nullable Pace configuredPace;
 
     /** Bytes of gossip since the last round, and what is owed from before. */
     private long spent;
@@ -80,12 +80,12 @@ final class GossipSender {
         this.refinements = refinements;
         this.table = table;
         this.peers = new PeerSampler(ownZone, random);
-        this.news = new RumorQueue(settings.maxMembers());
+        this.queue = new RumorQueue(settings.maxMembers());
     }
 
     /** Before this nothing is said. */
     void start(long now) {
-        speaking = true;
+        started = true;
         nextGossip = now + settings.gossipInterval().toNanos();
     }
 
@@ -97,11 +97,11 @@ final class GossipSender {
     /** How gossip goes as set, for so many members. */
     Pace setPace() {
         int fanout = Math.max(settings.gossipFanout(), rounds());
-        if (asSet == null || asSet.fanout() != fanout) {
+        if (configuredPace == null || configuredPace.fanout() != fanout) {
             Set<Pace.Reason> reasons = fanout > settings.gossipFanout() ? Set.of(Pace.Reason.SIZE) : Set.of();
-            asSet = new Pace(fanout, settings.gossipInterval(), GOSSIP_BYTES, 0, reasons);
+            configuredPace = new Pace(fanout, settings.gossipInterval(), GOSSIP_BYTES, 0, reasons);
         }
-        return asSet;
+        return configuredPace;
     }
 
     private Pace pace() {
@@ -158,7 +158,7 @@ final class GossipSender {
     }
 
     void send(Origin to, Lane lane, MembershipFrame frame, Step step) {
-        if (speaking && linked.contains(to)) {
+        if (started && linked.contains(to)) {
             step.emit(new Effect.Send(to, lane, frame));
         }
     }
@@ -170,18 +170,18 @@ final class GossipSender {
     }
 
     /** News for one frame to this peer; first what it has to hear about itself. */
-    List<MemberRumor> newsFor(Origin peer) {
-        return newsFor(peer, NEWS_RUMORS, NEWS_BYTES);
+    List<MemberRumor> rumorsFor(Origin peer) {
+        return rumorsFor(peer, PIGGYBACK_RUMORS, PIGGYBACK_BYTES);
     }
 
-    private List<MemberRumor> newsFor(Origin peer, int mostRumors, int mostBytes) {
+    private List<MemberRumor> rumorsFor(Origin peer, int maxRumors, int maxBytes) {
         List<MemberRumor> rumors = new ArrayList<>();
-        MemberRumor charge = refinements.contains(Refinement.BUDDY) ? chargeOf(peer) : null;
-        if (charge != null) {
-            rumors.add(charge);
+        MemberRumor accusation = refinements.contains(Refinement.BUDDY) ? accusationAgainst(peer) : null;
+        if (accusation != null) {
+            rumors.add(accusation);
         }
-        for (MemberRumor rumor : news.take(mostTimes(), mostRumors, mostBytes)) {
-            if (!rumor.equals(charge)) {
+        for (MemberRumor rumor : queue.take(maxTransmissions(), maxRumors, maxBytes)) {
+            if (!rumor.equals(accusation)) {
                 rumors.add(rumor);
             }
         }
@@ -190,21 +190,21 @@ final class GossipSender {
 
     /** Spreads by and by, or if it is a matter of deaths and departures at the end of the step. */
     void spread(MemberRumor rumor) {
-        if (hushed) {
+        if (suppressed) {
             return;
         }
         forgetAccusations(rumor);
-        if (isUrgent(rumor) && maySomebodyLackIt() && !passedOn) {
+        if (isUrgent(rumor) && needsForwarding() && !forwarded) {
             eager.add(rumor);
         } else {
-            news.add(rumor);
+            queue.add(rumor);
         }
     }
 
     /** In a small full mesh whoever began has told everybody already. */
-    private boolean maySomebodyLackIt() {
-        boolean toldAll = linked.size() <= URGENT_FANOUT && linked.size() >= table.presentCount() - 1;
-        return !toldAll && refinements.contains(Refinement.URGENCY);
+    private boolean needsForwarding() {
+        boolean reachedAll = linked.size() <= URGENT_FANOUT && linked.size() >= table.presentCount() - 1;
+        return !reachedAll && refinements.contains(Refinement.URGENCY);
     }
 
     /** A verdict in the same step has overtaken them. */
@@ -219,14 +219,14 @@ final class GossipSender {
     }
 
     /** Whether what could wait is not to be spread at all. */
-    void hush(boolean quiet) {
-        hushed = quiet;
+    void suppress(boolean quiet) {
+        suppressed = quiet;
     }
 
     /** Spreads at once to the linked peers, and then by and by. */
-    void spreadAtOnce(MemberRumor rumor) {
+    void spreadUrgently(MemberRumor rumor) {
         forgetAccusations(rumor);
-        news.add(rumor);
+        queue.add(rumor);
         if (!refinements.contains(Refinement.URGENCY)) {
             return;
         }
@@ -238,51 +238,52 @@ final class GossipSender {
     /** Ends a step: what became urgent in it goes out, in as few frames as it fits. */
     void flush(Step step) {
         if (!urgent.isEmpty()) {
-            tellUrgent(step);
+            sendUrgent(step);
         }
         if (!eager.isEmpty()) {
-            passOn(step);
+            forward(step);
         }
     }
 
-    private void tellUrgent(Step step) {
-        List<Origin> hearers = linked.size() <= URGENT_FANOUT ? List.copyOf(linked) : peers.draw(URGENT_FANOUT, null);
+    private void sendUrgent(Step step) {
+        List<Origin> recipients =
+                linked.size() <= URGENT_FANOUT ? List.copyOf(linked) : peers.draw(URGENT_FANOUT, null);
         for (List<MemberRumor> part : split(urgent)) {
-            hearers.forEach(peer -> gossip(peer, part, step));
+            recipients.forEach(peer -> gossip(peer, part, step));
         }
         urgent.clear();
     }
 
-    private void passOn(Step step) {
+    private void forward(Step step) {
         List<Origin> drawn = peers.draw(pace().fanout(), null);
         for (List<MemberRumor> part : split(eager)) {
             drawn.forEach(peer -> gossip(peer, part, step));
         }
         for (MemberRumor rumor : eager) {
-            if (drawn.size() < mostTimes()) {
-                news.add(rumor, drawn.size());
+            if (drawn.size() < maxTransmissions()) {
+                queue.add(rumor, drawn.size());
             }
         }
         eager.clear();
-        passedOn = true;
+        forwarded = true;
     }
 
     /** Puts to a peer what is held against it, if anything. */
-    void charge(Origin peer, Step step) {
-        MemberRumor charge = chargeOf(peer);
-        if (charge != null) {
-            send(peer, new MembershipFrame.Gossip(List.of(charge)), step);
+    void sendAccusation(Origin peer, Step step) {
+        MemberRumor accusation = accusationAgainst(peer);
+        if (accusation != null) {
+            send(peer, new MembershipFrame.Gossip(List.of(accusation)), step);
         }
     }
 
-    private @Nullable MemberRumor chargeOf(Origin peer) {
+    private @Nullable MemberRumor accusationAgainst(Origin peer) {
         MemberRecord record = table.peek(peer);
-        return record == null ? null : record.charge();
+        return record == null ? null : record.accusation();
     }
 
     /** Puts to a peer at once what is held against it, and news. */
-    void tell(Origin peer, Step step) {
-        List<MemberRumor> rumors = newsFor(peer);
+    void sendRumors(Origin peer, Step step) {
+        List<MemberRumor> rumors = rumorsFor(peer);
         if (!rumors.isEmpty()) {
             send(peer, new MembershipFrame.Gossip(rumors), step);
         }
@@ -290,18 +291,18 @@ final class GossipSender {
 
     /** Whether there is nothing to tell of. */
     boolean isIdle() {
-        return news.isEmpty() && urgent.isEmpty() && eager.isEmpty();
+        return queue.isEmpty() && urgent.isEmpty() && eager.isEmpty();
     }
 
     void tick(Step step) {
-        if (!speaking || step.now() - nextGossip < 0) {
+        if (!started || step.now() - nextGossip < 0) {
             return;
         }
-        passedOn = false;
+        forwarded = false;
         Pace now = pace();
-        if (!news.isEmpty()) {
+        if (!queue.isEmpty()) {
             for (Origin peer : peers.draw(now.fanout(), null)) {
-                List<MemberRumor> rumors = newsFor(peer, MembershipFrame.MAX_RUMORS - 1, now.batchBytes());
+                List<MemberRumor> rumors = rumorsFor(peer, MembershipFrame.MAX_RUMORS - 1, now.batchBytes());
                 if (!rumors.isEmpty()) {
                     gossip(peer, rumors, step);
                 }
@@ -321,8 +322,10 @@ final class GossipSender {
      * In a burst everybody spreads everything, at a cost of the square of the members: whom the epidemic then misses, about
      * one in e^8, is told by the comparison of tables when it is over.
      */
-    private int mostTimes() {
-        return news.size() > BURST ? LEAST_TIMES : Math.max(LEAST_TIMES, settings.retransmitMultiplier() * rounds());
+    private int maxTransmissions() {
+        return queue.size() > BURST
+                ? MIN_TRANSMISSIONS
+                : Math.max(MIN_TRANSMISSIONS, settings.retransmitMultiplier() * rounds());
     }
 
     /** ceil(log2(n + 1)). */

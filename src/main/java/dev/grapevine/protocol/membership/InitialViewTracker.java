@@ -12,7 +12,7 @@ final class InitialViewTracker {
     private static final long RETRY_NANOS = 1_000_000_000L;
 
     private final MemberTable table;
-    private final GossipSender speaker;
+    private final GossipSender sender;
     private final Map<Origin, Peer> peers = new TreeMap<>();
 
     private static final class Peer {
@@ -21,9 +21,9 @@ final class InitialViewTracker {
         private long nextQuery;
     }
 
-    InitialViewTracker(MemberTable table, GossipSender speaker) {
+    InitialViewTracker(MemberTable table, GossipSender sender) {
         this.table = table;
-        this.speaker = speaker;
+        this.sender = sender;
     }
 
     void linkUp(Origin origin, long now) {
@@ -38,7 +38,7 @@ final class InitialViewTracker {
 
     /** A matching digest gets no reply, whereas every release answers that of an empty view with its own. */
     void query(Origin origin, Step step) {
-        speaker.send(origin, new SyncDigest(0, 0, speaker.newsFor(origin)), step);
+        sender.send(origin, new SyncDigest(0, 0, sender.rumorsFor(origin)), step);
     }
 
     void received(Origin from, SyncDigest digest, long now) {

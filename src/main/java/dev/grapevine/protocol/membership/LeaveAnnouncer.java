@@ -11,18 +11,18 @@ import java.util.TreeSet;
 final class LeaveAnnouncer {
 
     private final MembershipSettings settings;
-    private final GossipSender speaker;
+    private final GossipSender sender;
     private final MembershipFrame.Leave announcement;
     private final TreeSet<Origin> unconfirmed;
     private final long until;
     private long nextReminder;
     private boolean ended;
 
-    LeaveAnnouncer(MemberRumor.Left left, MembershipSettings settings, GossipSender speaker, Step step) {
+    LeaveAnnouncer(MemberRumor.Left left, MembershipSettings settings, GossipSender sender, Step step) {
         this.settings = settings;
-        this.speaker = speaker;
+        this.sender = sender;
         this.announcement = new MembershipFrame.Leave(List.of(left));
-        this.unconfirmed = new TreeSet<>(speaker.linked());
+        this.unconfirmed = new TreeSet<>(sender.linked());
         this.until = step.now() + settings.leaveTimeout().toNanos();
         remind(step);
         endWhenConfirmed(step);
@@ -40,7 +40,7 @@ final class LeaveAnnouncer {
 
     /** A link that opened too late: its peer is told, and not waited for. */
     void linkUp(Origin peer, Step step) {
-        speaker.send(peer, announcement, step);
+        sender.send(peer, announcement, step);
     }
 
     /** Whether it is confirmed, or was waited for long enough. */
@@ -63,7 +63,7 @@ final class LeaveAnnouncer {
     private void remind(Step step) {
         nextReminder = step.now() + settings.gossipInterval().toNanos();
         for (Origin peer : unconfirmed) {
-            speaker.send(peer, announcement, step);
+            sender.send(peer, announcement, step);
         }
     }
 

@@ -15,29 +15,29 @@ final class LinkAdmissionPolicy {
 
     private final LocalMember self;
     private final MemberTable table;
-    private final GossipSender speaker;
+    private final GossipSender sender;
     private final ViewUpdater view;
-    private final RumorHandler mill;
+    private final RumorHandler rumorHandler;
 
     LinkAdmissionPolicy(
-            LocalMember self, MemberTable table, GossipSender speaker, ViewUpdater view, RumorHandler mill) {
+            LocalMember self, MemberTable table, GossipSender sender, ViewUpdater view, RumorHandler rumorHandler) {
         this.self = self;
         this.table = table;
-        this.speaker = speaker;
+        this.sender = sender;
         this.view = view;
-        this.mill = mill;
+        this.rumorHandler = rumorHandler;
     }
 
     /** Null if it may, or why not. */
     @Nullable DialFailure judge(Member peer) {
         Origin origin = peer.origin();
         if (origin.id().equals(self.origin.id())) {
-            return judgeNamesake(peer);
+            return judgeSameId(peer);
         }
         Member held = table.present().get(origin);
         boolean over = held == null
                 ? view.supersederOf(origin, peer) != null
-                : speaker.isLinked(origin) && peer.address().compareTo(held.address()) > 0;
+                : sender.isLinked(origin) && peer.address().compareTo(held.address()) > 0;
         return over ? DialFailure.SUPERSEDED : null;
     }
 
@@ -51,7 +51,7 @@ final class LinkAdmissionPolicy {
         Origin origin = peer.origin();
         if (refusal != null) {
             step.reject(RejectReason.SUPERSEDED, origin, "another life of this id or address is known: " + peer);
-        } else if (mill.takesAPlace(peer, origin, step)) {
+        } else if (rumorHandler.displacesLiveMember(peer, origin, step)) {
             step.reject(RejectReason.INVALID_RUMOR, origin, "a member with a working link has this address: " + peer);
         } else {
             return true;
@@ -60,7 +60,7 @@ final class LinkAdmissionPolicy {
         return false;
     }
 
-    private DialFailure judgeNamesake(Member peer) {
+    private DialFailure judgeSameId(Member peer) {
         Member own = self.member();
         int order = Long.compare(peer.origin().epoch(), own.origin().epoch());
         if (order == 0) {

@@ -18,15 +18,15 @@ final class LocalMember {
 
     final Origin origin;
     private final MemberTable table;
-    private final GossipSender speaker;
+    private final GossipSender sender;
     private final LocalHealth health;
     private final MemberRecord record;
     private boolean joined;
 
-    LocalMember(Member member, MemberTable table, GossipSender speaker, LocalHealth health) {
+    LocalMember(Member member, MemberTable table, GossipSender sender, LocalHealth health) {
         this.origin = member.origin();
         this.table = table;
-        this.speaker = speaker;
+        this.sender = sender;
         this.health = health;
         this.record = new MemberRecord(member.origin(), member, MemberStatus.ALIVE, 0);
         this.record.kept = true;
@@ -55,7 +55,7 @@ final class LocalMember {
         joined = true;
         table.add(record, step.now());
         step.emit(new Effect.MemberChanged(member(), MemberStatus.ALIVE));
-        speaker.spread(claim());
+        sender.spread(claim());
     }
 
     /** Other labels from now on: with a higher incarnation, so that they override whatever is told of this member. */
@@ -72,7 +72,7 @@ final class LocalMember {
         }
         table.update(record, record.status, relabelled, step.now());
         step.emit(new Effect.MemberChanged(relabelled, record.status));
-        speaker.spread(claim());
+        sender.spread(claim());
     }
 
     private MemberRumor.Alive claim() {
@@ -82,17 +82,17 @@ final class LocalMember {
     MemberRumor.Left leave(Step step) {
         MemberRumor.Left left = new MemberRumor.Left(origin, record.incarnation);
         table.update(record, MemberStatus.LEFT, record.member, step.now());
-        speaker.spread(left);
+        sender.spread(left);
         step.emit(new Effect.MemberChanged(member(), MemberStatus.LEFT));
         return left;
     }
 
     /** A claim about this very life: what is false is refuted at once (SWIM, section 4.2). */
-    void hear(MemberRumor claim, Origin from, Step step) {
+    void handle(MemberRumor claim, Origin from, Step step) {
         if (!isPresent()) {
             if (joined && claim instanceof MemberRumor.Left) {
                 // Whoever asks has it from others only, and waits for this member's own word.
-                speaker.send(
+                sender.send(
                         from,
                         new MembershipFrame.Leave(List.of(new MemberRumor.Left(origin, record.incarnation))),
                         step);
@@ -118,7 +118,7 @@ final class LocalMember {
     }
 
     /** A claim about another life of this id: an earlier one is over; a later one cannot be, while this one runs. */
-    void hearOfOtherLife(MemberRumor claim, Origin from, Step step) {
+    void handleOtherEpoch(MemberRumor claim, Origin from, Step step) {
         if (claim.subject().epoch() > origin.epoch()) {
             step.reject(RejectReason.INVALID_RUMOR, from, "claims a later life of this running member: " + claim);
         }
@@ -129,7 +129,7 @@ final class LocalMember {
         table.update(record, record.status, record.member, step.now());
         health.worse(1);
         step.note(ProtocolEvent.REFUTED);
-        speaker.spreadAtOnce(claim());
+        sender.spreadUrgently(claim());
     }
 
     /** See {@link LocalHealth}. */

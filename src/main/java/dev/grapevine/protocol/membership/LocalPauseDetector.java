@@ -57,7 +57,7 @@ final class LocalPauseDetector {
     }
 
     /** Whether nobody at all was heard since then. */
-    boolean heardNobodySince(long then) {
+    boolean receivedNothingSince(long then) {
         return then - lastHeard > 0;
     }
 

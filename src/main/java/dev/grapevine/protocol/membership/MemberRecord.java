@@ -29,7 +29,7 @@ final class MemberRecord {
     @Nullable Suspicion suspicion;
 
     /** Who declared it; not null while {@link MemberStatus#DEAD}. */
-    @Nullable Origin buriedBy;
+    @Nullable Origin declaredDeadBy;
 
     /** When it became a tombstone. */
     long setAt;
@@ -61,8 +61,8 @@ final class MemberRecord {
     private long returnedAt;
     private long condemned = NEVER;
     private @Nullable Origin condemnedBy;
-    private boolean verdictTold;
-    private long saidToHaveLeft = NEVER;
+    private boolean verdictGossiped;
+    private long reportedLeft = NEVER;
     private long refusedIn = NEVER;
 
     MemberRecord(Origin origin, @Nullable Member member, MemberStatus status, long incarnation) {
@@ -101,11 +101,11 @@ final class MemberRecord {
 
     /** Whether {@link #of} would make the same again. */
     boolean isPlain() {
-        return status == MemberStatus.ALIVE && incarnation == 0 && condemned == NEVER && !isExtraordinary();
+        return status == MemberStatus.ALIVE && incarnation == 0 && condemned == NEVER && !hasExtraState();
     }
 
-    private boolean isExtraordinary() {
-        return kept || met || saidToHaveLeft != NEVER || isLabelled();
+    private boolean hasExtraState() {
+        return kept || met || reportedLeft != NEVER || isLabelled();
     }
 
     private boolean isLabelled() {
@@ -128,7 +128,7 @@ final class MemberRecord {
     }
 
     /** Whether it has spoken through others since its address refused this member: then it is the way that is barred. */
-    boolean isBarred() {
+    boolean isPathBlocked() {
         return isRefusing() && incarnation > refusedIn;
     }
 
@@ -149,7 +149,7 @@ final class MemberRecord {
         }
         condemned = claimed;
         condemnedBy = accuser;
-        verdictTold = false;
+        verdictGossiped = false;
         return true;
     }
 
@@ -161,10 +161,10 @@ final class MemberRecord {
     }
 
     /** Whether {@link #verdict} is still to be passed on; from now on it is not. */
-    boolean tellVerdict() {
-        boolean untold = !verdictTold;
-        verdictTold = true;
-        return untold;
+    boolean markVerdictGossiped() {
+        boolean first = !verdictGossiped;
+        verdictGossiped = true;
+        return first;
     }
 
     boolean isCondemned() {
@@ -177,18 +177,18 @@ final class MemberRecord {
     }
 
     /** Others say that this incarnation left, which is not believed while a link to it works; whether that is news. */
-    boolean sayItLeft(long claimed) {
-        boolean news = claimed > saidToHaveLeft;
-        saidToHaveLeft = Math.max(saidToHaveLeft, claimed);
+    boolean reportLeft(long claimed) {
+        boolean news = claimed > reportedLeft;
+        reportedLeft = Math.max(reportedLeft, claimed);
         return news;
     }
 
-    boolean isSaidToHaveLeft() {
-        return isPresent() && saidToHaveLeft >= incarnation;
+    boolean isReportedLeft() {
+        return isPresent() && reportedLeft >= incarnation;
     }
 
     /** Which incarnation is dead, if it is: one that others have condemned has to be refuted too. */
-    long mortalIncarnation() {
+    long deadIncarnation() {
         return Math.max(incarnation, condemned);
     }
 
@@ -198,7 +198,7 @@ final class MemberRecord {
         if (status == MemberStatus.LEFT) {
             claims.add(new MemberRumor.Left(origin, incarnation));
         } else if (status == MemberStatus.DEAD) {
-            claims.add(new MemberRumor.Dead(origin, incarnation, buriedBy == null ? origin : buriedBy));
+            claims.add(new MemberRumor.Dead(origin, incarnation, declaredDeadBy == null ? origin : declaredDeadBy));
         } else if (member != null) {
             claims.add(new MemberRumor.Alive(member, incarnation, metadata));
             if (suspicion != null) {
@@ -212,12 +212,12 @@ final class MemberRecord {
     }
 
     /** What the member itself has to hear so that it can refute (Lifeguard's buddy system, section IV-C), or null. */
-    @Nullable MemberRumor charge() {
+    @Nullable MemberRumor accusation() {
         if (status == MemberStatus.LEFT) {
             return leftItself ? null : new MemberRumor.Left(origin, incarnation);
         }
-        if (isSaidToHaveLeft()) {
-            return new MemberRumor.Left(origin, saidToHaveLeft);
+        if (isReportedLeft()) {
+            return new MemberRumor.Left(origin, reportedLeft);
         }
         MemberRumor.Dead verdict = verdict();
         if (verdict != null) {

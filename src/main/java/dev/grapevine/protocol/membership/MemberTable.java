@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class MemberTable {
 
     /** Room for tombstones of lives that were never in the view here, however small the table. */
-    private static final int LEAST_HEARSAY = 16;
+    private static final int MIN_UNSEEN_TOMBSTONES = 16;
 
     /** So many unsettled records are nothing out of the ordinary. */
     private static final int FEW = 64;
@@ -42,7 +42,7 @@ final class MemberTable {
     private int presentCount;
 
     /** Tombstones of lives that were never in the view here. */
-    private int hearsayCount;
+    private int unseenTombstones;
 
     MemberTable(int capacity) {
         this.capacity = capacity;
@@ -50,31 +50,31 @@ final class MemberTable {
 
     /** The record of an origin, to read or to change through {@link #update}; not to be kept beyond the step. */
     @Nullable MemberRecord get(Origin origin) {
-        int place = roster.find(origin);
-        return place < 0 ? null : recordAt(place);
+        int index = roster.find(origin);
+        return index < 0 ? null : recordAt(index);
     }
 
     /** What is held of an origin, to look at only. */
     @Nullable MemberRecord peek(Origin origin) {
-        int place = roster.find(origin);
-        return place < 0 ? null : roster.copyAt(place);
+        int index = roster.find(origin);
+        return index < 0 ? null : roster.copyAt(index);
     }
 
     /** Whether a claim is no news, found out without making a record of whoever has none. */
-    boolean holdsAsMuchAs(MemberRumor.Alive claim) {
-        int place = roster.find(claim.subject());
-        if (place < 0) {
+    boolean isKnown(MemberRumor.Alive claim) {
+        int index = roster.find(claim.subject());
+        if (index < 0) {
             return false;
         }
-        MemberRecord record = roster.recordAt(place);
+        MemberRecord record = roster.recordAt(index);
         return record == null
                 ? !RumorPrecedence.overrides(claim, MemberStatus.ALIVE, 0)
                 : !RumorPrecedence.overrides(claim, record.status, record.incarnation);
     }
 
     boolean isPresent(Origin origin) {
-        int place = roster.find(origin);
-        return place >= 0 && roster.presentAt(place) != null;
+        int index = roster.find(origin);
+        return index >= 0 && roster.presentAt(index) != null;
     }
 
     /** The members in the view by origin, as they are at any time; unmodifiable. */
@@ -104,9 +104,9 @@ final class MemberTable {
 
     /** The life that is present of the id of an origin. */
     @Nullable MemberRecord presentOf(Origin origin) {
-        for (int place = lastOf(origin); place >= 0 && isOfSameId(place, origin); place--) {
-            if (roster.presentAt(place) != null) {
-                return recordAt(place);
+        for (int index = lastOf(origin); index >= 0 && isOfSameId(index, origin); index--) {
+            if (roster.presentAt(index) != null) {
+                return recordAt(index);
             }
         }
         return null;
@@ -119,13 +119,13 @@ final class MemberTable {
     }
 
     /** A life of the same id that began later, and is present or was met here before it ended. */
-    @Nullable MemberRecord laterLife(Origin origin) {
-        for (int place = lastOf(origin); place >= 0; place--) {
-            Origin other = roster.origin(place);
-            if (!isOfSameId(place, origin) || other.epoch() <= origin.epoch()) {
+    @Nullable MemberRecord laterEpoch(Origin origin) {
+        for (int index = lastOf(origin); index >= 0; index--) {
+            Origin other = roster.origin(index);
+            if (!isOfSameId(index, origin) || other.epoch() <= origin.epoch()) {
                 return null;
             }
-            MemberRecord record = roster.copyAt(place);
+            MemberRecord record = roster.copyAt(index);
             if (record.isPresent() || record.met) {
                 return record;
             }
@@ -135,7 +135,7 @@ final class MemberTable {
 
     /** Adds a record whose origin is not known; false if there is no room for it. */
     boolean add(MemberRecord record, long now) {
-        if (record.member == null && hearsayCount >= Math.max(LEAST_HEARSAY, capacity / 8)) {
+        if (record.member == null && unseenTombstones >= Math.max(MIN_UNSEEN_TOMBSTONES, capacity / 8)) {
             return false;
         }
         if (roster.size() >= capacity && !(record.isPresent() && dropOldestTombstone())) {
@@ -160,9 +160,9 @@ final class MemberTable {
     void settle() {
         for (MemberRecord record : unsettled) {
             Member member = record.member;
-            int place = member != null && record.isPlain() ? roster.find(record.origin) : -1;
-            if (place >= 0 && member != null && roster.recordAt(place) == record) {
-                roster.fold(place, member);
+            int index = member != null && record.isPlain() ? roster.find(record.origin) : -1;
+            if (index >= 0 && member != null && roster.recordAt(index) == record) {
+                roster.fold(index, member);
             }
         }
         if (unsettled.size() <= FEW) {
@@ -185,9 +185,9 @@ final class MemberTable {
     /** Present members in the order of their origins, to look at only. */
     List<MemberRecord> presentRecords() {
         List<MemberRecord> records = new ArrayList<>(presentCount);
-        for (int place = 0; place < roster.size(); place++) {
-            if (roster.presentAt(place) != null) {
-                records.add(roster.copyAt(place));
+        for (int index = 0; index < roster.size(); index++) {
+            if (roster.presentAt(index) != null) {
+                records.add(roster.copyAt(index));
             }
         }
         return records;
@@ -200,9 +200,9 @@ final class MemberTable {
     }
 
     void forEachPresent(HashVisitor visitor) {
-        for (int place = 0; place < roster.size(); place++) {
-            if (roster.presentAt(place) != null) {
-                visitor.visit(roster.origin(place), roster.hashAt(place));
+        for (int index = 0; index < roster.size(); index++) {
+            if (roster.presentAt(index) != null) {
+                visitor.visit(roster.origin(index), roster.hashAt(index));
             }
         }
     }
@@ -212,9 +212,9 @@ final class MemberTable {
      * the view here: who passed on what it was only told would keep a tombstone alive beyond its retention, from member
      * to member for ever.
      */
-    List<MemberRecord> latestTombstones(int most) {
+    List<MemberRecord> latestTombstones(int max) {
         List<MemberRecord> found = new ArrayList<>();
-        for (MemberRecord tomb = tombstones.latest(); tomb != null && found.size() < most; tomb = tomb.older) {
+        for (MemberRecord tomb = tombstones.latest(); tomb != null && found.size() < max; tomb = tomb.older) {
             int last = lastOf(tomb.origin);
             if (tomb.member != null && roster.origin(last).equals(tomb.origin)) {
                 found.add(tomb);
@@ -225,23 +225,23 @@ final class MemberTable {
 
     /** Where the last life of an origin's id stands, or whoever is the last before it. */
     private int lastOf(Origin origin) {
-        int place = roster.find(origin);
-        int last = place >= 0 ? place : -place - 2;
+        int index = roster.find(origin);
+        int last = index >= 0 ? index : -index - 2;
         while (last + 1 < roster.size() && isOfSameId(last + 1, origin)) {
             last++;
         }
         return last;
     }
 
-    private boolean isOfSameId(int place, Origin origin) {
-        return roster.origin(place).id().equals(origin.id());
+    private boolean isOfSameId(int index, Origin origin) {
+        return roster.origin(index).id().equals(origin.id());
     }
 
-    private MemberRecord recordAt(int place) {
-        MemberRecord record = roster.recordAt(place);
+    private MemberRecord recordAt(int index) {
+        MemberRecord record = roster.recordAt(index);
         if (record == null) {
-            record = roster.copyAt(place);
-            roster.unfold(place, record);
+            record = roster.copyAt(index);
+            roster.unfold(index, record);
             unsettled.add(record);
         }
         return record;
@@ -261,7 +261,7 @@ final class MemberTable {
         Member member = record.member;
         if (!record.isPresent() || member == null) {
             tombstones.add(record, now);
-            hearsayCount += member == null ? 1 : 0;
+            unseenTombstones += member == null ? 1 : 0;
             return;
         }
         presentCount++;
@@ -277,7 +277,7 @@ final class MemberTable {
         Member member = record.member;
         if (!record.isPresent() || member == null) {
             tombstones.remove(record);
-            hearsayCount -= member == null ? 1 : 0;
+            unseenTombstones -= member == null ? 1 : 0;
             return;
         }
         presentCount--;

@@ -68,9 +68,9 @@ public record MembershipSettings(
         atLeast(1, maxMembers, "maxMembers");
     }
 
-    private static void atLeast(long least, long value, String name) {
-        if (value < least) {
-            throw new IllegalArgumentException(name + " is at least " + least + ", not " + value);
+    private static void atLeast(long min, long value, String name) {
+        if (value < min) {
+            throw new IllegalArgumentException(name + " is at least " + min + ", not " + value);
         }
     }
 

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class MetadataSync {
 
     /** Most requests under way; other wishes wait until one is answered or overdue. */
-    static final int MAX_UNDER_WAY = 64;
+    static final int MAX_IN_FLIGHT = 64;
 
     /** Most requests under way at one peer. */
     static final int MAX_AT_PEER = 16;
@@ -34,9 +34,9 @@ final class MetadataSync {
     /** As many are asked in turn before the wait grows. */
     private static final int TURNS = 3;
 
-    private static final class Wish {
+    private static final class Fetch {
         final MetadataDigest digest;
-        Origin teller;
+        Origin source;
         int tries;
         long nextTry;
         long overdueAt;
@@ -47,9 +47,9 @@ final class MetadataSync {
         /** Who was asked last. */
         @Nullable Origin before;
 
-        Wish(MetadataDigest digest, Origin teller, long now) {
+        Fetch(MetadataDigest digest, Origin source, long now) {
             this.digest = digest;
-            this.teller = teller;
+            this.source = source;
             this.nextTry = now;
         }
 
@@ -60,28 +60,28 @@ final class MetadataSync {
 
     private final MembershipSettings settings;
     private final MemberTable table;
-    private final GossipSender speaker;
+    private final GossipSender sender;
     private final ViewUpdater view;
     private final RandomGenerator random;
-    private final TreeMap<Origin, Wish> wishes = new TreeMap<>();
+    private final TreeMap<Origin, Fetch> fetches = new TreeMap<>();
 
     /** What linked peers said in their handshakes, until the first claim about them shows whether it still holds. */
     private final TreeMap<Origin, Map<String, String>> introduced = new TreeMap<>();
 
-    private final TreeMap<Origin, Integer> underWayAt = new TreeMap<>();
+    private final TreeMap<Origin, Integer> inFlightByPeer = new TreeMap<>();
     private final TreeMap<Origin, Integer> servedTo = new TreeMap<>();
-    private int underWay;
-    private long serveAnew;
+    private int inFlight;
+    private long nextQuotaReset;
 
     MetadataSync(
             MembershipSettings settings,
             MemberTable table,
-            GossipSender speaker,
+            GossipSender sender,
             ViewUpdater view,
             RandomGenerator random) {
         this.settings = settings;
         this.table = table;
-        this.speaker = speaker;
+        this.sender = sender;
         this.view = view;
         this.random = random;
     }
@@ -98,16 +98,16 @@ final class MetadataSync {
             forget(subject);
             return;
         }
-        Wish wish = wishes.get(subject);
-        if (wish == null || !wish.digest.equals(record.metadata)) {
+        Fetch fetch = fetches.get(subject);
+        if (fetch == null || !fetch.digest.equals(record.metadata)) {
             forget(subject);
-            wish = new Wish(record.metadata, from, step.now());
-            wishes.put(subject, wish);
+            fetch = new Fetch(record.metadata, from, step.now());
+            fetches.put(subject, fetch);
         } else {
-            wish.teller = from;
+            fetch.source = from;
         }
-        if (wish.isDue(step.now())) {
-            ask(subject, wish, step);
+        if (fetch.isDue(step.now())) {
+            ask(subject, fetch, step);
         }
     }
 
@@ -137,7 +137,7 @@ final class MetadataSync {
                 && record.metadata.version() >= request.version()
                 && record.claims().get(0) instanceof MemberRumor.Alive claim) {
             Map<String, String> labels = record.member == null ? Map.of() : record.member.metadata();
-            speaker.send(from, Lane.BULK, new MembershipFrame.Metadata(claim, labels), step);
+            sender.send(from, Lane.BULK, new MembershipFrame.Metadata(claim, labels), step);
         }
     }
 
@@ -147,9 +147,9 @@ final class MetadataSync {
             step.reject(RejectReason.INVALID_METADATA, from, "labels that are not those of " + answer.claim());
             return;
         }
-        Wish wish = wishes.get(answer.claim().subject());
-        if (wish != null && from.equals(wish.asked)) {
-            release(wish);
+        Fetch fetch = fetches.get(answer.claim().subject());
+        if (fetch != null && from.equals(fetch.asked)) {
+            release(fetch);
         }
         take(answer.claim().subject(), answer.metadata(), step);
         askDue(step);
@@ -158,22 +158,22 @@ final class MetadataSync {
     void linkDown(Origin peer) {
         servedTo.remove(peer);
         introduced.remove(peer);
-        for (Wish wish : wishes.values()) {
-            if (peer.equals(wish.asked)) {
-                release(wish);
+        for (Fetch fetch : fetches.values()) {
+            if (peer.equals(fetch.asked)) {
+                release(fetch);
             }
         }
     }
 
     /** Whether no labels are waited for, and none were given since peers were last served anew. */
     boolean isIdle() {
-        return wishes.isEmpty() && servedTo.isEmpty();
+        return fetches.isEmpty() && servedTo.isEmpty();
     }
 
     void tick(Step step) {
-        if (step.now() - serveAnew >= 0) {
+        if (step.now() - nextQuotaReset >= 0) {
             servedTo.clear();
-            serveAnew = step.now() + settings.gossipInterval().toNanos();
+            nextQuotaReset = step.now() + settings.gossipInterval().toNanos();
         }
         releaseOverdue(step.now());
         askDue(step);
@@ -182,9 +182,9 @@ final class MetadataSync {
 
     /** In turn as long as requests may be under way. */
     private void askDue(Step step) {
-        for (Map.Entry<Origin, Wish> entry : wishes.entrySet()) {
-            Wish wish = entry.getValue();
-            if (wish.isDue(step.now()) && !ask(entry.getKey(), wish, step)) {
+        for (Map.Entry<Origin, Fetch> entry : fetches.entrySet()) {
+            Fetch fetch = entry.getValue();
+            if (fetch.isDue(step.now()) && !ask(entry.getKey(), fetch, step)) {
                 return;
             }
         }
@@ -192,35 +192,35 @@ final class MetadataSync {
 
     /** Wishes for members that are gone, and requests whose answer is overdue, do not keep others waiting. */
     private void releaseOverdue(long now) {
-        for (Iterator<Map.Entry<Origin, Wish>> all = wishes.entrySet().iterator(); all.hasNext(); ) {
-            Map.Entry<Origin, Wish> entry = all.next();
-            Wish wish = entry.getValue();
+        for (Iterator<Map.Entry<Origin, Fetch>> all = fetches.entrySet().iterator(); all.hasNext(); ) {
+            Map.Entry<Origin, Fetch> entry = all.next();
+            Fetch fetch = entry.getValue();
             if (!table.isPresent(entry.getKey())) {
-                release(wish);
+                release(fetch);
                 all.remove();
-            } else if (wish.asked != null && now - wish.overdueAt >= 0) {
-                release(wish);
+            } else if (fetch.asked != null && now - fetch.overdueAt >= 0) {
+                release(fetch);
             }
         }
     }
 
     /** False if as many requests as may be are under way. */
-    private boolean ask(Origin subject, Wish wish, Step step) {
-        if (underWay >= MAX_UNDER_WAY) {
+    private boolean ask(Origin subject, Fetch fetch, Step step) {
+        if (inFlight >= MAX_IN_FLIGHT) {
             return false;
         }
-        Origin peer = whomToAsk(subject, wish);
+        Origin peer = selectPeer(subject, fetch);
         if (peer == null) {
             return true;
         }
-        wish.asked = peer;
-        wish.before = peer;
-        underWay++;
-        underWayAt.merge(peer, 1, Integer::sum);
-        wish.overdueAt = step.now() + settings.probeTimeout().toNanos();
-        wish.nextTry = step.now() + patience(wish.tries++ / TURNS);
-        MembershipFrame request = new MembershipFrame.MetadataRequest(subject, wish.digest.version());
-        speaker.send(peer, request, step);
+        fetch.asked = peer;
+        fetch.before = peer;
+        inFlight++;
+        inFlightByPeer.merge(peer, 1, Integer::sum);
+        fetch.overdueAt = step.now() + settings.probeTimeout().toNanos();
+        fetch.nextTry = step.now() + backoff(fetch.tries++ / TURNS);
+        MembershipFrame request = new MembershipFrame.MetadataRequest(subject, fetch.digest.version());
+        sender.send(peer, request, step);
         return true;
     }
 
@@ -228,40 +228,40 @@ final class MetadataSync {
      * In turns: the member itself, whoever told last, anybody. Who has no room or is not linked gives way to the next, and
      * so does whoever was asked last, as long as there is another.
      */
-    private @Nullable Origin whomToAsk(Origin subject, Wish wish) {
-        List<Origin> turns = new ArrayList<>(List.of(subject, wish.teller));
-        turns.addAll(speaker.peers().draw(1, null));
-        Collections.rotate(turns, -wish.tries % turns.size());
-        Origin before = wish.before;
+    private @Nullable Origin selectPeer(Origin subject, Fetch fetch) {
+        List<Origin> turns = new ArrayList<>(List.of(subject, fetch.source));
+        turns.addAll(sender.peers().draw(1, null));
+        Collections.rotate(turns, -fetch.tries % turns.size());
+        Origin before = fetch.before;
         if (before != null && turns.removeIf(before::equals)) {
             turns.add(before);
         }
         return turns.stream()
-                .filter(speaker::isLinked)
-                .filter(peer -> underWayAt.getOrDefault(peer, 0) < MAX_AT_PEER)
+                .filter(sender::isLinked)
+                .filter(peer -> inFlightByPeer.getOrDefault(peer, 0) < MAX_AT_PEER)
                 .findFirst()
                 .orElse(null);
     }
 
     /** Doubled each time that all had their turn, up to the interval of table syncs, and jittered by half. */
-    private long patience(int rounds) {
+    private long backoff(int rounds) {
         long longest = settings.syncInterval().toNanos();
         long wait = Math.min(longest, settings.probeTimeout().toNanos() << Math.min(rounds, 20));
         return wait / 2 + random.nextLong(wait / 2 + 1);
     }
 
     private void forget(Origin subject) {
-        Wish wish = wishes.remove(subject);
-        if (wish != null) {
-            release(wish);
+        Fetch fetch = fetches.remove(subject);
+        if (fetch != null) {
+            release(fetch);
         }
     }
 
-    private void release(Wish wish) {
-        if (wish.asked != null) {
-            underWay--;
-            underWayAt.computeIfPresent(wish.asked, (peer, count) -> count > 1 ? count - 1 : null);
-            wish.asked = null;
+    private void release(Fetch fetch) {
+        if (fetch.asked != null) {
+            inFlight--;
+            inFlightByPeer.computeIfPresent(fetch.asked, (peer, count) -> count > 1 ? count - 1 : null);
+            fetch.asked = null;
         }
     }
 }

@@ -177,8 +177,8 @@ final class PeerSampler {
             int free = 0;
             for (Range range : ranges) {
                 free += range.to - range.from;
-                for (int place : closed) {
-                    free -= range.from <= place && place < range.to ? 1 : 0;
+                for (int index : closed) {
+                    free -= range.from <= index && index < range.to ? 1 : 0;
                 }
             }
             return free;
@@ -198,22 +198,22 @@ final class PeerSampler {
         }
 
         private void take(int unshifted, Range range) {
-            int place = unshifted;
-            for (int taboo : closed) {
-                if (range.from <= taboo && taboo <= place) {
-                    place++;
+            int index = unshifted;
+            for (int excluded : closed) {
+                if (range.from <= excluded && excluded <= index) {
+                    index++;
                 }
             }
-            taken.add(sorted.get(place).origin);
-            close(place);
+            taken.add(sorted.get(index).origin);
+            close(index);
         }
 
-        private void close(int place) {
+        private void close(int index) {
             int at = 0;
-            while (at < closed.size() && closed.get(at) < place) {
+            while (at < closed.size() && closed.get(at) < index) {
                 at++;
             }
-            closed.add(at, place);
+            closed.add(at, index);
         }
     }
 }

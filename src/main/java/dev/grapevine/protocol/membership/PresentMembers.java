@@ -29,8 +29,8 @@ final class PresentMembers extends AbstractMap<Origin, Member> {
 
     @Override
     public @Nullable Member get(@Nullable Object key) {
-        int place = key instanceof Origin origin ? roster.find(origin) : -1;
-        return place < 0 ? null : roster.presentAt(place);
+        int index = key instanceof Origin origin ? roster.find(origin) : -1;
+        return index < 0 ? null : roster.presentAt(index);
     }
 
     @Override
@@ -55,23 +55,23 @@ final class PresentMembers extends AbstractMap<Origin, Member> {
 
     private final class Members implements Iterator<Entry<Origin, Member>> {
 
-        private int place;
+        private int index;
 
         @Override
         public boolean hasNext() {
-            while (place < roster.size() && roster.presentAt(place) == null) {
-                place++;
+            while (index < roster.size() && roster.presentAt(index) == null) {
+                index++;
             }
-            return place < roster.size();
+            return index < roster.size();
         }
 
         @Override
         public Entry<Origin, Member> next() {
-            Member member = hasNext() ? roster.presentAt(place) : null;
+            Member member = hasNext() ? roster.presentAt(index) : null;
             if (member == null) {
                 throw new NoSuchElementException();
             }
-            place++;
+            index++;
             return Map.entry(member.origin(), member);
         }
     }

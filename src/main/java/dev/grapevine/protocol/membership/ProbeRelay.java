@@ -38,30 +38,30 @@ final class ProbeRelay {
     private final MembershipSettings settings;
     private final MemberTable table;
     private final boolean nacks;
-    private final GossipSender speaker;
-    private final TreeMap<Long, Relay> underWay = new TreeMap<>();
+    private final GossipSender sender;
+    private final TreeMap<Long, Relay> inFlight = new TreeMap<>();
 
-    ProbeRelay(MembershipSettings settings, Set<Refinement> refinements, MemberTable table, GossipSender speaker) {
+    ProbeRelay(MembershipSettings settings, Set<Refinement> refinements, MemberTable table, GossipSender sender) {
         this.settings = settings;
         this.nacks = refinements.contains(Refinement.LOCAL_HEALTH);
         this.table = table;
-        this.speaker = speaker;
+        this.sender = sender;
     }
 
     void onRequest(Origin from, MembershipFrame.PingRequest request, Step step) {
         Origin target = request.target();
         MemberRecord record = table.peek(target);
         Member member = record == null || !record.isPresent() ? null : record.member;
-        if (underWay.size() >= MAX || (!speaker.isLinked(target) && member == null)) {
+        if (inFlight.size() >= MAX || (!sender.isLinked(target) && member == null)) {
             nack(from, request.sequence(), step);
             return;
         }
         Relay relay = new Relay(from, request);
         relay.nackAt = step.now() + settings.probeTimeout().toNanos() * 8 / 10;
         relay.endsAt = step.now() + settings.probeInterval().toNanos();
-        long sequence = speaker.nextSequence();
-        underWay.put(sequence, relay);
-        if (speaker.isLinked(target)) {
+        long sequence = sender.nextSequence();
+        inFlight.put(sequence, relay);
+        if (sender.isLinked(target)) {
             ping(sequence, relay, step);
         } else if (member != null) {
             step.emit(new Effect.LinkWanted(member));
@@ -70,7 +70,7 @@ final class ProbeRelay {
 
     /** Pings that waited for this link can be sent, as far as they are still of use. */
     void linkUp(Origin peer, Step step) {
-        for (Map.Entry<Long, Relay> entry : underWay.entrySet()) {
+        for (Map.Entry<Long, Relay> entry : inFlight.entrySet()) {
             if (entry.getValue().target.equals(peer) && !entry.getValue().pinged) {
                 ping(entry.getKey(), entry.getValue(), step);
             }
@@ -80,40 +80,40 @@ final class ProbeRelay {
     private void ping(long sequence, Relay relay, Step step) {
         relay.pinged = true;
         Origin target = relay.target;
-        speaker.send(target, new MembershipFrame.Ping(sequence, target, speaker.newsFor(target)), step);
+        sender.send(target, new MembershipFrame.Ping(sequence, target, sender.rumorsFor(target)), step);
     }
 
     /** Whether the ack was for one of these pings. */
     boolean onAck(Origin from, MembershipFrame.Ack ack, Step step) {
-        Relay relay = underWay.get(ack.sequence());
+        Relay relay = inFlight.get(ack.sequence());
         if (relay == null || !relay.target.equals(from)) {
             return false;
         }
-        underWay.remove(ack.sequence());
-        speaker.send(relay.requester, new MembershipFrame.Ack(relay.sequence, speaker.newsFor(relay.requester)), step);
+        inFlight.remove(ack.sequence());
+        sender.send(relay.requester, new MembershipFrame.Ack(relay.sequence, sender.rumorsFor(relay.requester)), step);
         return true;
     }
 
     boolean isIdle() {
-        return underWay.isEmpty();
+        return inFlight.isEmpty();
     }
 
     void tick(Step step) {
-        for (Map.Entry<Long, Relay> entry : new ArrayList<>(underWay.entrySet())) {
+        for (Map.Entry<Long, Relay> entry : new ArrayList<>(inFlight.entrySet())) {
             Relay relay = entry.getValue();
             if (!relay.nacked && step.now() - relay.nackAt >= 0) {
                 relay.nacked = true;
                 nack(relay.requester, relay.sequence, step);
             }
             if (step.now() - relay.endsAt >= 0) {
-                underWay.remove(entry.getKey());
+                inFlight.remove(entry.getKey());
             }
         }
     }
 
     private void nack(Origin requester, long sequence, Step step) {
         if (nacks) {
-            speaker.send(requester, new MembershipFrame.Nack(sequence, speaker.newsFor(requester)), step);
+            sender.send(requester, new MembershipFrame.Nack(sequence, sender.rumorsFor(requester)), step);
         }
     }
 }

@@ -30,9 +30,9 @@ final class ProbeRing {
         if (gone.remove(member)) {
             return; // its place is still there
         }
-        int place = random.nextInt(ring.size() + 1);
-        ring.add(place, member);
-        if (place < next) {
+        int index = random.nextInt(ring.size() + 1);
+        ring.add(index, member);
+        if (index < next) {
             next++;
         }
     }

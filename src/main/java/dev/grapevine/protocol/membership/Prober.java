@@ -40,10 +40,10 @@ final class Prober {
     private final MembershipSettings settings;
     private final Set<Refinement> refinements;
     private final MemberTable table;
-    private final GossipSender speaker;
+    private final GossipSender sender;
     private final RandomGenerator random;
     private final LocalHealth health;
-    private final LocalPauseDetector ownPause;
+    private final LocalPauseDetector pauseDetector;
     private final ProbeRing ring;
 
     /** Whom this member is linked to: whom it watches while there are too many for a full mesh. */
@@ -53,7 +53,7 @@ final class Prober {
     private boolean onlyNeighbours;
 
     /** By sequence, which is the order in which they began. */
-    private final TreeMap<Long, Probe> underWay = new TreeMap<>();
+    private final TreeMap<Long, Probe> inFlight = new TreeMap<>();
 
     private final TreeMap<Origin, Long> sequenceOf = new TreeMap<>();
     private final TreeMap<Origin, Long> soon = new TreeMap<>();
@@ -65,16 +65,16 @@ final class Prober {
             MembershipSettings settings,
             Set<Refinement> refinements,
             MemberTable table,
-            GossipSender speaker,
+            GossipSender sender,
             LocalHealth health,
-            LocalPauseDetector ownPause,
+            LocalPauseDetector pauseDetector,
             RandomGenerator random) {
         this.settings = settings;
         this.refinements = refinements;
         this.table = table;
-        this.speaker = speaker;
+        this.sender = sender;
         this.health = health;
-        this.ownPause = ownPause;
+        this.pauseDetector = pauseDetector;
         this.random = random;
         this.ring = new ProbeRing(random);
         this.neighbours = new ProbeRing(random);
@@ -87,7 +87,7 @@ final class Prober {
 
     void stop() {
         started = false;
-        underWay.clear();
+        inFlight.clear();
         sequenceOf.clear();
         soon.clear();
     }
@@ -115,7 +115,7 @@ final class Prober {
     /** The last link is lost: no answer is late that could still come, so no probe takes longer than a healthy member's. */
     void alone(long now) {
         long atMost = now + settings.probeInterval().toNanos();
-        for (Probe probe : underWay.values()) {
+        for (Probe probe : inFlight.values()) {
             probe.failsAt = Math.min(probe.failsAt, atMost);
         }
     }
@@ -147,7 +147,7 @@ final class Prober {
     /** Probes a member whose link was lost: it cannot answer directly, so others are asked at once. */
     void linkLost(Origin member, Step step) {
         Long sequence = sequenceOf.get(member);
-        Probe probe = sequence == null ? null : underWay.get(sequence);
+        Probe probe = sequence == null ? null : inFlight.get(sequence);
         if (sequence == null || probe == null) {
             begin(member, step);
         } else if (!probe.indirect) {
@@ -165,10 +165,10 @@ final class Prober {
             return Long.MAX_VALUE;
         }
         long wait = nextPeriod - now;
-        if (!underWay.isEmpty()) {
+        if (!inFlight.isEmpty()) {
             wait = Math.min(wait, tickedAt + settings.probeInterval().toNanos() / 4 - now);
         }
-        for (Probe probe : underWay.values()) {
+        for (Probe probe : inFlight.values()) {
             wait = Math.min(wait, probe.indirect ? 0 : probe.directUntil - now);
         }
         for (long due : soon.values()) {
@@ -184,14 +184,14 @@ final class Prober {
         }
         tickedAt = step.now();
         List<Origin> failed = new ArrayList<>();
-        for (Map.Entry<Long, Probe> entry : new ArrayList<>(underWay.entrySet())) {
+        for (Map.Entry<Long, Probe> entry : new ArrayList<>(inFlight.entrySet())) {
             Probe probe = entry.getValue();
             if (step.now() - probe.failsAt >= 0) {
                 end(probe.target);
                 step.note(ProtocolEvent.PROBE_FAILED);
                 health.worse(1 + probe.silentRelays.size());
-                if (wasDeaf(probe)) {
-                    ownPause.deaf(probe.askedAt);
+                if (isInconclusive(probe)) {
+                    pauseDetector.deaf(probe.askedAt);
                 } else {
                     failed.add(probe.target);
                 }
@@ -209,7 +209,7 @@ final class Prober {
     }
 
     void onAck(Origin from, MembershipFrame.Ack ack, Step step) {
-        Probe probe = underWay.get(ack.sequence());
+        Probe probe = inFlight.get(ack.sequence());
         if (probe == null) {
             return; // late: the probe has ended
         }
@@ -230,7 +230,7 @@ final class Prober {
     }
 
     void onNack(Origin from, MembershipFrame.Nack nack) {
-        Probe probe = underWay.get(nack.sequence());
+        Probe probe = inFlight.get(nack.sequence());
         if (probe != null) {
             probe.silentRelays.remove(from);
         }
@@ -242,7 +242,7 @@ final class Prober {
      */
     void shift(long gap, long now) {
         long atLeast = now + settings.probeTimeout().toNanos();
-        for (Probe probe : underWay.values()) {
+        for (Probe probe : inFlight.values()) {
             probe.isShifted = true;
             probe.started = Math.min(probe.started + gap, now); // it may have begun in the pause
             probe.directUntil = Math.max(probe.directUntil + gap, atLeast);
@@ -254,11 +254,11 @@ final class Prober {
      * Whether a probe that failed says nothing about its target, since none of those who were asked to help answered
      * either, nor was anybody else heard. A link that is lost is evidence all the same.
      */
-    private boolean wasDeaf(Probe probe) {
+    private boolean isInconclusive(Probe probe) {
         return refinements.contains(Refinement.OWN_PAUSE)
-                && speaker.isLinked(probe.target)
+                && sender.isLinked(probe.target)
                 && !probe.relays.isEmpty()
-                && ownPause.heardNobodySince(probe.askedAt);
+                && pauseDetector.receivedNothingSince(probe.askedAt);
     }
 
     /**
@@ -297,15 +297,15 @@ final class Prober {
         if (!started || !table.isPresent(target) || sequenceOf.containsKey(target)) {
             return;
         }
-        long sequence = speaker.nextSequence();
+        long sequence = sender.nextSequence();
         Probe probe = new Probe(target, step.now());
         probe.directUntil = step.now() + health.scale(settings.probeTimeout().toNanos());
         probe.failsAt = step.now() + health.scale(settings.probeInterval().toNanos());
-        underWay.put(sequence, probe);
+        inFlight.put(sequence, probe);
         sequenceOf.put(target, sequence);
         soon.remove(target);
-        if (speaker.isLinked(target)) {
-            speaker.send(target, new MembershipFrame.Ping(sequence, target, speaker.newsFor(target)), step);
+        if (sender.isLinked(target)) {
+            sender.send(target, new MembershipFrame.Ping(sequence, target, sender.rumorsFor(target)), step);
         } else {
             askOthers(sequence, probe, step);
         }
@@ -314,17 +314,17 @@ final class Prober {
     private void askOthers(long sequence, Probe probe, Step step) {
         probe.indirect = true;
         probe.askedAt = step.now();
-        for (Origin relay : speaker.relaysFor(probe.target)) {
+        for (Origin relay : sender.relaysFor(probe.target)) {
             probe.relays.add(relay);
             probe.silentRelays.add(relay);
-            speaker.send(relay, new MembershipFrame.PingRequest(sequence, probe.target, speaker.newsFor(relay)), step);
+            sender.send(relay, new MembershipFrame.PingRequest(sequence, probe.target, sender.rumorsFor(relay)), step);
         }
     }
 
     private void end(Origin target) {
         Long sequence = sequenceOf.remove(target);
         if (sequence != null) {
-            underWay.remove(sequence);
+            inFlight.remove(sequence);
         }
     }
 }

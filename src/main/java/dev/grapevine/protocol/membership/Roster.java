@@ -70,19 +70,19 @@ final class Roster {
         return (int) (((origin.id().high() >>> 32) * size) >>> 32);
     }
 
-    Origin origin(int place) {
-        Object entry = entries[place];
+    Origin origin(int index) {
+        Object entry = entries[index];
         return entry instanceof MemberRecord record ? record.origin : ((Member) entry).origin();
     }
 
     /** The record that stands at a place, or null where a member stands that has none. */
-    @Nullable MemberRecord recordAt(int place) {
-        return entries[place] instanceof MemberRecord record ? record : null;
+    @Nullable MemberRecord recordAt(int index) {
+        return entries[index] instanceof MemberRecord record ? record : null;
     }
 
     /** The member at a place if it is in the view, with or without a record. */
-    @Nullable Member presentAt(int place) {
-        Object entry = entries[place];
+    @Nullable Member presentAt(int index) {
+        Object entry = entries[index];
         if (entry instanceof MemberRecord record) {
             return record.isPresent() ? record.member : null;
         }
@@ -90,42 +90,42 @@ final class Roster {
     }
 
     /** A record of what stands at a place, which is not kept here if it was not before. */
-    MemberRecord copyAt(int place) {
-        Object entry = entries[place];
+    MemberRecord copyAt(int index) {
+        Object entry = entries[index];
         return entry instanceof MemberRecord record ? record : MemberRecord.of((Member) entry);
     }
 
     /** The hash of a present member at a place. */
-    long hashAt(int place) {
-        Object entry = entries[place];
+    long hashAt(int index) {
+        Object entry = entries[index];
         return entry instanceof MemberRecord record ? record.hash : ViewHash.hashOf((Member) entry);
     }
 
-    void insert(int place, MemberRecord record) {
+    void insert(int index, MemberRecord record) {
         sought = null;
         if (size == entries.length) {
             // By a quarter: a table of thousands should not keep half of its array empty.
             entries = Arrays.copyOf(entries, size + Math.max(FIRST_CAPACITY, size / 4));
         }
-        System.arraycopy(entries, place, entries, place + 1, size - place);
-        entries[place] = record;
+        System.arraycopy(entries, index, entries, index + 1, size - index);
+        entries[index] = record;
         size++;
     }
 
     /** Puts a record where a member without one stands. */
-    void unfold(int place, MemberRecord record) {
-        entries[place] = record;
+    void unfold(int index, MemberRecord record) {
+        entries[index] = record;
     }
 
     /** Puts a member without a record where its record stands, which must say no more than the member does. */
-    void fold(int place, Member member) {
-        entries[place] = member;
+    void fold(int index, Member member) {
+        entries[index] = member;
     }
 
-    void remove(int place) {
+    void remove(int index) {
         sought = null;
         size--;
-        System.arraycopy(entries, place + 1, entries, place, size - place);
+        System.arraycopy(entries, index + 1, entries, index, size - index);
         Arrays.fill(entries, size, size + 1, null);
     }
 }

@@ -15,37 +15,37 @@ final class RumorHandler {
 
     private final LocalMember self;
     private final MemberTable table;
-    private final GossipSender speaker;
+    private final GossipSender sender;
     private final ViewUpdater view;
-    private final SuspicionTracker jury;
+    private final SuspicionTracker suspicions;
     private final Prober prober;
     private final MetadataSync metadata;
 
     RumorHandler(
             LocalMember self,
             MemberTable table,
-            GossipSender speaker,
+            GossipSender sender,
             ViewUpdater view,
-            SuspicionTracker jury,
+            SuspicionTracker suspicions,
             Prober prober,
             MetadataSync metadata) {
         this.self = self;
         this.table = table;
-        this.speaker = speaker;
+        this.sender = sender;
         this.view = view;
-        this.jury = jury;
+        this.suspicions = suspicions;
         this.prober = prober;
         this.metadata = metadata;
     }
 
-    void hear(MemberRumor claim, Origin from, Step step) {
+    void handle(MemberRumor claim, Origin from, Step step) {
         Origin subject = claim.subject();
-        if (RumorPrecedence.isAbsurd(claim)) {
+        if (RumorPrecedence.isInvalid(claim)) {
             step.reject(RejectReason.INVALID_RUMOR, from, "absurd: " + claim);
         } else if (self.has(subject)) {
-            self.hear(claim, from, step);
+            self.handle(claim, from, step);
         } else if (subject.id().equals(self.origin.id())) {
-            self.hearOfOtherLife(claim, from, step);
+            self.handleOtherEpoch(claim, from, step);
         } else if (claim.incarnation() > RumorPrecedence.MAX_LEAP && isLeap(claim, from)) {
             step.reject(RejectReason.INVALID_RUMOR, from, "an incarnation out of reach: " + claim);
         } else if (claim instanceof MemberRumor.Alive alive) {
@@ -65,7 +65,7 @@ final class RumorHandler {
     }
 
     private void alive(MemberRumor.Alive claim, Origin from, Step step) {
-        if (table.holdsAsMuchAs(claim)) {
+        if (table.isKnown(claim)) {
             return; // by far the most frequent case: heard before
         }
         Member member = claim.member();
@@ -88,9 +88,9 @@ final class RumorHandler {
             return;
         }
         if (wasRefusing) {
-            speaker.spreadAtOnce(claim); // those who are refused wait for a moment only
+            sender.spreadUrgently(claim); // those who are refused wait for a moment only
         } else {
-            speaker.spread(claim);
+            sender.spread(claim);
         }
         metadata.heard(member.origin(), from, step);
     }
@@ -107,7 +107,7 @@ final class RumorHandler {
             step.reject(RejectReason.INVALID_RUMOR, from, "not as the member describes itself: " + claim);
             return false;
         }
-        return !takesAPlace(claim.member(), from, step);
+        return !displacesLiveMember(claim.member(), from, step);
     }
 
     /**
@@ -115,15 +115,15 @@ final class RumorHandler {
      * will break, or fail the probe that is made at once. Only a later life that comes itself is believed all the same.
      * Nobody takes the place of this member while it runs.
      */
-    boolean takesAPlace(Member member, Origin from, Step step) {
+    boolean displacesLiveMember(Member member, Origin from, Step step) {
         if (member.address().equals(self.member().address())) {
             return true;
         }
         boolean taken = false;
         for (MemberRecord earlier : view.predecessorsOf(member)) {
-            boolean laterLifeItself =
+            boolean restartedItself =
                     from.equals(member.origin()) && earlier.origin.id().equals(member.id());
-            if (!laterLifeItself && jury.holdsNothingAgainst(earlier)) {
+            if (!restartedItself && suspicions.isDirectlyReachable(earlier)) {
                 taken = true;
                 prober.probeSoon(earlier.origin, step.now());
             }
@@ -147,37 +147,37 @@ final class RumorHandler {
         } else if (!table.isPresent(claim.accuser())) {
             step.reject(RejectReason.INVALID_RUMOR, from, "the accuser is not a member: " + claim);
         } else {
-            jury.accuse(record, claim, step);
+            suspicions.accuse(record, claim, step);
         }
     }
 
     private void dead(MemberRumor.Dead claim, Origin from, Step step) {
         MemberRecord record = table.get(claim.subject());
         if (record == null) {
-            entomb(claim, from, step);
+            addTombstone(claim, from, step);
         } else if (RumorPrecedence.overrides(claim, record.status, record.incarnation)) {
             if (record.isPresent()) {
-                jury.condemn(record, claim, step);
+                suspicions.condemn(record, claim, step);
             } else {
                 // Dead already, but at a later incarnation than was known: it has to refute that one.
                 record.incarnation = claim.incarnation();
-                record.buriedBy = claim.accuser();
+                record.declaredDeadBy = claim.accuser();
             }
         }
     }
 
     /** That an unknown life is over matters only where no other life of its id is there; it never ends that one. */
-    private void entomb(MemberRumor claim, Origin from, Step step) {
+    private void addTombstone(MemberRumor claim, Origin from, Step step) {
         Origin subject = claim.subject();
         if (view.supersederOf(subject, null) == null && table.presentOf(subject) == null) {
-            view.entomb(claim, from, step);
+            view.addTombstone(claim, from, step);
         }
     }
 
     private void left(MemberRumor.Left claim, Origin from, Step step) {
         MemberRecord record = table.get(claim.subject());
         if (record == null) {
-            entomb(claim, from, step);
+            addTombstone(claim, from, step);
         } else if (from.equals(claim.subject())) {
             // Who speaks for itself is believed whatever incarnation others have made of it.
             boolean known = record.leftItself;
@@ -186,8 +186,8 @@ final class RumorHandler {
                 depart(record, claim.incarnation(), step);
             }
         } else if (RumorPrecedence.overrides(claim, record.status, record.incarnation)) {
-            if (jury.holdsNothingAgainst(record)) {
-                putToTheTest(record, claim, step);
+            if (suspicions.isDirectlyReachable(record)) {
+                verifyLeave(record, claim, step);
             } else {
                 depart(record, claim.incarnation(), step);
             }
@@ -195,9 +195,9 @@ final class RumorHandler {
     }
 
     /** It would have said so itself: so it is asked, and refutes, or its link ends. */
-    private void putToTheTest(MemberRecord record, MemberRumor.Left claim, Step step) {
-        if (record.sayItLeft(claim.incarnation())) {
-            speaker.tell(record.origin, step);
+    private void verifyLeave(MemberRecord record, MemberRumor.Left claim, Step step) {
+        if (record.reportLeft(claim.incarnation())) {
+            sender.sendRumors(record.origin, step);
         }
     }
 
@@ -207,9 +207,9 @@ final class RumorHandler {
         MemberRecord known = table.get(origin);
         metadata.linkUp(origin, peer.metadata(), step);
         if (known == null) {
-            hear(new MemberRumor.Alive(peer, 0), origin, step);
+            handle(new MemberRumor.Alive(peer, 0), origin, step);
         } else {
-            jury.linkUp(known);
+            suspicions.linkUp(known);
         }
         MemberRecord met = table.get(origin);
         if (met != null) {
@@ -219,7 +219,7 @@ final class RumorHandler {
 
     /** The link of a member is gone. If it is said to have left, that is what happened. */
     void linkDown(MemberRecord record, Step step) {
-        if (record.isSaidToHaveLeft()) {
+        if (record.isReportedLeft()) {
             depart(record, record.incarnation, step);
         }
     }
@@ -227,6 +227,6 @@ final class RumorHandler {
     private void depart(MemberRecord record, long claimed, Step step) {
         long incarnation = Math.max(claimed, record.incarnation);
         view.depart(record, incarnation, step);
-        speaker.spread(new MemberRumor.Left(record.origin, incarnation));
+        sender.spread(new MemberRumor.Left(record.origin, incarnation));
     }
 }

@@ -75,7 +75,7 @@ final class RumorPrecedence {
     }
 
     /** Whether no honest member can make this claim. */
-    static boolean isAbsurd(MemberRumor claim) {
+    static boolean isInvalid(MemberRumor claim) {
         boolean outOfRange = claim.incarnation() < 0
                 || claim.incarnation() > MAX_INCARNATION
                 || claim.subject().epoch() <= 0;

@@ -101,28 +101,28 @@ final class RumorQueue {
      * @param mostRumors most rumors for the frame
      * @param mostBytes most bytes for the frame
      */
-    List<MemberRumor> take(int mostTimes, int mostRumors, int mostBytes) {
+    List<MemberRumor> take(int maxTransmissions, int maxRumors, int maxBytes) {
         List<Waiting> taken = new ArrayList<>();
         int bytes = 0;
         for (Waiting waiting : bySent.values()) {
-            for (Waiting next = waiting; next != null && taken.size() < mostRumors; next = next.after) {
-                if (!taken.isEmpty() && bytes + next.rumor.size() > mostBytes) {
-                    return count(taken, mostTimes);
+            for (Waiting next = waiting; next != null && taken.size() < maxRumors; next = next.after) {
+                if (!taken.isEmpty() && bytes + next.rumor.size() > maxBytes) {
+                    return count(taken, maxTransmissions);
                 }
                 bytes += next.rumor.size();
                 taken.add(next);
             }
         }
-        return count(taken, mostTimes);
+        return count(taken, maxTransmissions);
     }
 
     /** Counts them as sent once more, the last one first, so that they keep their order. */
-    private List<MemberRumor> count(List<Waiting> taken, int mostTimes) {
+    private List<MemberRumor> count(List<Waiting> taken, int maxTransmissions) {
         List<MemberRumor> rumors = new ArrayList<>(taken.size());
         taken.forEach(waiting -> rumors.add(waiting.rumor));
         for (int i = taken.size() - 1; i >= 0; i--) {
             Waiting waiting = taken.get(i);
-            if (waiting.sent + 1 >= mostTimes) {
+            if (waiting.sent + 1 >= maxTransmissions) {
                 remove(waiting);
             } else {
                 unchain(waiting);

@@ -35,8 +35,8 @@ final class Suspicion {
     boolean accuse(Origin accuser, Evidence evidence, boolean own, long now) {
         Evidence known = accusers.get(accuser);
         boolean noNews = known == Evidence.REFUSED || known == evidence;
-        boolean noRoom = known == null && !own && accusers.size() >= MAX_ACCUSERS;
-        if (noNews || noRoom) {
+        boolean full = known == null && !own && accusers.size() >= MAX_ACCUSERS;
+        if (noNews || full) {
             return false;
         }
         if (evidence == Evidence.REFUSED && refusals() == 0) {
@@ -93,7 +93,7 @@ final class Suspicion {
     }
 
     /** Nobody confirmed in time: whether it is time for the next probe of its subject. */
-    boolean isToBeTried(long now, long interval) {
+    boolean isProbeDue(long now, long interval) {
         if (now - nextTry < 0) {
             return false;
         }
@@ -114,7 +114,7 @@ final class Suspicion {
     }
 
     /** Lifeguard's Min: alpha x log10(n) x interval, where a cluster of less than a hundred counts as one of a hundred. */
-    static long leastTimeout(MembershipSettings settings, int n) {
+    static long minTimeout(MembershipSettings settings, int n) {
         double scale = Math.max(2, StrictMath.log10(n));
         return (long) (settings.suspicionMultiplier()
                 * scale
@@ -126,7 +126,7 @@ final class Suspicion {
      * so that in a cluster of two or three nobody waits for confirmations that cannot come.
      */
     static long timeout(MembershipSettings settings, int n, int confirmations) {
-        long min = leastTimeout(settings, n);
+        long min = minTimeout(settings, n);
         int k = Math.min(ENOUGH_CONFIRMATIONS, n - 2);
         if (k < 1 || confirmations >= k) {
             return min;

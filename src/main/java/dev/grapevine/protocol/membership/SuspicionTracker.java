@@ -32,7 +32,7 @@ final class SuspicionTracker {
     private final MembershipSettings settings;
     private final Set<Refinement> refinements;
     private final MemberTable table;
-    private final GossipSender speaker;
+    private final GossipSender sender;
     private final Prober prober;
     private final ViewUpdater view;
     private final RandomGenerator random;
@@ -42,7 +42,7 @@ final class SuspicionTracker {
             MembershipSettings settings,
             Set<Refinement> refinements,
             MemberTable table,
-            GossipSender speaker,
+            GossipSender sender,
             Prober prober,
             ViewUpdater view,
             RandomGenerator random) {
@@ -50,7 +50,7 @@ final class SuspicionTracker {
         this.settings = settings;
         this.refinements = refinements;
         this.table = table;
-        this.speaker = speaker;
+        this.sender = sender;
         this.prober = prober;
         this.view = view;
         this.random = random;
@@ -68,11 +68,11 @@ final class SuspicionTracker {
     /** Nothing listens at this address any more. */
     void refused(Address address, Step step) {
         MemberRecord record = table.presentAt(address);
-        if (record == null || record.origin.equals(self) || speaker.isLinked(record.origin)) {
+        if (record == null || record.origin.equals(self) || sender.isLinked(record.origin)) {
             return;
         }
         record.refuses();
-        if (record.isBarred() && (record.suspicion == null || record.suspicion.refusals() == 0)) {
+        if (record.isPathBlocked() && (record.suspicion == null || record.suspicion.refusals() == 0)) {
             unreachable(address, step);
         } else {
             accuseOfRefusal(record, step);
@@ -89,7 +89,7 @@ final class SuspicionTracker {
      */
     void unreachable(Address address, Step step) {
         MemberRecord record = prober.watchesNeighbours() ? table.presentAt(address) : null;
-        if (record != null && !record.origin.equals(self) && !speaker.isLinked(record.origin)) {
+        if (record != null && !record.origin.equals(self) && !sender.isLinked(record.origin)) {
             prober.probeSoon(record.origin, step.now());
         }
     }
@@ -113,13 +113,13 @@ final class SuspicionTracker {
             prober.probeSoon(record.origin, step.now());
         }
         if (own && claim.evidence() == Evidence.REFUSED) {
-            speaker.spreadAtOnce(claim);
+            sender.spreadUrgently(claim);
         } else if (own ? record.verdict() == null : isNews(suspicion)) {
-            speaker.spread(claim);
+            sender.spread(claim);
         }
         boolean refused = claim.evidence() == Evidence.REFUSED;
-        if (!own && (refused || suspicion.accuserCount() == 2) && holdsNothingAgainst(record)) {
-            speaker.charge(record.origin, step); // others may have no link over which it could refute
+        if (!own && (refused || suspicion.accuserCount() == 2) && isDirectlyReachable(record)) {
+            sender.sendAccusation(record.origin, step); // others may have no link over which it could refute
         } else if (!own && refused && record.isRefusing()) {
             accuseOfRefusal(record, step);
         }
@@ -144,21 +144,21 @@ final class SuspicionTracker {
 
     /** Somebody declared a present member dead: put to the test, doubted or believed. */
     void condemn(MemberRecord record, MemberRumor.Dead claim, Step step) {
-        boolean doubtful = isOutOfTheBlue(record, step.now()) || isFromAcrossASplit(claim.accuser(), step.now());
-        if (holdsNothingAgainst(record)) {
+        boolean doubtful = hadNoTimeToRefute(record, step.now()) || isAcrossPartition(claim.accuser(), step.now());
+        if (isDirectlyReachable(record)) {
             if (record.condemn(claim.incarnation(), claim.accuser())) {
                 if (!prober.probeSoon(record.origin, step.now())) {
-                    speaker.tell(record.origin, step); // else the ping says it
+                    sender.sendRumors(record.origin, step); // else the ping says it
                 }
-                if (record.isAgreed() && record.tellVerdict()) {
-                    speaker.spread(claim);
+                if (record.isAgreed() && record.markVerdictGossiped()) {
+                    sender.spread(claim);
                 }
             }
         } else if (refinements.contains(Refinement.AGREEMENT) && doubtful) {
             doubt(record, claim, step);
         } else {
-            view.bury(record, claim.incarnation(), claim.accuser(), step);
-            speaker.spread(claim);
+            view.markDead(record, claim.incarnation(), claim.accuser(), step);
+            sender.spread(claim);
         }
     }
 
@@ -166,7 +166,7 @@ final class SuspicionTracker {
      * Whether nobody accused the member here until just now, so that it had no time to refute. Beyond a full mesh a split ends like
      * this: few had a link to an accuser on the other side, so that it may not even have been missed.
      */
-    private boolean isOutOfTheBlue(MemberRecord record, long now) {
+    private boolean hadNoTimeToRefute(MemberRecord record, long now) {
         Suspicion suspicion = record.suspicion;
         return prober.watchesNeighbours()
                 && (suspicion == null
@@ -178,10 +178,10 @@ final class SuspicionTracker {
      * Whether the accuser is suspected or dead here, or was dead until just now: then it was a split that kept it from others, and whom it
      * buried meanwhile may be well on this side.
      */
-    private boolean isFromAcrossASplit(Origin accuser, long now) {
+    private boolean isAcrossPartition(Origin accuser, long now) {
         MemberRecord record = table.peek(accuser);
         return record != null
-                && (record.status != MemberStatus.ALIVE || record.hasReturnedSince(now - 2 * leastTimeout()));
+                && (record.status != MemberStatus.ALIVE || record.hasReturnedSince(now - 2 * minTimeout()));
     }
 
     /** Gives the member the least time of a suspicion to refute, and passes on what it has to hear. */
@@ -193,15 +193,15 @@ final class SuspicionTracker {
             view.suspect(record, claim.incarnation(), step);
         }
         if (record.suspicion != null) {
-            record.suspicion.extend(step.now(), leastTimeout());
+            record.suspicion.extend(step.now(), minTimeout());
         }
-        if (record.tellVerdict()) {
-            speaker.spread(claim);
+        if (record.markVerdictGossiped()) {
+            sender.spread(claim);
         }
     }
 
-    private long leastTimeout() {
-        return Suspicion.leastTimeout(settings, table.presentCount());
+    private long minTimeout() {
+        return Suspicion.minTimeout(settings, table.presentCount());
     }
 
     /** The link to a member opened: its address answers. */
@@ -237,42 +237,43 @@ final class SuspicionTracker {
             return; // also after leaving: who has left removes nobody
         }
         MemberRumor.Dead verdict = record.verdict();
-        if (verdict != null && !holdsNothingAgainst(record) && suspicion.mayEnd(step.now())) {
+        if (verdict != null && !isDirectlyReachable(record) && suspicion.mayEnd(step.now())) {
             believe(record, verdict, step);
             return;
         }
-        int heard =
-                isCutOff() ? 2 : table.presentCount(); // as where there are but two: nobody waits for what cannot come
+        int heard = isIsolated()
+                ? 2
+                : table.presentCount(); // as where there are but two: nobody waits for what cannot come
         boolean over = suspicion.isOver(step.now(), heard, settings);
-        boolean silent = over && isAgreed(suspicion) && !holdsNothingAgainst(record);
+        boolean silent = over && isAgreed(suspicion) && !isDirectlyReachable(record);
         if (silent || isRefused(suspicion, record, step.now())) {
             view.declareDead(record, self, step);
         } else if (over
-                && suspicion.isToBeTried(step.now(), settings.probeInterval().toNanos())) {
+                && suspicion.isProbeDue(step.now(), settings.probeInterval().toNanos())) {
             prober.probeSoon(record.origin, step.now());
         }
     }
 
     private void believe(MemberRecord record, MemberRumor.Dead verdict, Step step) {
-        boolean untold = record.tellVerdict();
-        view.bury(record, verdict.incarnation(), verdict.accuser(), step);
-        if (untold) {
-            speaker.spread(verdict);
+        boolean first = record.markVerdictGossiped();
+        view.markDead(record, verdict.incarnation(), verdict.accuser(), step);
+        if (first) {
+            sender.spread(verdict);
         }
     }
 
     private boolean isRefused(Suspicion suspicion, MemberRecord record, long now) {
-        if (speaker.isLinked(record.origin)) {
+        if (sender.isLinked(record.origin)) {
             return false;
         }
         boolean waited = suspicion.isRefusedFor(settings.probeTimeout().toNanos(), now);
         return suspicion.refusals() >= 2
-                ? waited || nobodyCouldObject(suspicion)
-                : waited && suspicion.isRefusedTo(self) && nobodyCouldConfirm();
+                ? waited || noMemberCanObject(suspicion)
+                : waited && suspicion.isRefusedTo(self) && noMemberCanConfirm();
     }
 
     /** Whether everybody is refused, or refuses two itself: nobody has a link over which the member could speak. */
-    private boolean nobodyCouldObject(Suspicion suspicion) {
+    private boolean noMemberCanObject(Suspicion suspicion) {
         return table.present().keySet().stream()
                 .allMatch(member -> suspicion.isRefusedTo(member) || refusesTwo(member));
     }
@@ -283,24 +284,24 @@ final class SuspicionTracker {
     }
 
     private boolean isAgreed(Suspicion suspicion) {
-        return suspicion.accuserCount() >= 2 || nobodyCouldConfirm() || !refinements.contains(Refinement.AGREEMENT);
+        return suspicion.accuserCount() >= 2 || noMemberCanConfirm() || !refinements.contains(Refinement.AGREEMENT);
     }
 
     /** Whether all links are gone and everybody is suspected: a confirmation could not even arrive. */
-    private boolean isCutOff() {
-        return speaker.peers().isEmpty() && nobodyCouldConfirm();
+    private boolean isIsolated() {
+        return sender.peers().isEmpty() && noMemberCanConfirm();
     }
 
-    private boolean nobodyCouldConfirm() {
+    private boolean noMemberCanConfirm() {
         int others = table.presentCount() - table.suspectCount() - 1;
         return others <= 0;
     }
 
     /** Whether the own link to a member works and no probe of it has failed: stronger than hearsay. */
-    boolean holdsNothingAgainst(MemberRecord record) {
+    boolean isDirectlyReachable(MemberRecord record) {
         boolean accused = record.suspicion != null && record.suspicion.isAccusedBy(self);
         return refinements.contains(Refinement.AGREEMENT)
-                && speaker.isLinked(record.origin)
+                && sender.isLinked(record.origin)
                 && record.status != MemberStatus.DEAD
                 && !accused;
     }

@@ -30,19 +30,19 @@ import org.jspecify.annotations.Nullable;
 public final class SwimCore {
 
     private final MembershipSettings settings;
-    private final LocalPauseDetector ownPause;
+    private final LocalPauseDetector pauseDetector;
     private final MemberTable table;
-    private final GossipSender speaker;
+    private final GossipSender sender;
     private final Prober prober;
     private final ProbeRelay relays;
     private final ViewUpdater view;
-    private final SuspicionTracker jury;
+    private final SuspicionTracker suspicions;
     private final LocalMember self;
     private final Deadlines deadlines;
     private final MetadataSync metadata;
-    private final RumorHandler mill;
+    private final RumorHandler rumorHandler;
     private final TableSync sync;
-    private final LinkAdmissionPolicy linkJudge;
+    private final LinkAdmissionPolicy admission;
     private final Answers answers;
     private @Nullable LeaveAnnouncer leaving;
 
@@ -62,19 +62,21 @@ public final class SwimCore {
         this.settings = settings;
         LocalHealth health = new LocalHealth(refinements.contains(Refinement.LOCAL_HEALTH) ? LocalHealth.MAX : 0);
         this.table = new MemberTable(settings.maxMembers());
-        this.speaker = new GossipSender(self.zone(), settings, refinements, table, random);
-        this.ownPause = new LocalPauseDetector(settings, now.nanos());
-        this.prober = new Prober(settings, refinements, table, speaker, health, ownPause, random);
-        this.relays = new ProbeRelay(settings, refinements, table, speaker);
-        this.view = new ViewUpdater(settings, table, speaker, prober);
-        this.jury = new SuspicionTracker(self.origin(), settings, refinements, table, speaker, prober, view, random);
-        this.self = new LocalMember(self, table, speaker, health);
-        this.deadlines = new Deadlines(ownPause, this.self, prober, jury, refinements.contains(Refinement.OWN_PAUSE));
-        this.metadata = new MetadataSync(settings, table, speaker, view, random);
-        this.mill = new RumorHandler(this.self, table, speaker, view, jury, prober, metadata);
-        this.sync = new TableSync(settings, table, speaker, view, mill);
-        this.linkJudge = new LinkAdmissionPolicy(this.self, table, speaker, view, mill);
-        this.answers = new Answers(this.self, table, speaker, prober, relays, metadata, sync);
+        this.sender = new GossipSender(self.zone(), settings, refinements, table, random);
+        this.pauseDetector = new LocalPauseDetector(settings, now.nanos());
+        this.prober = new Prober(settings, refinements, table, sender, health, pauseDetector, random);
+        this.relays = new ProbeRelay(settings, refinements, table, sender);
+        this.view = new ViewUpdater(settings, table, sender, prober);
+        this.suspicions =
+                new SuspicionTracker(self.origin(), settings, refinements, table, sender, prober, view, random);
+        this.self = new LocalMember(self, table, sender, health);
+        this.deadlines =
+                new Deadlines(pauseDetector, this.self, prober, suspicions, refinements.contains(Refinement.OWN_PAUSE));
+        this.metadata = new MetadataSync(settings, table, sender, view, random);
+        this.rumorHandler = new RumorHandler(this.self, table, sender, view, suspicions, prober, metadata);
+        this.sync = new TableSync(settings, table, sender, view, rumorHandler);
+        this.admission = new LinkAdmissionPolicy(this.self, table, sender, view, rumorHandler);
+        this.answers = new Answers(this.self, table, sender, prober, relays, metadata, sync);
     }
 
     /**
@@ -89,11 +91,11 @@ public final class SwimCore {
         }
         Step step = Step.at(now, out);
         self.join(step);
-        speaker.start(step.now());
+        sender.start(step.now());
         prober.start(step.now());
         sync.start(step.now());
-        speaker.linked().forEach(peer -> sync.greet(peer, step));
-        speaker.flush(step);
+        sender.linked().forEach(peer -> sync.sendDigest(peer, step));
+        sender.flush(step);
     }
 
     /** Starts or stops tracking the views of new peers for {@link #knowsMembersOf}. */
@@ -127,7 +129,7 @@ public final class SwimCore {
         Step step = Step.at(now, out);
         MemberRumor.Left left = self.leave(step);
         prober.stop();
-        leaving = new LeaveAnnouncer(left, settings, speaker, step);
+        leaving = new LeaveAnnouncer(left, settings, sender, step);
     }
 
     /**
@@ -147,7 +149,7 @@ public final class SwimCore {
      * @return the pace until another is given
      */
     public Pace setPace() {
-        return speaker.setPace();
+        return sender.setPace();
     }
 
     /**
@@ -157,7 +159,7 @@ public final class SwimCore {
      *     wait counts too
      */
     public void pace(Pace changed) {
-        speaker.pace(changed);
+        sender.pace(changed);
     }
 
     /**
@@ -170,26 +172,26 @@ public final class SwimCore {
     public void tick(Time now, Effects out) {
         Step step = deadlines.begin(now, out);
         table.settle();
-        ownPause.ticked(step.now());
+        pauseDetector.ticked(step.now());
         if (!self.hasJoined()) {
             return;
         }
         for (Origin silent : prober.tick(step)) {
-            jury.unanswered(silent, step);
+            suspicions.unanswered(silent, step);
         }
         relays.tick(step);
         if (leaving != null) {
             leaving.tick(step);
         } else {
-            if (!ownPause.isDeaf()) {
-                jury.tick(step);
+            if (!pauseDetector.isDeaf()) {
+                suspicions.tick(step);
             }
             sync.tick(step);
         }
         view.expireTombstones(step);
         metadata.tick(step);
-        speaker.tick(step);
-        speaker.flush(step);
+        sender.tick(step);
+        sender.flush(step);
     }
 
     /**
@@ -203,9 +205,9 @@ public final class SwimCore {
     public long untilTick(Time now) {
         boolean atRest = (leaving == null || leaving.isOver())
                 && !table.hasSuspects()
-                && !ownPause.isDeaf()
+                && !pauseDetector.isDeaf()
                 && relays.isIdle()
-                && speaker.isIdle()
+                && sender.isIdle()
                 && sync.isIdle()
                 && metadata.isIdle()
                 && !view.isAnnouncing();
@@ -219,7 +221,7 @@ public final class SwimCore {
      * @param nanos for how long, nanoseconds; 0 if ticks come as they do while something is under way
      */
     public void resting(Time now, long nanos) {
-        ownPause.resting(now.nanos(), now.nanos() + nanos);
+        pauseDetector.resting(now.nanos(), now.nanos() + nanos);
     }
 
     /**
@@ -254,7 +256,7 @@ public final class SwimCore {
      * @return null if it may, or why not
      */
     public @Nullable DialFailure judge(Member peer) {
-        return linkJudge.judge(peer);
+        return admission.judge(peer);
     }
 
     /**
@@ -269,20 +271,20 @@ public final class SwimCore {
     public void linkUp(Member peer, boolean dialled, Time now, Effects out) {
         Step step = deadlines.begin(now, out);
         Origin origin = peer.origin();
-        DialFailure refusal = linkJudge.judge(peer);
-        speaker.linkUp(origin);
+        DialFailure refusal = admission.judge(peer);
+        sender.linkUp(origin);
         prober.linkUp(origin);
-        if (!linkJudge.admits(peer, refusal, step)) {
+        if (!admission.admits(peer, refusal, step)) {
             return;
         }
-        mill.meet(peer, step);
+        rumorHandler.meet(peer, step);
         relays.linkUp(origin, step);
         if (leaving != null) {
             leaving.linkUp(origin, step);
         } else {
             sync.linkUp(origin, dialled, step);
         }
-        speaker.flush(step);
+        sender.flush(step);
     }
 
     /**
@@ -295,7 +297,7 @@ public final class SwimCore {
      */
     public void linkDown(Origin peer, LinkLoss cause, Time now, Effects out) {
         Step step = deadlines.begin(now, out);
-        speaker.linkDown(peer);
+        sender.linkDown(peer);
         metadata.linkDown(peer);
         sync.linkDown(peer, step);
         prober.linkDown(peer);
@@ -305,17 +307,17 @@ public final class SwimCore {
         }
         MemberRecord record = table.get(peer);
         if (record != null && record.isPresent()) {
-            mill.linkDown(record, step);
-            jury.linkDown(record, step);
+            rumorHandler.linkDown(record, step);
+            suspicions.linkDown(record, step);
             if (cause != LinkLoss.LOCAL) {
                 prober.linkLost(peer, step);
             }
         }
-        if (speaker.peers().isEmpty()) {
-            ownPause.alone();
+        if (sender.peers().isEmpty()) {
+            pauseDetector.alone();
             prober.alone(step.now());
         }
-        speaker.flush(step);
+        sender.flush(step);
     }
 
     /**
@@ -333,11 +335,11 @@ public final class SwimCore {
         }
         Step step = deadlines.begin(now, out);
         if (cause == DialFailure.CONNECTION_REFUSED || cause == DialFailure.CLOSED) {
-            jury.refused(address, step);
+            suspicions.refused(address, step);
         } else if (cause == DialFailure.TIMEOUT || cause == DialFailure.UNREACHABLE) {
-            jury.unreachable(address, step);
+            suspicions.unreachable(address, step);
         }
-        speaker.flush(step);
+        sender.flush(step);
     }
 
     /**
@@ -355,11 +357,11 @@ public final class SwimCore {
             sync.receive(from, frame, step);
         } else {
             for (MemberRumor claim : frame.rumors()) {
-                mill.hear(claim, from, step);
+                rumorHandler.handle(claim, from, step);
             }
             answers.answer(from, frame, leaving, step);
         }
-        speaker.flush(step);
+        sender.flush(step);
     }
 
     /**

@@ -21,7 +21,7 @@ final class SyncQuota {
         Account account = accounts.get(peer);
         if (account == null || now - account.until >= 0) {
             account = new Account();
-            account.until = now + TableTransferTracker.PATIENCE;
+            account.until = now + TableTransferTracker.IDLE_TIMEOUT;
             accounts.put(peer, account);
         }
         if (account.given + records > 2L * Math.max(tableSize, TableSync.SMALL_VIEW)) {

@@ -35,16 +35,16 @@ final class TableSync {
     static final int MAX_TOMBSTONES = 128;
 
     /** For how many gossip intervals nobody has come or gone when tables are compared out of turn. */
-    static final int CALM_INTERVALS = 5;
+    static final int STABLE_INTERVALS = 5;
 
     /** Views up to this size are compared member by member at once. */
     static final int SMALL_VIEW = 64;
 
     private final MembershipSettings settings;
     private final MemberTable table;
-    private final GossipSender speaker;
+    private final GossipSender sender;
     private final ViewUpdater view;
-    private final RumorHandler mill;
+    private final RumorHandler rumorHandler;
     private final TableDelta delta;
     private final TableTransferTracker transfers = new TableTransferTracker();
     private final SyncQuota quota = new SyncQuota();
@@ -52,18 +52,22 @@ final class TableSync {
     private long turnover;
 
     /** When it will have been calm for long enough since somebody came or went. */
-    private @Nullable Long calm;
+    private @Nullable Long stableAt;
 
     /** Null outside the initial sync. */
     private @Nullable InitialViewTracker initial;
 
     TableSync(
-            MembershipSettings settings, MemberTable table, GossipSender speaker, ViewUpdater view, RumorHandler mill) {
+            MembershipSettings settings,
+            MemberTable table,
+            GossipSender sender,
+            ViewUpdater view,
+            RumorHandler rumorHandler) {
         this.settings = settings;
         this.table = table;
-        this.speaker = speaker;
+        this.sender = sender;
         this.view = view;
-        this.mill = mill;
+        this.rumorHandler = rumorHandler;
         this.delta = new TableDelta(table);
     }
 
@@ -72,7 +76,7 @@ final class TableSync {
     }
 
     void initialSync(boolean active) {
-        initial = active ? new InitialViewTracker(table, speaker) : null;
+        initial = active ? new InitialViewTracker(table, sender) : null;
     }
 
     boolean knowsMembersOf(Origin peer, Step step) {
@@ -81,19 +85,19 @@ final class TableSync {
     }
 
     boolean isIdle() {
-        return !transfers.isUnderWay();
+        return !transfers.isInProgress();
     }
 
     void tick(Step step) {
         if (transfers.isStuck(step.now())) {
             endTransfer(step);
         }
-        if (!isCalmAgain(step.now()) && step.now() - next < 0) {
+        if (!hasStabilized(step.now()) && step.now() - next < 0) {
             return;
         }
         next = step.now() + settings.syncInterval().toNanos();
-        for (Origin peer : speaker.peers().draw(1, null)) {
-            greet(peer, step);
+        for (Origin peer : sender.peers().draw(1, null)) {
+            sendDigest(peer, step);
         }
     }
 
@@ -101,14 +105,14 @@ final class TableSync {
      * Once each time that it has been calm for long enough since somebody came or went. Gossip reaches nearly everybody: least
      * surely who has few links, to peers that have many. Whoever was missed finds out soon in this way.
      */
-    private boolean isCalmAgain(long now) {
+    private boolean hasStabilized(long now) {
         if (turnover != view.turnover()) {
             turnover = view.turnover();
-            calm = now + CALM_INTERVALS * settings.gossipInterval().toNanos();
+            stableAt = now + STABLE_INTERVALS * settings.gossipInterval().toNanos();
         }
-        boolean again = calm != null && now - calm >= 0;
+        boolean again = stableAt != null && now - stableAt >= 0;
         if (again) {
-            calm = null;
+            stableAt = null;
         }
         return again;
     }
@@ -121,9 +125,9 @@ final class TableSync {
         if (dialled && initial != null) {
             initial.query(peer, step);
         } else if (dialled) {
-            greet(peer, step);
+            sendDigest(peer, step);
         } else {
-            speaker.charge(peer, step);
+            sender.sendAccusation(peer, step);
         }
     }
 
@@ -137,8 +141,8 @@ final class TableSync {
         }
     }
 
-    void greet(Origin peer, Step step) {
-        speaker.send(peer, digest(speaker.newsFor(peer)), step);
+    void sendDigest(Origin peer, Step step) {
+        sender.send(peer, digest(sender.rumorsFor(peer)), step);
     }
 
     void receive(Origin from, MembershipFrame frame, Step step) {
@@ -146,9 +150,9 @@ final class TableSync {
             boolean transferred = transfers.isFrom(from);
             int known = table.presentCount();
             // What everybody else knows is not news.
-            speaker.hush(transferred);
+            sender.suppress(transferred);
             answer(from, sync, step);
-            speaker.hush(false);
+            sender.suppress(false);
             if (transferred && table.presentCount() > known) {
                 transfers.progress(step.now());
             }
@@ -166,8 +170,8 @@ final class TableSync {
         }
     }
 
-    private SyncDigest digest(List<MemberRumor> news) {
-        return new SyncDigest(table.presentCount(), table.digest().root(), news);
+    private SyncDigest digest(List<MemberRumor> rumors) {
+        return new SyncDigest(table.presentCount(), table.digest().root(), rumors);
     }
 
     private void compare(Origin from, SyncDigest digest, Step step) {
@@ -181,12 +185,12 @@ final class TableSync {
         }
         if (isNewcomer(here, there)) {
             if (transfers.begin(from, step.now())) {
-                speaker.send(from, new SyncRequest(true, List.of()), step);
+                sender.send(from, new SyncRequest(true, List.of()), step);
             }
         } else if (isNewcomer(there, here)) {
-            speaker.send(from, digest(List.of()), step); // and it will ask
+            sender.send(from, digest(List.of()), step); // and it will ask
         } else if (Math.max(here, there) > SMALL_VIEW) {
-            speaker.send(from, new SyncBuckets(delta.buckets()), step);
+            sender.send(from, new SyncBuckets(delta.buckets()), step);
         } else {
             BitSet all = new BitSet();
             all.set(0, ViewHash.BUCKETS);
@@ -212,7 +216,7 @@ final class TableSync {
 
     private void sendHashes(Origin peer, BitSet buckets, Step step) {
         for (List<Part> parts : delta.hashes(buckets)) {
-            speaker.send(peer, new SyncHashes(parts), step);
+            sender.send(peer, new SyncHashes(parts), step);
         }
     }
 
@@ -228,7 +232,7 @@ final class TableSync {
         List<Long> lacked = difference.lackedHere();
         for (int i = 0; i < lacked.size(); i += MembershipFrame.MAX_HASHES) {
             List<Long> part = lacked.subList(i, Math.min(lacked.size(), i + MembershipFrame.MAX_HASHES));
-            speaker.send(from, new SyncRequest(false, part), step);
+            sender.send(from, new SyncRequest(false, part), step);
         }
     }
 
@@ -237,7 +241,7 @@ final class TableSync {
             give(from, delta.withHashes(request.hashes()), step);
         } else if (transfers.mayServe(from, step.now())) {
             send(from, Lane.BULK, wholeTable(from), step);
-            speaker.send(from, Lane.BULK, digest(List.of()), step);
+            sender.send(from, Lane.BULK, digest(List.of()), step);
         } else {
             step.reject(RejectReason.TOO_MANY_REQUESTS, from, "has only just been sent the whole table");
         }
@@ -255,9 +259,9 @@ final class TableSync {
     /** Who has learnt of so many lets its other peers compare: they may know nobody yet, or somebody else. */
     private void endTransfer(Step step) {
         Origin source = transfers.end();
-        for (Origin peer : speaker.linked()) {
+        for (Origin peer : sender.linked()) {
             if (!peer.equals(source)) {
-                speaker.send(peer, digest(List.of()), step);
+                sender.send(peer, digest(List.of()), step);
             }
         }
     }
@@ -268,8 +272,8 @@ final class TableSync {
         // the weaker one as well would go back and forth for as long as both suspect.
         Map<Origin, MemberRumor> held = new LinkedHashMap<>();
         for (MemberRumor claim : sync.rumors()) {
-            mill.hear(claim, from, step);
-            if (!RumorPrecedence.isAbsurd(claim)) {
+            rumorHandler.handle(claim, from, step);
+            if (!RumorPrecedence.isInvalid(claim)) {
                 better.addAll(superseding(claim));
                 held.merge(claim.subject(), claim, RumorPrecedence::stronger);
             }
@@ -303,9 +307,9 @@ final class TableSync {
     private List<MemberRumor> wholeTable(Origin peer) {
         LinkedHashSet<MemberRumor> rumors = new LinkedHashSet<>();
         MemberRecord own = table.peek(peer);
-        MemberRumor charge = own == null ? null : own.charge();
-        if (charge != null) {
-            rumors.add(charge);
+        MemberRumor accusation = own == null ? null : own.accusation();
+        if (accusation != null) {
+            rumors.add(accusation);
         }
         table.presentRecords().forEach(record -> rumors.addAll(record.claims()));
         table.latestTombstones(MAX_TOMBSTONES).forEach(record -> rumors.addAll(record.claims()));
@@ -314,7 +318,7 @@ final class TableSync {
 
     private void send(Origin peer, Lane lane, List<MemberRumor> rumors, Step step) {
         for (List<MemberRumor> part : GossipSender.split(rumors)) {
-            speaker.send(peer, lane, new Sync(part), step);
+            sender.send(peer, lane, new Sync(part), step);
         }
     }
 }

@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
 final class TableTransferTracker {
 
     /** How long a newcomer waits for more, and how soon a peer is sent everything again. */
-    static final long PATIENCE = Duration.ofSeconds(2).toNanos();
+    static final long IDLE_TIMEOUT = Duration.ofSeconds(2).toNanos();
 
     /** How long a transfer may take, whatever it brings meanwhile: others may know what its source does not tell. */
-    static final long LONGEST = Duration.ofSeconds(30).toNanos();
+    static final long MAX_DURATION = Duration.ofSeconds(30).toNanos();
 
     private final TreeMap<Origin, Long> served = new TreeMap<>();
     private @Nullable Origin source;
@@ -28,8 +28,8 @@ final class TableTransferTracker {
             return false;
         }
         source = peer;
-        until = now + PATIENCE;
-        latest = now + LONGEST;
+        until = now + IDLE_TIMEOUT;
+        latest = now + MAX_DURATION;
         return true;
     }
 
@@ -39,10 +39,10 @@ final class TableTransferTracker {
 
     /** The transfer brought something that was not known: it may go on. */
     void progress(long now) {
-        until = now + PATIENCE;
+        until = now + IDLE_TIMEOUT;
     }
 
-    boolean isUnderWay() {
+    boolean isInProgress() {
         return source != null;
     }
 
@@ -66,7 +66,7 @@ final class TableTransferTracker {
     /** Whether a peer that asks may be sent everything now. */
     boolean mayServe(Origin peer, long now) {
         Long last = served.get(peer);
-        if (last != null && now - last < PATIENCE) {
+        if (last != null && now - last < IDLE_TIMEOUT) {
             return false;
         }
         served.put(peer, now);

@@ -18,7 +18,7 @@ final class ViewUpdater {
 
     private final MembershipSettings settings;
     private final MemberTable table;
-    private final GossipSender speaker;
+    private final GossipSender sender;
     private final Prober prober;
 
     /** Members whose admission has not been told of, and until when that waits for their labels. */
@@ -26,10 +26,10 @@ final class ViewUpdater {
 
     private long turnover;
 
-    ViewUpdater(MembershipSettings settings, MemberTable table, GossipSender speaker, Prober prober) {
+    ViewUpdater(MembershipSettings settings, MemberTable table, GossipSender sender, Prober prober) {
         this.settings = settings;
         this.table = table;
-        this.speaker = speaker;
+        this.sender = sender;
         this.prober = prober;
     }
 
@@ -43,7 +43,7 @@ final class ViewUpdater {
      * and was only told of does not count: anybody could make it up and so shut a member out.
      */
     @Nullable MemberRecord supersederOf(Origin origin, @Nullable Member member) {
-        MemberRecord later = table.laterLife(origin);
+        MemberRecord later = table.laterEpoch(origin);
         if (later != null) {
             return later;
         }
@@ -62,7 +62,7 @@ final class ViewUpdater {
      */
     boolean admit(MemberRumor.Alive claim, Origin from, Step step) {
         Member member = claim.member();
-        buryPredecessors(member, step);
+        removePredecessors(member, step);
         MemberRecord record = table.get(member.origin());
         if (record == null) {
             record = new MemberRecord(member.origin(), member, MemberStatus.ALIVE, claim.incarnation());
@@ -72,14 +72,14 @@ final class ViewUpdater {
             }
         } else {
             record.incarnation = claim.incarnation();
-            record.buriedBy = null;
+            record.declaredDeadBy = null;
             record.returned(step.now());
             table.update(record, MemberStatus.ALIVE, record.withHeldMetadata(member), step.now());
         }
         record.metadata = claim.metadata();
         turnover++;
         prober.admit(member.origin());
-        speaker.refresh(member.origin());
+        sender.refresh(member.origin());
         unannounced.put(record.origin, step.now() + settings.probeTimeout().toNanos());
         if (record.hasMetadata()) {
             announce(record, step);
@@ -95,7 +95,7 @@ final class ViewUpdater {
             return;
         }
         if (record.isPresent()) {
-            buryPredecessors(described, step);
+            removePredecessors(described, step);
         }
         table.update(record, record.status, described, step.now());
         if (record.isPresent()) {
@@ -134,14 +134,14 @@ final class ViewUpdater {
 
     /** A present member speaks for itself with a higher incarnation: whatever was held against it is refuted. */
     void renew(MemberRecord record, MemberRumor.Alive claim, Step step) {
-        buryPredecessors(claim.member(), step);
+        removePredecessors(claim.member(), step);
         Member member = record.withHeldMetadata(claim.member());
         boolean visible = record.status != MemberStatus.ALIVE || !member.equals(record.member);
         record.incarnation = claim.incarnation();
         record.metadata = claim.metadata();
         record.suspicion = null;
         table.update(record, MemberStatus.ALIVE, member, step.now());
-        speaker.refresh(record.origin);
+        sender.refresh(record.origin);
         if (visible) {
             announce(record, step);
         }
@@ -160,15 +160,15 @@ final class ViewUpdater {
     /** This member declares another dead, and says so at once. */
     void declareDead(MemberRecord record, Origin self, Step step) {
         step.note(ProtocolEvent.DEATH_DECLARED);
-        bury(record, record.mortalIncarnation(), self, step);
-        speaker.spreadAtOnce(new MemberRumor.Dead(record.origin, record.incarnation, self));
+        markDead(record, record.deadIncarnation(), self, step);
+        sender.spreadUrgently(new MemberRumor.Dead(record.origin, record.incarnation, self));
     }
 
-    void bury(MemberRecord record, long incarnation, Origin accuser, Step step) {
+    void markDead(MemberRecord record, long incarnation, Origin accuser, Step step) {
         record.incarnation = incarnation;
-        record.buriedBy = accuser;
+        record.declaredDeadBy = accuser;
         remove(record, MemberStatus.DEAD, step);
-        if (speaker.isLinked(record.origin)) {
+        if (sender.isLinked(record.origin)) {
             step.emit(new Effect.Close(record.origin));
         }
     }
@@ -180,10 +180,10 @@ final class ViewUpdater {
     }
 
     /** Remembers that a life that was never in the view is over. */
-    void entomb(MemberRumor claim, Origin from, Step step) {
+    void addTombstone(MemberRumor claim, Origin from, Step step) {
         Origin origin = claim.subject();
         MemberRecord tomb = new MemberRecord(origin, null, RumorPrecedence.status(claim), claim.incarnation());
-        tomb.buriedBy = claim instanceof MemberRumor.Dead dead ? dead.accuser() : null;
+        tomb.declaredDeadBy = claim instanceof MemberRumor.Dead dead ? dead.accuser() : null;
         if (!table.add(tomb, step.now())) {
             step.reject(RejectReason.TOO_MANY_MEMBERS, from, "no room for a tombstone of " + origin);
         }
@@ -204,7 +204,7 @@ final class ViewUpdater {
         record.suspicion = null;
         turnover++;
         table.update(record, status, record.member, step.now());
-        speaker.refresh(record.origin);
+        sender.refresh(record.origin);
         announce(record, step);
     }
 
@@ -222,7 +222,7 @@ final class ViewUpdater {
         return predecessors;
     }
 
-    private void buryPredecessors(Member member, Step step) {
-        predecessorsOf(member).forEach(earlier -> bury(earlier, earlier.incarnation, member.origin(), step));
+    private void removePredecessors(Member member, Step step) {
+        predecessorsOf(member).forEach(earlier -> markDead(earlier, earlier.incarnation, member.origin(), step));
     }
 }

@@ -22,10 +22,10 @@ final class ActiveView {
         long since;
 
         /** Whether somebody gives way to it if there is no room any more when it is accepted. */
-        final boolean makesRoom;
+        final boolean evicts;
 
-        Request(boolean makesRoom, long now) {
-            this.makesRoom = makesRoom;
+        Request(boolean evicts, long now) {
+            this.evicts = evicts;
             this.since = now;
         }
     }

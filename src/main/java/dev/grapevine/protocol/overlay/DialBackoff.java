@@ -5,7 +5,7 @@ import java.util.random.RandomGenerator;
 /** How long to wait before a dial is tried again: doubled each time up to a longest wait, each jittered by half. */
 final class DialBackoff {
 
-    private static final int DETOUR_DOUBLINGS = 3;
+    private static final int ALIAS_DOUBLINGS = 3;
 
     private static final long SEED_NANOS = 2_000_000_000L;
     private static final int SEED_DIALS_A_SECOND = 20;
@@ -21,7 +21,7 @@ final class DialBackoff {
     }
 
     /** The wait after so many failures in a row, from 1. */
-    long backoff(int failures) {
+    long exponential(int failures) {
         // Doubled stepwise and not shifted, so that no count of failures overflows it.
         long wait = min;
         for (int i = 1; i < failures && wait < max; i++) {
@@ -35,8 +35,8 @@ final class DialBackoff {
      * most as long as all who do so together dial it no more than {@value #SEED_DIALS_A_SECOND} times a second or so.
      */
     long seed(int failures, int members) {
-        long most = Math.max(SEED_NANOS, members * (1_000_000_000L / SEED_DIALS_A_SECOND));
-        return Math.min(backoff(failures), jittered(Math.min(most, max)));
+        long cap = Math.max(SEED_NANOS, members * (1_000_000_000L / SEED_DIALS_A_SECOND));
+        return Math.min(exponential(failures), jittered(Math.min(cap, max)));
     }
 
     /** The wait where haste serves nobody. */
@@ -48,12 +48,12 @@ final class DialBackoff {
      * The wait before an address is dialled again that led to a member linked anyway, after so many times in a row, from
      * 1: the longest wait, then doubled each time up to eight times that.
      */
-    long detour(int times) {
-        return jittered(max << Math.min(times - 1, DETOUR_DOUBLINGS));
+    long alias(int times) {
+        return jittered(max << Math.min(times - 1, ALIAS_DOUBLINGS));
     }
 
     /** The wait of whoever leaves the first dial to the other side: never less than the shortest. */
-    long courtesy() {
+    long deferred() {
         return min + random.nextLong(min / 2 + 1);
     }
 

@@ -14,7 +14,7 @@ final class DialOutcomeHandler {
     /** A link that held for so long counts as one that lasts. */
     private final long lasting;
 
-    private final DialBackoff waits;
+    private final DialBackoff backoff;
     private final RemoteMembers present;
     private final OpenLinks links;
     private final DialTargets targets;
@@ -23,14 +23,14 @@ final class DialOutcomeHandler {
 
     DialOutcomeHandler(
             long lasting,
-            DialBackoff waits,
+            DialBackoff backoff,
             RemoteMembers present,
             OpenLinks links,
             DialTargets targets,
             LostMembers lost,
             PartialView view) {
         this.lasting = lasting;
-        this.waits = waits;
+        this.backoff = backoff;
         this.present = present;
         this.links = links;
         this.targets = targets;
@@ -44,7 +44,7 @@ final class DialOutcomeHandler {
         if (target != null) {
             reached(target, peer, now, out);
             target.superseding = false;
-            target.detours = 0;
+            target.aliasHits = 0;
             // A new life at the address starts with a clean record.
             target.shortLinks = peer.origin().equals(target.lastPeer) ? target.shortLinks : 0;
             target.lastPeer = peer.origin();
@@ -52,7 +52,7 @@ final class DialOutcomeHandler {
         DialTarget alias = dialled == null || dialled.equals(peer.address()) ? null : targets.get(dialled);
         if (alias != null) {
             reached(alias, peer, now, out);
-            detour(alias, now);
+            recordAlias(alias, now);
         }
     }
 
@@ -70,10 +70,10 @@ final class DialOutcomeHandler {
         if (!link.released) {
             lost(link, cause, now);
         } else if (target != null) {
-            long turn = now + waits.slow();
+            long turn = now + backoff.slow();
             target.notBefore = turn - target.notBefore > 0 ? turn : target.notBefore;
         }
-        targets.seekSeedsAgain(target, links.isEmpty(), waits, now);
+        targets.seekSeedsAgain(target, links.isEmpty(), backoff, now);
     }
 
     private void lost(OpenLink link, LinkLoss cause, long now) {
@@ -82,9 +82,9 @@ final class DialOutcomeHandler {
         }
         DialTarget target = targets.at(link.address(), now);
         target.shortLinks = now - link.since >= lasting ? 0 : target.shortLinks + 1;
-        boolean atOnce = cause != LinkLoss.LOCAL && target.shortLinks <= 1;
-        target.notBefore = now + (atOnce ? 0 : waits.backoff(target.shortLinks));
-        if (view.isActive() && atOnce) {
+        boolean immediately = cause != LinkLoss.LOCAL && target.shortLinks <= 1;
+        target.notBefore = now + (immediately ? 0 : backoff.exponential(target.shortLinks));
+        if (view.isActive() && immediately) {
             target.asked = true;
         }
     }
@@ -119,14 +119,14 @@ final class DialOutcomeHandler {
     private void duplicate(DialTarget target, long now) {
         target.asked = false;
         if (target.member != null) {
-            target.notBefore = now + waits.backoff(1);
+            target.notBefore = now + backoff.exponential(1);
         } else {
-            detour(target, now);
+            recordAlias(target, now);
         }
     }
 
     private void failed(DialTarget target, DialFailure cause, long now, Effects out) {
-        target.detours = 0;
+        target.aliasHits = 0;
         target.superseding = cause == DialFailure.SUPERSEDED;
         target.failures++;
         target.notBefore = now + waitAfterFailure(target, cause);
@@ -142,26 +142,26 @@ final class DialOutcomeHandler {
      * A seed is another name of a member that is linked. It is not forgotten: a name can stand for several members, and
      * when they started apart it may be all that ever brings them together. But it is seldom dialled.
      */
-    private void detour(DialTarget target, long now) {
-        target.detours = links.isEmpty() ? 1 : target.detours + 1;
-        target.notBefore = now + waits.detour(target.detours) * view.stretch();
+    private void recordAlias(DialTarget target, long now) {
+        target.aliasHits = links.isEmpty() ? 1 : target.aliasHits + 1;
+        target.notBefore = now + backoff.alias(target.aliasHits) * view.stretch();
     }
 
     private long waitAfterFailure(DialTarget target, DialFailure cause) {
-        boolean hopeless = cause == DialFailure.FOREIGN_CLUSTER
+        boolean permanent = cause == DialFailure.FOREIGN_CLUSTER
                 || cause == DialFailure.WRONG_VERSION
                 || cause == DialFailure.SUPERSEDED
                 || cause == DialFailure.PREDECESSOR
                 || cause == DialFailure.NOT_A_PEER;
-        boolean mayStart = target.seed && !hopeless;
+        boolean mayStart = target.seed && !permanent;
         if (view.isActive()) {
             long stretch = target.seed ? view.stretch() : 1;
-            return mayStart && links.isEmpty() ? waits.seed(target.failures, 1) : waits.slow() * stretch;
+            return mayStart && links.isEmpty() ? backoff.seed(target.failures, 1) : backoff.slow() * stretch;
         }
         if (mayStart) {
-            return waits.seed(target.failures, present.size() + 1);
+            return backoff.seed(target.failures, present.size() + 1);
         }
-        boolean needed = target.member != null && !hopeless;
-        return needed ? waits.backoff(target.failures) : waits.slow() * (target.seed ? 1 : lost.stretch());
+        boolean needed = target.member != null && !permanent;
+        return needed ? backoff.exponential(target.failures) : backoff.slow() * (target.seed ? 1 : lost.stretch());
     }
 }

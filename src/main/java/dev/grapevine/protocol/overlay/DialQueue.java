@@ -38,15 +38,15 @@ final class DialQueue {
     }
 
     void dialDue(long now, Effects out) {
-        int underWay = look(now);
+        int inFlight = refresh(now);
         if (!isDue(now)) {
             return;
         }
         List<DialTarget> due = targets.select(target -> isWaiting(target) && now - target.notBefore >= 0);
         // Members before seeds before the lost, and those with the best record first.
         due.sort(Comparator.comparingInt(this::rank).thenComparingInt(target -> target.failures));
-        int room = Math.max(0, maxDials - underWay);
-        for (DialTarget target : due.subList(0, Math.min(room, due.size()))) {
+        int slots = Math.max(0, maxDials - inFlight);
+        for (DialTarget target : due.subList(0, Math.min(slots, due.size()))) {
             target.dialling = true;
             out.add(new Effect.Dial(target.address));
         }
@@ -56,13 +56,13 @@ final class DialQueue {
      * Finds out when the next dial is due and forgets the targets that are good for nothing any more, in one go, since every
      * change of a link or member comes here; how many dials are under way.
      */
-    private int look(long now) {
-        int underWay = 0;
+    private int refresh(long now) {
+        int inFlight = 0;
         settled = true;
         for (Iterator<DialTarget> all = targets.all().iterator(); all.hasNext(); ) {
             DialTarget target = all.next();
             if (target.dialling) {
-                underWay++;
+                inFlight++;
             } else if (!links.isLinkedAt(target.address)) {
                 boolean needed = isNeeded(target);
                 if (needed && !target.self) {
@@ -73,7 +73,7 @@ final class DialQueue {
                 }
             }
         }
-        return underWay;
+        return inFlight;
     }
 
     /** Whether it is remembered only so that it is not dialled again at once. */

@@ -39,7 +39,7 @@ final class DialTarget {
     @Nullable Origin lastPeer;
 
     /** Times in a row that it led to a member that is linked anyway and gives itself another address. */
-    int detours;
+    int aliasHits;
 
     DialTarget(Address address, @Nullable Origin member, long now) {
         this.address = address;

@@ -78,17 +78,17 @@ final class DialTargets {
     /**
      * After the loss of a link: at once if it was the last one. Detours, which may have led there, no longer wait so long.
      */
-    void seekSeedsAgain(@Nullable DialTarget lost, boolean wasLast, DialBackoff waits, long now) {
+    void seekSeedsAgain(@Nullable DialTarget lost, boolean wasLast, DialBackoff backoff, long now) {
         for (DialTarget seed : byAddress.values()) {
             if (seed.seed && seed != lost && wasLast) {
                 seed.failures = 0;
                 seed.notBefore = now;
-            } else if (seed.detours > 1) {
+            } else if (seed.aliasHits > 1) {
                 // Never later than it was, or links that come and go would put it off for ever.
-                long soon = now + waits.slow();
+                long soon = now + backoff.slow();
                 seed.notBefore = soon - seed.notBefore < 0 ? soon : seed.notBefore;
             }
-            seed.detours = 0;
+            seed.aliasHits = 0;
         }
     }
 

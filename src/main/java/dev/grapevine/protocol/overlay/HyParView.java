@@ -47,28 +47,28 @@ final class HyParView {
 
     private final Origin self;
     private final ViewSettings settings;
-    private final DialBackoff waits;
-    private final ViewContext surroundings;
+    private final DialBackoff backoff;
+    private final ViewContext context;
     private final ActiveView active;
     private final PassiveView passive;
     private final NeighbourRequester requests;
-    private final Shuffler shuffles;
-    private final PeerRateLimiter allowance = new PeerRateLimiter();
+    private final Shuffler shuffler;
+    private final PeerRateLimiter rateLimiter = new PeerRateLimiter();
 
     private boolean partial;
 
     private long nextShuffle;
     private long nextRenewal;
 
-    HyParView(Origin self, ViewSettings settings, DialBackoff waits, ViewContext surroundings, RandomGenerator random) {
+    HyParView(Origin self, ViewSettings settings, DialBackoff backoff, ViewContext context, RandomGenerator random) {
         this.self = self;
         this.settings = settings;
-        this.waits = waits;
-        this.surroundings = surroundings;
+        this.backoff = backoff;
+        this.context = context;
         this.active = new ActiveView(random);
         this.passive = new PassiveView(self, active, settings.passiveView(), random);
-        this.requests = new NeighbourRequester(settings, waits, surroundings, active, passive);
-        this.shuffles = new Shuffler(self, settings, surroundings, active, passive);
+        this.requests = new NeighbourRequester(settings, backoff, context, active, passive);
+        this.shuffler = new Shuffler(self, settings, context, active, passive);
     }
 
     boolean holds(Origin peer) {
@@ -99,8 +99,8 @@ final class HyParView {
         while (active.size() > settings.activeView()) {
             dropAny(List.of(), out);
         }
-        nextShuffle = now + waits.jittered(settings.shuffleInterval().toNanos());
-        nextRenewal = now + waits.within(settings.renewInterval().toNanos());
+        nextShuffle = now + backoff.jittered(settings.shuffleInterval().toNanos());
+        nextRenewal = now + backoff.within(settings.renewInterval().toNanos());
         requests.begin(now);
         requests.fill(now, out);
     }
@@ -117,19 +117,19 @@ final class HyParView {
         if (request != null) {
             requests.send(peer, request, now, out);
         } else if (active.holds(peer)) {
-            tell(peer, new Neighbour(false), out); // a link that took the place of another, with what was on its way
+            send(peer, new Neighbour(false), out); // a link that took the place of another, with what was on its way
         }
     }
 
     /** The link of a peer is gone, or about to go. */
     void linkDown(Origin peer, long now, Effects out) {
-        allowance.forget(peer);
+        rateLimiter.forget(peer);
         ActiveView.Request request = active.request(peer);
         if (active.drop(peer, out)) {
-            requests.seekAtOnce(now);
+            requests.resetBackoff(now);
         } else if (request != null && request.sent) {
             active.removeRequest(peer);
-            requests.setBack(now);
+            requests.recordFailure(now);
         }
         requests.fill(now, out);
     }
@@ -138,7 +138,7 @@ final class HyParView {
     void unreachable(Origin member, long now, Effects out) {
         passive.remove(member);
         if (active.removeRequest(member)) {
-            requests.setBack(now);
+            requests.recordFailure(now);
         }
         requests.fill(now, out);
     }
@@ -148,7 +148,7 @@ final class HyParView {
         passive.remove(member);
         active.removeRequest(member);
         if (active.drop(member, out)) {
-            requests.seekAtOnce(now);
+            requests.resetBackoff(now);
         }
         requests.fill(now, out);
     }
@@ -164,9 +164,9 @@ final class HyParView {
             if (frame instanceof ForwardJoin walk) {
                 forwardJoin(from, walk, now, out);
             } else if (frame instanceof Shuffle shuffle) {
-                shuffles.receive(from, shuffle, out);
+                shuffler.receive(from, shuffle, out);
             } else if (frame instanceof ShuffleReply reply) {
-                shuffles.receive(from, reply, out);
+                shuffler.receive(from, reply, out);
             }
         }
         requests.fill(now, out);
@@ -174,7 +174,7 @@ final class HyParView {
 
     /** Somebody is drawn from all who are present within a time, and not only when it is due. */
     void renewWithin(long nanos, long now) {
-        long soon = now + waits.within(nanos);
+        long soon = now + backoff.within(nanos);
         if (nextRenewal - soon > 0) {
             nextRenewal = soon;
         }
@@ -183,14 +183,14 @@ final class HyParView {
     void tick(long now, Effects out) {
         requests.endOverdue(now, out);
         if (partial && now - nextShuffle >= 0) {
-            nextShuffle = now + waits.jittered(settings.shuffleInterval().toNanos());
+            nextShuffle = now + backoff.jittered(settings.shuffleInterval().toNanos());
             requests.forgetRefusals();
-            shuffles.begin(out);
-            active.all().forEach(peer -> tell(peer, new Neighbour(false), out));
+            shuffler.begin(out);
+            active.all().forEach(peer -> send(peer, new Neighbour(false), out));
         }
         requests.fill(now, out);
         if (partial && now - nextRenewal >= 0) {
-            nextRenewal = now + waits.jittered(settings.renewInterval().toNanos());
+            nextRenewal = now + backoff.jittered(settings.renewInterval().toNanos());
             requests.renew(now, out);
         }
     }
@@ -204,15 +204,15 @@ final class HyParView {
         if (!asked && !allows(from, PeerRateLimiter.REQUEST, now, out)) {
             return;
         }
-        boolean makesRoom = urgent || (request != null && request.makesRoom);
-        if (isFull() && !makesRoom) {
+        boolean evicts = urgent || (request != null && request.evicts);
+        if (isFull() && !evicts) {
             active.removeRequest(from);
-            tell(from, new Disconnect(), out);
+            send(from, new Disconnect(), out);
             return;
         }
         hold(from, now, out);
         if (!asked) {
-            tell(from, new Neighbour(false), out);
+            send(from, new Neighbour(false), out);
         }
     }
 
@@ -221,11 +221,11 @@ final class HyParView {
         if (active.drop(from, out)) {
             remember(from);
             requests.refusedBy(from);
-            requests.seekAtOnce(now);
+            requests.resetBackoff(now);
         } else if (request != null && request.sent) {
             active.removeRequest(from);
             requests.refusedBy(from);
-            requests.setBack(now);
+            requests.recordFailure(now);
         }
     }
 
@@ -236,21 +236,21 @@ final class HyParView {
         if (!active.holds(from)) {
             hold(from, now, out);
         }
-        tell(from, new Neighbour(false), out);
+        send(from, new Neighbour(false), out);
         if (!partial) {
             return;
         }
-        ForwardJoin walk = new ForwardJoin(from, surroundings.addressOfPeer(from), settings.activeWalk());
+        ForwardJoin walk = new ForwardJoin(from, context.addressOfPeer(from), settings.activeWalk());
         for (Origin other : active.all()) {
             if (!other.equals(from)) {
-                tell(other, walk, out);
+                send(other, walk, out);
             }
         }
     }
 
     private void forwardJoin(Origin from, ForwardJoin walk, long now, Effects out) {
         Origin newcomer = walk.newcomer();
-        Address known = surroundings.addressOf(newcomer);
+        Address known = context.addressOf(newcomer);
         if (walk.steps() < 0 || walk.steps() > OverlayFrame.MAX_STEPS) {
             reject(RejectReason.INVALID_RANGE, from, walk.steps() + " steps", out);
         } else if (newcomer.equals(self)) {
@@ -266,7 +266,7 @@ final class HyParView {
             if (walk.steps() == settings.passiveWalk() && known != null) {
                 passive.add(newcomer);
             }
-            tell(next, new ForwardJoin(newcomer, walk.address(), walk.steps() - 1), out);
+            send(next, new ForwardJoin(newcomer, walk.address(), walk.steps() - 1), out);
         }
     }
 
@@ -296,7 +296,7 @@ final class HyParView {
         if (dropped != null) {
             active.drop(dropped, out);
             remember(dropped);
-            tell(dropped, new Disconnect(), out);
+            send(dropped, new Disconnect(), out);
         }
     }
 
@@ -305,13 +305,13 @@ final class HyParView {
     }
 
     private void remember(Origin member) {
-        if (partial && surroundings.addressOf(member) != null) {
+        if (partial && context.addressOf(member) != null) {
             passive.add(member);
         }
     }
 
     private boolean allows(Origin from, int cost, long now, Effects out) {
-        boolean allowed = allowance.take(from, cost, now);
+        boolean allowed = rateLimiter.take(from, cost, now);
         if (!allowed) {
             reject(RejectReason.TOO_MANY_REQUESTS, from, "frames of the overlay", out);
         }
@@ -322,7 +322,7 @@ final class HyParView {
         out.add(new Effect.Rejected(reason, from, detail));
     }
 
-    private static void tell(Origin peer, OverlayFrame frame, Effects out) {
+    private static void send(Origin peer, OverlayFrame frame, Effects out) {
         out.add(new Effect.Send(peer, Lane.CONTROL, frame));
     }
 }

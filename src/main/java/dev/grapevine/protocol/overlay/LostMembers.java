@@ -14,7 +14,7 @@ import java.util.TreeMap;
 final class LostMembers {
 
     /** So many lost are dialled as often as if each were the only one; more together no more often than these. */
-    private static final int AT_FULL_PACE = 16;
+    private static final int AT_FULL_RATE = 16;
 
     private record Lost(Address address, long since) {}
 
@@ -66,7 +66,7 @@ final class LostMembers {
 
     /** How much longer each is left alone because there are others. */
     long stretch() {
-        return Math.max(1, lost.size() / AT_FULL_PACE);
+        return Math.max(1, lost.size() / AT_FULL_RATE);
     }
 
     boolean isEmpty() {

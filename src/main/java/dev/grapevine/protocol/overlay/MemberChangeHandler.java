@@ -16,7 +16,7 @@ final class MemberChangeHandler {
 
     private final MemberId self;
     private final int maxPeers;
-    private final DialBackoff waits;
+    private final DialBackoff backoff;
     private final RemoteMembers present;
     private final OpenLinks links;
     private final DialTargets targets;
@@ -26,7 +26,7 @@ final class MemberChangeHandler {
     MemberChangeHandler(
             MemberId self,
             int maxPeers,
-            DialBackoff waits,
+            DialBackoff backoff,
             RemoteMembers present,
             OpenLinks links,
             DialTargets targets,
@@ -34,7 +34,7 @@ final class MemberChangeHandler {
             PartialView view) {
         this.self = self;
         this.maxPeers = maxPeers;
-        this.waits = waits;
+        this.backoff = backoff;
         this.present = present;
         this.links = links;
         this.targets = targets;
@@ -84,8 +84,8 @@ final class MemberChangeHandler {
         lost.add(member.origin(), member.address(), now);
         if (!view.isActive()) {
             DialTarget target = targets.at(member.address(), now);
-            boolean onlyHope = target.seed && links.isEmpty();
-            target.notBefore = now + (onlyHope ? waits.backoff(target.failures) : waits.slow());
+            boolean lastResort = target.seed && links.isEmpty();
+            target.notBefore = now + (lastResort ? backoff.exponential(target.failures) : backoff.slow());
         }
     }
 
@@ -111,7 +111,7 @@ final class MemberChangeHandler {
                 }
             }
             for (Address address : lost.addresses()) {
-                targets.at(address, now).notBefore = now + waits.slow();
+                targets.at(address, now).notBefore = now + backoff.slow();
             }
         }
     }
@@ -122,7 +122,7 @@ final class MemberChangeHandler {
         target.failures = 0;
         boolean first = self.compareTo(member.id()) < 0;
         if (!target.dialling && (first || !target.seed)) {
-            target.notBefore = now + (first ? 0 : waits.courtesy());
+            target.notBefore = now + (first ? 0 : backoff.deferred());
         }
     }
 }

@@ -35,8 +35,8 @@ final class NeighbourRequester {
     private static final long JOIN_NANOS = 1_000_000_000L;
 
     private final ViewSettings settings;
-    private final DialBackoff waits;
-    private final ViewContext surroundings;
+    private final DialBackoff backoff;
+    private final ViewContext context;
     private final ActiveView active;
     private final PassiveView passive;
 
@@ -49,19 +49,15 @@ final class NeighbourRequester {
     private boolean joining;
 
     /** Requests in a row that came to nothing. */
-    private int setbacks;
+    private int failures;
 
     private long nextRequest;
 
     NeighbourRequester(
-            ViewSettings settings,
-            DialBackoff waits,
-            ViewContext surroundings,
-            ActiveView active,
-            PassiveView passive) {
+            ViewSettings settings, DialBackoff backoff, ViewContext context, ActiveView active, PassiveView passive) {
         this.settings = settings;
-        this.waits = waits;
-        this.surroundings = surroundings;
+        this.backoff = backoff;
+        this.context = context;
         this.active = active;
         this.passive = passive;
     }
@@ -70,7 +66,7 @@ final class NeighbourRequester {
     void begin(long now) {
         seeking = true;
         joining = active.size() == 0;
-        seekAtOnce(now);
+        resetBackoff(now);
     }
 
     void end() {
@@ -81,15 +77,15 @@ final class NeighbourRequester {
     }
 
     /** A neighbour was lost: the next that are asked do not wait. */
-    void seekAtOnce(long now) {
-        setbacks = 0;
+    void resetBackoff(long now) {
+        failures = 0;
         nextRequest = now;
     }
 
     /** Somebody is a neighbour now. */
     void succeeded(Origin peer, long now) {
         refused.remove(peer);
-        setbacks = 0;
+        failures = 0;
         if (joining) {
             joining = false;
             nextRequest = now + JOIN_NANOS;
@@ -106,10 +102,10 @@ final class NeighbourRequester {
     }
 
     /** A request came to nothing. */
-    void setBack(long now) {
-        setbacks++;
-        int beyond = setbacks - settings.activeView();
-        nextRequest = beyond > 0 ? now + waits.backoff(beyond) : now;
+    void recordFailure(long now) {
+        failures++;
+        int beyond = failures - settings.activeView();
+        nextRequest = beyond > 0 ? now + backoff.exponential(beyond) : now;
     }
 
     /** Whoever was asked too long ago will not answer any more. */
@@ -117,11 +113,11 @@ final class NeighbourRequester {
         for (Origin peer : active.overdue(ANSWER_NANOS, DIAL_NANOS, now)) {
             ActiveView.Request request = active.request(peer);
             if (request != null && request.sent) {
-                tell(peer, new Disconnect(), out);
+                send(peer, new Disconnect(), out);
             }
             active.removeRequest(peer);
             refused.add(peer);
-            setBack(now);
+            recordFailure(now);
         }
     }
 
@@ -137,10 +133,10 @@ final class NeighbourRequester {
         while (active.requests() < wanted) {
             Origin candidate = candidate(notNow);
             if (candidate == null) {
-                nextRequest = now + (notNow.isEmpty() ? waits.slow() : waits.backoff(1));
+                nextRequest = now + (notNow.isEmpty() ? backoff.slow() : backoff.exponential(1));
                 return;
             }
-            Address address = surroundings.addressOf(candidate);
+            Address address = context.addressOf(candidate);
             if (address == null) {
                 passive.remove(candidate);
             } else if (!ask(candidate, address, false, now, out)) {
@@ -151,11 +147,11 @@ final class NeighbourRequester {
 
     /** Asks anybody who is present, though nobody may be missing: another gives way on either side. */
     void renew(long now, Effects out) {
-        Origin drawn = surroundings.drawPresent();
+        Origin drawn = context.drawPresent();
         if (drawn == null || active.requests() > 0 || active.holds(drawn)) {
             return;
         }
-        Address address = surroundings.addressOf(drawn);
+        Address address = context.addressOf(drawn);
         if (address != null) {
             ask(drawn, address, true, now, out);
         }
@@ -178,7 +174,7 @@ final class NeighbourRequester {
     /** Nobody is left to ask: membership knows all others. */
     private void drawPassive() {
         for (int draw = 0; draw < 2 * settings.passiveView() && !passive.isFull(); draw++) {
-            Origin drawn = surroundings.drawPresent();
+            Origin drawn = context.drawPresent();
             if (drawn == null) {
                 return;
             }
@@ -187,14 +183,14 @@ final class NeighbourRequester {
     }
 
     /** Asks a member, for whom somebody gives way if it accepts too late; false if it cannot be reached now. */
-    boolean ask(Origin peer, Address address, boolean makesRoom, long now, Effects out) {
-        ActiveView.Request request = new ActiveView.Request(makesRoom, now);
-        if (surroundings.isOpen(peer)) {
+    boolean ask(Origin peer, Address address, boolean evicts, long now, Effects out) {
+        ActiveView.Request request = new ActiveView.Request(evicts, now);
+        if (context.isOpen(peer)) {
             active.addRequest(peer, request);
             send(peer, request, now, out);
             return true;
         }
-        boolean dialled = surroundings.dial(peer, address, now);
+        boolean dialled = context.dial(peer, address, now);
         if (dialled) {
             active.addRequest(peer, request);
         }
@@ -205,11 +201,11 @@ final class NeighbourRequester {
     void send(Origin peer, ActiveView.Request request, long now, Effects out) {
         request.sent = true;
         request.since = now;
-        boolean enters = joining && !request.makesRoom;
-        tell(peer, enters ? new Join() : new Neighbour(request.makesRoom || active.size() == 0), out);
+        boolean enters = joining && !request.evicts;
+        send(peer, enters ? new Join() : new Neighbour(request.evicts || active.size() == 0), out);
     }
 
-    private static void tell(Origin peer, OverlayFrame frame, Effects out) {
+    private static void send(Origin peer, OverlayFrame frame, Effects out) {
         out.add(new Effect.Send(peer, Lane.CONTROL, frame));
     }
 }

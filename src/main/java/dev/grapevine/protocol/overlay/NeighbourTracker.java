@@ -11,24 +11,24 @@ import java.util.TreeSet;
  */
 final class NeighbourTracker {
 
-    private final TreeSet<Origin> told = new TreeSet<>();
+    private final TreeSet<Origin> reported = new TreeSet<>();
 
     /** A link is open; whoever was a neighbour over the link before is told of again. */
     void linkUp(Origin peer, boolean isNeighbour, Effects out) {
-        if (isNeighbour || told.contains(peer)) {
-            told.add(peer);
+        if (isNeighbour || reported.contains(peer)) {
+            reported.add(peer);
             out.add(new Effect.NeighbourUp(peer));
         }
     }
 
     void up(Origin peer, Effects out) {
-        if (told.add(peer)) {
+        if (reported.add(peer)) {
             out.add(new Effect.NeighbourUp(peer));
         }
     }
 
     void down(Origin peer, Effects out) {
-        if (told.remove(peer)) {
+        if (reported.remove(peer)) {
             out.add(new Effect.NeighbourDown(peer));
         }
     }

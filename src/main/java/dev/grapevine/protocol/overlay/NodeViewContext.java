@@ -50,8 +50,8 @@ final class NodeViewContext implements ViewContext {
             return false; // a link that is about to close, or somebody else's
         }
         DialTarget target = targets.get(address);
-        boolean underWay = target != null && (target.dialling || target.asked) && target.candidate == null;
-        if (!underWay && !targets.isFree(address, now)) {
+        boolean inFlight = target != null && (target.dialling || target.asked) && target.candidate == null;
+        if (!inFlight && !targets.isFree(address, now)) {
             return false;
         }
         targets.at(address, now).candidate = member;

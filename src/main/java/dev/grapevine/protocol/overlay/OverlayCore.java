@@ -42,16 +42,16 @@ public final class OverlayCore {
     private static final long GRACE_RETRY_NANOS = 500_000_000L;
 
     private final Member self;
-    private final DialBackoff waits;
+    private final DialBackoff backoff;
     private final JoinTracker joinTracker = new JoinTracker();
     private final RemoteMembers present = new RemoteMembers();
     private final OpenLinks links = new OpenLinks();
     private final DialTargets targets = new DialTargets(present);
     private final LostMembers lost;
     private final PartialView view;
-    private final MemberChangeHandler attendance;
+    private final MemberChangeHandler memberChanges;
     private final DialQueue queue;
-    private final DialOutcomeHandler attempts;
+    private final DialOutcomeHandler outcomes;
     private boolean dialling;
     private long nextSweep;
 
@@ -78,14 +78,14 @@ public final class OverlayCore {
      */
     public OverlayCore(Member self, OverlaySettings settings, RandomGenerator random) {
         this.self = self;
-        this.waits = new DialBackoff(settings, random);
+        this.backoff = new DialBackoff(settings, random);
         this.lost = new LostMembers(settings.lostRetention().toNanos(), MAX_LOST);
-        this.view = new PartialView(self.origin(), settings, waits, random, present, links, targets, lost);
-        this.attendance =
-                new MemberChangeHandler(self.id(), settings.maxPeers(), waits, present, links, targets, lost, view);
+        this.view = new PartialView(self.origin(), settings, backoff, random, present, links, targets, lost);
+        this.memberChanges =
+                new MemberChangeHandler(self.id(), settings.maxPeers(), backoff, present, links, targets, lost, view);
         this.queue = new DialQueue(settings.maxDials(), targets, links, lost, view);
-        this.attempts =
-                new DialOutcomeHandler(settings.retryMax().toNanos(), waits, present, links, targets, lost, view);
+        this.outcomes =
+                new DialOutcomeHandler(settings.retryMax().toNanos(), backoff, present, links, targets, lost, view);
     }
 
     /**
@@ -156,7 +156,7 @@ public final class OverlayCore {
      */
     public void memberChanged(Member member, MemberStatus status, Time now) {
         if (!member.origin().equals(self.origin())) {
-            attendance.changed(member, status, now.nanos());
+            memberChanges.changed(member, status, now.nanos());
             unsettled = true;
         }
     }
@@ -170,7 +170,7 @@ public final class OverlayCore {
     public void settle(Time now, Effects out) {
         if (unsettled) {
             unsettled = false;
-            attendance.settle(now.nanos(), out);
+            memberChanges.settle(now.nanos(), out);
             step(now, out);
         }
     }
@@ -196,7 +196,7 @@ public final class OverlayCore {
     public void linkUp(Member peer, @Nullable Address dialled, Time now, Effects out) {
         OpenLink link = new OpenLink(peer, now.nanos());
         links.add(link);
-        attempts.succeeded(peer, dialled, now.nanos(), out);
+        outcomes.succeeded(peer, dialled, now.nanos(), out);
         view.linkUp(link, now.nanos(), out);
         step(now, out);
     }
@@ -227,8 +227,8 @@ public final class OverlayCore {
         out.add(new Effect.Close(link.origin()));
         if (dialling) {
             // Who was turned away does not come again at once: nor ever, if it is no member.
-            targets.at(link.address(), now).notBefore = now + waits.slow();
-            if (!view.isActive() && !attendance.isFewEnoughForMesh()) {
+            targets.at(link.address(), now).notBefore = now + backoff.slow();
+            if (!view.isActive() && !memberChanges.isFewEnoughForMesh()) {
                 view.enter(now, out);
             }
         }
@@ -270,7 +270,7 @@ public final class OverlayCore {
         return wanted
                 && !target.self
                 && target.failures == 0
-                && target.detours == 0
+                && target.aliasHits == 0
                 && !links.isLinkedAt(target.address);
     }
 
@@ -291,7 +291,7 @@ public final class OverlayCore {
     public void retrySoon(Time now, Effects out) {
         for (DialTarget target : targets.select(this::isUnreached)) {
             if (target.notBefore - now.nanos() > GRACE_RETRY_NANOS) {
-                target.notBefore = now.nanos() + waits.jittered(GRACE_RETRY_NANOS);
+                target.notBefore = now.nanos() + backoff.jittered(GRACE_RETRY_NANOS);
             }
         }
         step(now, out);
@@ -299,7 +299,7 @@ public final class OverlayCore {
 
     private boolean isUnreached(DialTarget target) {
         boolean wanted = target.seed || (!view.isActive() && (target.member != null || lost.isAt(target.address)));
-        boolean alias = target.detours > 0 && !links.isEmpty();
+        boolean alias = target.aliasHits > 0 && !links.isEmpty();
         return wanted && !target.self && !alias && !links.isLinkedAt(target.address);
     }
 
@@ -333,7 +333,7 @@ public final class OverlayCore {
             return;
         }
         if (dialling) {
-            attempts.ended(link, cause, now.nanos());
+            outcomes.ended(link, cause, now.nanos());
         }
         view.linkDown(peer, now.nanos(), out);
         step(now, out);
@@ -347,7 +347,7 @@ public final class OverlayCore {
      * @param out takes the effects
      */
     public void dialFailed(Input.DialFailed dial, Time now, Effects out) {
-        if (attempts.failed(dial.address(), dial.cause(), dial.detail(), now.nanos(), out)) {
+        if (outcomes.failed(dial.address(), dial.cause(), dial.detail(), now.nanos(), out)) {
             step(now, out);
         }
     }

@@ -48,9 +48,9 @@ public record OverlaySettings(
         atLeast(1, linkIdle.toNanos(), "linkIdle");
     }
 
-    private static void atLeast(long least, long value, String name) {
-        if (value < least) {
-            throw new IllegalArgumentException(name + " is at least " + least + ", not " + value);
+    private static void atLeast(long min, long value, String name) {
+        if (value < min) {
+            throw new IllegalArgumentException(name + " is at least " + min + ", not " + value);
         }
     }
 

@@ -26,7 +26,7 @@ final class PartialView {
     static final int MAX_ASKED = 32;
 
     /** How long a link that serves no view lives even beyond the bound, so that its peer can hear what is told first. */
-    private static final long LEAST_NANOS = 1_000_000_000L;
+    private static final long MIN_IDLE_NANOS = 1_000_000_000L;
 
     /** How long the peer is given to close a link that was released. */
     private static final long CLOSE_NANOS = 1_000_000_000L;
@@ -41,14 +41,14 @@ final class PartialView {
     private static final long RENEWAL_NANOS = 1_000_000_000L;
 
     private final OverlaySettings settings;
-    private final DialBackoff waits;
+    private final DialBackoff backoff;
     private final RandomGenerator random;
     private final RemoteMembers present;
     private final OpenLinks links;
     private final DialTargets targets;
     private final LostMembers lost;
     private final HyParView views;
-    private final NeighbourTracker neighbourhood = new NeighbourTracker();
+    private final NeighbourTracker neighbours = new NeighbourTracker();
     private final List<Origin> gone = new ArrayList<>();
     private boolean active;
     private long nextLost;
@@ -58,21 +58,21 @@ final class PartialView {
     PartialView(
             Origin self,
             OverlaySettings settings,
-            DialBackoff waits,
+            DialBackoff backoff,
             RandomGenerator random,
             RemoteMembers present,
             OpenLinks links,
             DialTargets targets,
             LostMembers lost) {
         this.settings = settings;
-        this.waits = waits;
+        this.backoff = backoff;
         this.random = random;
         this.present = present;
         this.links = links;
         this.targets = targets;
         this.lost = lost;
         this.views = new HyParView(
-                self, settings.views(), waits, new NodeViewContext(present, links, targets, random), random);
+                self, settings.views(), backoff, new NodeViewContext(present, links, targets, random), random);
     }
 
     boolean isActive() {
@@ -82,16 +82,16 @@ final class PartialView {
     /** There are too many for a full mesh. */
     void enter(long now, Effects out) {
         active = true;
-        nextLost = now + waits.slow();
+        nextLost = now + backoff.slow();
         links.all().forEach(link -> link.usedAt = now);
-        views.enter(now, heard(now, out));
+        views.enter(now, viewEffects(now, out));
     }
 
     /** There are few enough for a full mesh again, in which everybody linked is a neighbour. */
     void leave(Effects out) {
         active = false;
         end();
-        links.select(link -> true).forEach(link -> neighbourhood.up(link.origin(), out));
+        links.select(link -> true).forEach(link -> neighbours.up(link.origin(), out));
     }
 
     /** Nobody is chosen any more. Who is a neighbour remains one as long as the link is open. */
@@ -109,24 +109,24 @@ final class PartialView {
     }
 
     void linkUp(OpenLink link, long now, Effects out) {
-        neighbourhood.linkUp(link.origin(), !active, out);
-        views.linkUp(link.origin(), now, heard(now, out));
+        neighbours.linkUp(link.origin(), !active, out);
+        views.linkUp(link.origin(), now, viewEffects(now, out));
     }
 
     /** A link is gone, or about to close. */
     void linkDown(Origin peer, long now, Effects out) {
-        views.linkDown(peer, now, heard(now, out));
-        neighbourhood.down(peer, out);
+        views.linkDown(peer, now, viewEffects(now, out));
+        neighbours.down(peer, out);
     }
 
     /** Whoever was to become a neighbour could not be reached. */
     void unreachable(Origin member, long now, Effects out) {
-        views.unreachable(member, now, heard(now, out));
+        views.unreachable(member, now, viewEffects(now, out));
     }
 
     void receive(OpenLink link, OverlayFrame frame, long now, Effects out) {
         link.usedAt = now;
-        views.receive(link.origin(), frame, now, heard(now, out));
+        views.receive(link.origin(), frame, now, viewEffects(now, out));
     }
 
     /** A member is present no longer; the views hear of it when the step's changes are all there. */
@@ -152,7 +152,7 @@ final class PartialView {
     void settle(long now, Effects out) {
         for (Origin member : gone) {
             if (!present.contains(member)) {
-                views.gone(member, now, heard(now, out));
+                views.gone(member, now, viewEffects(now, out));
             }
         }
         gone.clear();
@@ -182,7 +182,7 @@ final class PartialView {
                 out.add(new Effect.Close(link.origin()));
             }
         }
-        views.tick(now, heard(now, out));
+        views.tick(now, viewEffects(now, out));
         if (active) {
             seekLost(now);
             releaseIdle(now, out);
@@ -190,25 +190,25 @@ final class PartialView {
     }
 
     /** What the views say, with their neighbours as those of this member. */
-    private Effects heard(long now, Effects out) {
+    private Effects viewEffects(long now, Effects out) {
         return effect -> {
             if (effect instanceof Effect.NeighbourUp up) {
-                neighbourhood.up(up.peer(), out);
+                neighbours.up(up.peer(), out);
             } else if (effect instanceof Effect.NeighbourDown down) {
-                letGo(down.peer(), now, out);
+                dropNeighbour(down.peer(), now, out);
             } else {
                 out.add(effect);
             }
         };
     }
 
-    private void letGo(Origin peer, long now, Effects out) {
+    private void dropNeighbour(Origin peer, long now, Effects out) {
         OpenLink link = links.get(peer);
         if (link != null) {
             link.usedAt = now;
         }
         if (active) {
-            neighbourhood.down(peer, out);
+            neighbours.down(peer, out);
         }
     }
 
@@ -218,7 +218,7 @@ final class PartialView {
         if (addresses.isEmpty()) {
             return;
         }
-        nextLost = now + waits.slow() * stretch();
+        nextLost = now + backoff.slow() * stretch();
         Address address = addresses.get(random.nextInt(addresses.size()));
         if (targets.isFree(address, now) && !links.isLinkedAt(address)) {
             targets.at(address, now).asked = true;
@@ -234,7 +234,7 @@ final class PartialView {
         unused.sort((one, other) -> Long.signum(one.usedAt - other.usedAt));
         int surplus = links.select(link -> true).size() - settings.maxPeers();
         for (OpenLink link : unused) {
-            long idle = surplus-- > 0 ? LEAST_NANOS : settings.linkIdle().toNanos();
+            long idle = surplus-- > 0 ? MIN_IDLE_NANOS : settings.linkIdle().toNanos();
             if (now - link.usedAt >= idle) {
                 release(link, now, out);
             }
@@ -244,7 +244,7 @@ final class PartialView {
     /** Gives a link up; the peer is told, and closes it. */
     private void release(OpenLink link, long now, Effects out) {
         links.release(link, now);
-        neighbourhood.down(link.origin(), out);
+        neighbours.down(link.origin(), out);
         out.add(new Effect.Send(link.origin(), Lane.CONTROL, new OverlayFrame.Release()));
     }
 }

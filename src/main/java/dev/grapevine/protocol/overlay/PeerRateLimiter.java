@@ -15,11 +15,11 @@ final class PeerRateLimiter {
     /** What a request costs for which another neighbour may have to go. */
     static final int REQUEST = 8;
 
-    private static final int MOST = 64;
-    private static final long NANOS_EACH = 125_000_000L;
+    private static final int CAPACITY = 64;
+    private static final long NANOS_PER_TOKEN = 125_000_000L;
 
     private static final class Account {
-        int left = MOST;
+        int left = CAPACITY;
         long since;
     }
 
@@ -32,9 +32,9 @@ final class PeerRateLimiter {
             fresh.since = now;
             return fresh;
         });
-        long earned = (now - account.since) / NANOS_EACH;
-        account.since += earned * NANOS_EACH;
-        account.left = (int) Math.min(MOST, account.left + earned);
+        long earned = (now - account.since) / NANOS_PER_TOKEN;
+        account.since += earned * NANOS_PER_TOKEN;
+        account.left = (int) Math.min(CAPACITY, account.left + earned);
         if (account.left < cost) {
             return false;
         }

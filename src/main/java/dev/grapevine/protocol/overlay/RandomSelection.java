@@ -29,9 +29,9 @@ final class RandomSelection {
         List<Origin> left = new ArrayList<>(members);
         List<Origin> drawn = new ArrayList<>();
         while (drawn.size() < count && !left.isEmpty()) {
-            int place = random.nextInt(left.size());
-            drawn.add(left.get(place));
-            left.set(place, left.get(left.size() - 1));
+            int index = random.nextInt(left.size());
+            drawn.add(left.get(index));
+            left.set(index, left.get(left.size() - 1));
             left.remove(left.size() - 1);
         }
         return drawn;

@@ -19,18 +19,18 @@ final class RemoteMembers {
 
     /** Adds a member, or replaces what was known of the same origin, which is returned. */
     @Nullable Member put(Member member) {
-        int place = find(member.origin());
-        if (place >= 0) {
-            return sorted.set(place, member);
+        int index = find(member.origin());
+        if (index >= 0) {
+            return sorted.set(index, member);
         }
-        sorted.add(-place - 1, member);
+        sorted.add(-index - 1, member);
         return null;
     }
 
     void remove(Origin origin) {
-        int place = find(origin);
-        if (place >= 0) {
-            sorted.remove(place);
+        int index = find(origin);
+        if (index >= 0) {
+            sorted.remove(index);
         }
     }
 
@@ -39,8 +39,8 @@ final class RemoteMembers {
     }
 
     @Nullable Member get(Origin origin) {
-        int place = find(origin);
-        return place >= 0 ? sorted.get(place) : null;
+        int index = find(origin);
+        return index >= 0 ? sorted.get(index) : null;
     }
 
     int size() {

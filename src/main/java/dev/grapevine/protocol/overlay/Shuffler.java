@@ -25,7 +25,7 @@ final class Shuffler {
 
     private final Origin self;
     private final ViewSettings settings;
-    private final ViewContext surroundings;
+    private final ViewContext context;
     private final ActiveView active;
     private final PassiveView passive;
 
@@ -34,10 +34,10 @@ final class Shuffler {
 
     private List<Origin> named = List.of();
 
-    Shuffler(Origin self, ViewSettings settings, ViewContext surroundings, ActiveView active, PassiveView passive) {
+    Shuffler(Origin self, ViewSettings settings, ViewContext context, ActiveView active, PassiveView passive) {
         this.self = self;
         this.settings = settings;
-        this.surroundings = surroundings;
+        this.context = context;
         this.active = active;
         this.passive = passive;
     }
@@ -53,13 +53,13 @@ final class Shuffler {
         sample.addAll(active.sample(settings.shuffleActive(), awaited));
         sample.addAll(passive.sample(settings.shufflePassive()));
         named = sample;
-        tell(awaited, new Shuffle(List.of(self), settings.activeWalk() - 1, sample), out);
+        send(awaited, new Shuffle(List.of(self), settings.activeWalk() - 1, sample), out);
     }
 
     void receive(Origin from, Shuffle shuffle, Effects out) {
         List<Origin> path = shuffle.path();
         int steps = shuffle.steps();
-        if (steps < 0 || path.size() > OverlayFrame.MAX_STEPS - steps || isAbsurd(shuffle.sample())) {
+        if (steps < 0 || path.size() > OverlayFrame.MAX_STEPS - steps || isOversized(shuffle.sample())) {
             reject(RejectReason.INVALID_RANGE, from, "shuffle", out);
         } else if (path.isEmpty() || !path.get(path.size() - 1).equals(from) || path.contains(self)) {
             reject(RejectReason.FORGED_ORIGIN, from, "path of a shuffle", out);
@@ -70,7 +70,7 @@ final class Shuffler {
             } else {
                 List<Origin> longer = new ArrayList<>(path);
                 longer.add(self);
-                tell(next, new Shuffle(longer, steps - 1, shuffle.sample()), out);
+                send(next, new Shuffle(longer, steps - 1, shuffle.sample()), out);
             }
         }
     }
@@ -79,18 +79,18 @@ final class Shuffler {
     private void exchange(Origin from, Shuffle shuffle, Effects out) {
         List<Origin> given = passive.sample(shuffle.sample().size());
         List<Origin> way = shuffle.path().subList(0, shuffle.path().size() - 1);
-        tell(from, new ShuffleReply(List.copyOf(way), given), out);
+        send(from, new ShuffleReply(List.copyOf(way), given), out);
         take(from, shuffle.sample(), given, out);
     }
 
     void receive(Origin from, ShuffleReply reply, Effects out) {
         List<Origin> path = reply.path();
-        if (path.size() >= OverlayFrame.MAX_STEPS || isAbsurd(reply.sample())) {
+        if (path.size() >= OverlayFrame.MAX_STEPS || isOversized(reply.sample())) {
             reject(RejectReason.INVALID_RANGE, from, "answer to a shuffle", out);
         } else if (!path.isEmpty()) {
             Origin next = path.get(path.size() - 1);
-            if (surroundings.isOpen(next)) {
-                tell(next, new ShuffleReply(List.copyOf(path.subList(0, path.size() - 1)), reply.sample()), out);
+            if (context.isOpen(next)) {
+                send(next, new ShuffleReply(List.copyOf(path.subList(0, path.size() - 1)), reply.sample()), out);
             }
         } else if (!from.equals(awaited)) {
             reject(RejectReason.FORGED_ORIGIN, from, "answer to no shuffle", out);
@@ -107,7 +107,7 @@ final class Shuffler {
             if (member.equals(self)) {
                 continue;
             }
-            if (surroundings.addressOf(member) == null) {
+            if (context.addressOf(member) == null) {
                 unknown++;
             } else {
                 passive.add(member, expendable);
@@ -118,7 +118,7 @@ final class Shuffler {
         }
     }
 
-    private static boolean isAbsurd(List<Origin> sample) {
+    private static boolean isOversized(List<Origin> sample) {
         return sample.size() > OverlayFrame.MAX_SAMPLE;
     }
 
@@ -126,7 +126,7 @@ final class Shuffler {
         out.add(new Effect.Rejected(reason, from, detail));
     }
 
-    private static void tell(Origin peer, OverlayFrame frame, Effects out) {
+    private static void send(Origin peer, OverlayFrame frame, Effects out) {
         out.add(new Effect.Send(peer, Lane.CONTROL, frame));
     }
 }

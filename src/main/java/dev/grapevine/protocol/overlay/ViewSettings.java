@@ -55,9 +55,9 @@ public record ViewSettings(
         between(1, renewInterval.toNanos(), Long.MAX_VALUE, "renewInterval");
     }
 
-    private static void between(long least, long value, long most, String name) {
-        if (value < least || value > most) {
-            String bound = value < least ? " is at least " + least : " is at most " + most;
+    private static void between(long min, long value, long max, String name) {
+        if (value < min || value > max) {
+            String bound = value < min ? " is at least " + min : " is at most " + max;
             throw new IllegalArgumentException(name + bound + ", not " + value);
         }
     }

@@ -232,7 +232,7 @@ class MetadataTest {
         Member[] peers =
                 IntStream.rangeClosed(2, 21).mapToObj(SwimScript::member).toArray(Member[]::new);
         SwimScript script = linkedTo(peers);
-        for (int i = 0; i < 2 * MetadataSync.MAX_UNDER_WAY; i++) {
+        for (int i = 0; i < 2 * MetadataSync.MAX_IN_FLIGHT; i++) {
             script.gossip(peers[i % 19], labelled(member(100 + i), 1, BLUE));
         }
         script.run(10_000, peers);

@@ -58,16 +58,16 @@ class RumorPrecedenceTest {
 
     @Test
     void whatNoHonestMemberCanClaimIsAbsurd() {
-        assertThat(RumorPrecedence.isAbsurd(claim(MemberStatus.DEAD, -1))).isTrue();
-        assertThat(RumorPrecedence.isAbsurd(claim(MemberStatus.DEAD, RumorPrecedence.MAX_INCARNATION + 1)))
+        assertThat(RumorPrecedence.isInvalid(claim(MemberStatus.DEAD, -1))).isTrue();
+        assertThat(RumorPrecedence.isInvalid(claim(MemberStatus.DEAD, RumorPrecedence.MAX_INCARNATION + 1)))
                 .isTrue();
-        assertThat(RumorPrecedence.isAbsurd(new MemberRumor.Left(new Origin(new MemberId(0, 1), 0), 1)))
+        assertThat(RumorPrecedence.isInvalid(new MemberRumor.Left(new Origin(new MemberId(0, 1), 0), 1)))
                 .isTrue();
-        assertThat(RumorPrecedence.isAbsurd(new MemberRumor.Suspect(SUBJECT, 1, SUBJECT, Evidence.SILENCE)))
+        assertThat(RumorPrecedence.isInvalid(new MemberRumor.Suspect(SUBJECT, 1, SUBJECT, Evidence.SILENCE)))
                 .isTrue();
         for (MemberStatus status : MemberStatus.values()) {
-            assertThat(RumorPrecedence.isAbsurd(claim(status, 0))).isFalse();
-            assertThat(RumorPrecedence.isAbsurd(claim(status, RumorPrecedence.MAX_INCARNATION)))
+            assertThat(RumorPrecedence.isInvalid(claim(status, 0))).isFalse();
+            assertThat(RumorPrecedence.isInvalid(claim(status, RumorPrecedence.MAX_INCARNATION)))
                     .isFalse();
         }
     }
