@@ -1,5 +1,6 @@
 package dev.grapevine.runtime;
 
+import dev.grapevine.topic.Topic;
 import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 import java.util.concurrent.atomic.AtomicLongFieldUpdater;
 import org.jspecify.annotations.Nullable;
@@ -80,7 +81,7 @@ abstract class DrainSubscription<T> implements Subscription, Runnable, FeedbackD
     }
 
     @Override
-    public @Nullable TopicChannel<?> pacedTopic() {
+    public @Nullable Topic<?> pacedTopic() {
         return null;
     }
 
@@ -180,12 +181,12 @@ abstract class DrainSubscription<T> implements Subscription, Runnable, FeedbackD
 
     @Override
     public final void run() {
-        TopicChannel<?> paced = pacedTopic();
+        Topic<?> paced = pacedTopic();
         if (paced == null) {
             drainLoop();
             return;
         }
-        TopicChannel<?> outer = FeedbackDetector.mark(paced);
+        Topic<?> outer = FeedbackDetector.mark(paced);
         try {
             drainLoop();
         } finally {

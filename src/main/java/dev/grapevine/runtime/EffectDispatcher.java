@@ -11,7 +11,6 @@ import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Time;
-import dev.grapevine.topic.Priority;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -192,11 +191,6 @@ final class EffectDispatcher {
         }
         observer.delivered(topic, count);
         views.offer(deliver.topic(), Run.messages(deliver.origin(), deliver.first(), deliver.payloads()));
-    }
-
-    /** The priority of a stream's messages. */
-    static Priority priority(String stream) {
-        return StreamName.isCritical(stream) ? Priority.CRITICAL : Priority.NORMAL;
     }
 
     /** A node that stops, perhaps on the stack of this very step, dials nobody any more. */

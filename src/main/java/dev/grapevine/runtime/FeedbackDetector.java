@@ -1,5 +1,6 @@
 package dev.grapevine.runtime;
 
+import dev.grapevine.topic.Topic;
 import org.jspecify.annotations.Nullable;
 import reactor.core.CoreSubscriber;
 import reactor.core.Scannable;
@@ -14,7 +15,7 @@ final class FeedbackDetector {
     interface Source extends Scannable {
 
         /** The topic to which the subscription applies backpressure, or null. */
-        @Nullable TopicChannel<?> pacedTopic();
+        @Nullable Topic<?> pacedTopic();
 
         @Override
         @SuppressWarnings("rawtypes")
@@ -26,19 +27,19 @@ final class FeedbackDetector {
     /** Bounds the search, also in chains whose operators refer to each other. */
     private static final int MAX_DEPTH = 64;
 
-    private static final ThreadLocal<TopicChannel<?>> DELIVERING = new ThreadLocal<>();
+    private static final ThreadLocal<Topic<?>> DELIVERING = new ThreadLocal<>();
 
     private FeedbackDetector() {}
 
     /** Marks the current thread as delivering a topic, or none, and returns the previous mark. */
-    static @Nullable TopicChannel<?> mark(@Nullable TopicChannel<?> topic) {
-        TopicChannel<?> previous = DELIVERING.get();
+    static @Nullable Topic<?> mark(@Nullable Topic<?> topic) {
+        Topic<?> previous = DELIVERING.get();
         DELIVERING.set(topic);
         return previous;
     }
 
     /** Whether the call is made within such a subscriber, or its result flows into an operator that such a subscription feeds. */
-    static boolean isFeedback(TopicChannel<?> topic, CoreSubscriber<?> caller) {
+    static boolean isFeedback(Topic<?> topic, CoreSubscriber<?> caller) {
         if (DELIVERING.get() == topic) {
             return true;
         }
@@ -53,7 +54,7 @@ final class FeedbackDetector {
     }
 
     /** Whether a subscription with backpressure on the topic is upstream of an operator. */
-    static boolean isFedBy(TopicChannel<?> topic, Object operator) {
+    static boolean isFedBy(Topic<?> topic, Object operator) {
         Object upstream = operator;
         for (int depth = 0; upstream instanceof Scannable scannable && depth < MAX_DEPTH; depth++) {
             if (upstream instanceof Source source) {

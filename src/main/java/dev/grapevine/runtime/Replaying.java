@@ -84,14 +84,14 @@ final class Replaying {
             if (subscription != null) {
                 Effect.Deliver messages = replayed.messages();
                 subscription.offer(
-                        EffectDispatcher.priority(messages.topic()),
+                        TopicChannel.priority(messages.topic()),
                         Run.messages(messages.origin(), messages.first(), messages.payloads()));
                 subscription.wake();
             }
         } else if (effect instanceof Effect.ReplayGap replayed) {
             DeliverySubscription<?> subscription = subscriptions.get(replayed.subscription());
             if (subscription != null) {
-                subscription.offer(EffectDispatcher.priority(replayed.gap().topic()), Run.lost(replayed.gap()));
+                subscription.offer(TopicChannel.priority(replayed.gap().topic()), Run.lost(replayed.gap()));
                 subscription.wake();
             }
         } else if (effect instanceof Effect.ReplayWaits waits) {

@@ -279,7 +279,7 @@ final class TopicChannel<T> implements ShortForms<T> {
     /** Hands a run of a stream to every subscriber, unless its topic is of another order, as {@link #offer(Priority, Run, Consumer)}. */
     void offer(String stream, Run run, Consumer<? super DrainSubscription<?>> given) {
         if (StreamName.isCausal(stream) == isCausal) {
-            offer(EffectDispatcher.priority(stream), run, given);
+            offer(priority(stream), run, given);
             return;
         }
         observer.rejected(RejectReason.OTHER_ORDER, name + " of " + run.origin());
@@ -321,7 +321,7 @@ final class TopicChannel<T> implements ShortForms<T> {
     }
 
     void bypassed(Effect.BackpressureBypassed bypass) {
-        backlog(EffectDispatcher.priority(bypass.stream())).bypassed();
+        backlog(priority(bypass.stream())).bypassed();
         if (!warnedOfBypass) {
             warnedOfBypass = true;
             log.warn(
@@ -385,5 +385,10 @@ final class TopicChannel<T> implements ShortForms<T> {
         completed = true;
         subscribers.forEach(DrainSubscription::complete);
         replaying.forEach(DrainSubscription::complete);
+    }
+
+    /** The priority of a stream's messages. */
+    static Priority priority(String stream) {
+        return StreamName.isCritical(stream) ? Priority.CRITICAL : Priority.NORMAL;
     }
 }
