@@ -48,13 +48,13 @@ public final class NodeCore {
     private final OverlayCore overlay;
     private final DisseminationCore topics;
     private final AntiEntropyCore stores;
-    private final Detours detours;
+    private final RelayRouter detours;
     private final StoreRumors rumors;
     private final PeerFrames frames;
-    private final Departure departure;
-    private final Paces paces;
-    private final ConductWatch conduct = new ConductWatch();
-    private final Silences silences;
+    private final LeaveCoordinator departure;
+    private final GossipTuner paces;
+    private final PeerMonitor conduct = new PeerMonitor();
+    private final TailLossDetector silences;
     private final TreeSet<Origin> linked = new TreeSet<>();
 
     private final PeerCapabilities capabilities = new PeerCapabilities();
@@ -97,8 +97,8 @@ public final class NodeCore {
                 origin -> swim.present().containsKey(origin),
                 capabilities,
                 () -> latest.nanos() - now.nanos());
-        this.silences = new Silences(topics, joins, out, capabilities);
-        this.detours = new Detours(self, linked, topics, capabilities);
+        this.silences = new TailLossDetector(topics, joins, out, capabilities);
+        this.detours = new RelayRouter(self, linked, topics, capabilities);
         this.stores = new AntiEntropyCore(self.origin(), settings.antiEntropy(), random, now, capabilities);
         this.rumors =
                 new StoreRumors(settings.rumors(), stores, () -> swim.present().size(), random, now);
@@ -115,13 +115,13 @@ public final class NodeCore {
                 detours,
                 silences,
                 capabilities);
-        this.departure = new Departure(
+        this.departure = new LeaveCoordinator(
                 stores,
                 peer -> swim.present().containsKey(peer),
                 settings.antiEntropy().handOverTimeout(),
                 topics::owesEarlyMessages,
                 this::announceDeparture);
-        this.paces = new Paces(settings, swim, rumors, topics, now);
+        this.paces = new GossipTuner(settings, swim, rumors, topics, now);
     }
 
     /**

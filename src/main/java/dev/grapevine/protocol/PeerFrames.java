@@ -27,7 +27,7 @@ import java.util.function.Function;
 final class PeerFrames {
 
     private final Set<Origin> linked;
-    private final ConductWatch conduct;
+    private final PeerMonitor conduct;
     private final StepEffects step;
     private final Function<Time, Effects> fromSwim;
     private final SwimCore swim;
@@ -35,8 +35,8 @@ final class PeerFrames {
     private final DisseminationCore topics;
     private final AntiEntropyCore stores;
     private final StoreRumors rumors;
-    private final Detours detours;
-    private final Silences silences;
+    private final RelayRouter detours;
+    private final TailLossDetector silences;
     private final PeerCapabilities capabilities;
 
     /**
@@ -47,7 +47,7 @@ final class PeerFrames {
      */
     PeerFrames(
             Set<Origin> linked,
-            ConductWatch conduct,
+            PeerMonitor conduct,
             StepEffects step,
             Function<Time, Effects> fromSwim,
             SwimCore swim,
@@ -55,8 +55,8 @@ final class PeerFrames {
             DisseminationCore topics,
             AntiEntropyCore stores,
             StoreRumors rumors,
-            Detours detours,
-            Silences silences,
+            RelayRouter detours,
+            TailLossDetector silences,
             PeerCapabilities capabilities) {
         this.linked = linked;
         this.conduct = conduct;

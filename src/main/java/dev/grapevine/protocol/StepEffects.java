@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class StepEffects {
 
     private final JoinBatch joins;
-    private final ConductWatch conduct;
+    private final PeerMonitor conduct;
     private final HealthCore health;
 
     /** What a core says to whom there is no link may go by way of others. */
@@ -32,7 +32,7 @@ final class StepEffects {
     private List<Effect> effects = new ArrayList<>();
     private Time now = new Time(0, 0);
 
-    StepEffects(JoinBatch joins, ConductWatch conduct, HealthCore health, UnaryOperator<Effect> route) {
+    StepEffects(JoinBatch joins, PeerMonitor conduct, HealthCore health, UnaryOperator<Effect> route) {
         this.route = route;
         this.joins = joins;
         this.conduct = conduct;

@@ -45,7 +45,7 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
 
     private final AcknowledgeOptions options;
     private final long timeout;
-    private final Pauses pauses;
+    private final RetryBackoff pauses;
     private final long retention;
     private final LongSupplier nanos;
     private final LongConsumer givenUp;
@@ -90,7 +90,7 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
         this.timeout = nanos(options.timeout());
         // Half of what there is: the time until then, and how long it has been by then, are differences that must not
         // overflow.
-        this.pauses = new Pauses(
+        this.pauses = new RetryBackoff(
                 Math.min(nanos(options.redeliveryDelay()), Long.MAX_VALUE / 2),
                 Math.min(nanos(chosen.maxRedeliveryDelay()), Long.MAX_VALUE / 2),
                 nanos.getAsLong());
@@ -113,7 +113,7 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
     }
 
     /** What the subscription below has to keep to. */
-    LargeRoom largeRoom() {
+    LargeMessageQuota largeRoom() {
         return upstream;
     }
 
@@ -170,7 +170,7 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
         }
         Gap<T> gap = lost.poll();
         if (gap != null) {
-            return new Announcement<>(gap);
+            return new AcknowledgeableGap<>(gap);
         }
         Arrived<T> fresh = arrived.poll();
         if (fresh == null) {
@@ -178,7 +178,7 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
         }
         return fresh.delivery() instanceof Message<T> message
                 ? given(new Attempt(message, fresh.largeBytes(), 1, now, now))
-                : new Announcement<>(fresh.delivery());
+                : new AcknowledgeableGap<>(fresh.delivery());
     }
 
     private Attempt given(Attempt attempt) {
@@ -291,7 +291,7 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
     }
 
     /** The subscription below, which has the buffer and signals on delivery threads. */
-    private final class Upstream extends BaseSubscriber<Delivery<T>> implements LargeRoom {
+    private final class Upstream extends BaseSubscriber<Delivery<T>> implements LargeMessageQuota {
 
         /** Of the message that comes next, on the thread on which that comes. */
         private int nextLargeBytes;

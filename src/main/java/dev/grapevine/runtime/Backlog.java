@@ -34,7 +34,7 @@ final class Backlog {
     private static final Logger log = LoggerFactory.getLogger(Backlog.class);
 
     private final long budget;
-    private final Commands commands;
+    private final CommandQueue commands;
     private final LongSupplier nanos;
     private final GrapevineObserver observer;
     private final DeliveryWarnings warnings;
@@ -59,7 +59,7 @@ final class Backlog {
     private long overdraft;
     private long reportedBytes;
 
-    Backlog(long budget, Commands commands, LongSupplier nanos, GrapevineObserver observer) {
+    Backlog(long budget, CommandQueue commands, LongSupplier nanos, GrapevineObserver observer) {
         this.budget = budget;
         this.commands = commands;
         this.nanos = nanos;
@@ -101,7 +101,7 @@ final class Backlog {
         return warnings;
     }
 
-    boolean isOwn(Run run) {
+    boolean isOwn(MessageBatch run) {
         return run.origin().equals(self);
     }
 
@@ -226,7 +226,7 @@ final class Backlog {
         }
     }
 
-    Charge charge(Run run) {
+    Charge charge(MessageBatch run) {
         return new Charge(run.payloads());
     }
 
@@ -242,7 +242,7 @@ final class Backlog {
         }
 
         @SuppressWarnings("ReferenceEquality") // equal payloads in another list take memory of their own
-        boolean isFor(Run run) {
+        boolean isFor(MessageBatch run) {
             return run.payloads() == payloads;
         }
 

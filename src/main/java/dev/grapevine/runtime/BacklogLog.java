@@ -59,7 +59,7 @@ final class BacklogLog {
         return cursor;
     }
 
-    void append(Run run, Backlog.Charge charge, long now) {
+    void append(MessageBatch run, Backlog.Charge charge, long now) {
         if (!cursors.isEmpty()) {
             charge.retain();
             Entry next = new Entry(tail.position + charge.bytes(), tail.index + run.messages());
@@ -108,10 +108,10 @@ final class BacklogLog {
     /** Walks backwards, so that each entry is summarized once for all the cursors before it. */
     private void skip(Deque<Entry> newestFirst, Entry kept) {
         Map<Entry, List<Cursor>> readers = cursors.stream().collect(Collectors.groupingBy(cursor -> cursor.entry));
-        Map<Origin, Run> openEnded = new TreeMap<>();
-        Map<Origin, Run> missing = new TreeMap<>();
+        Map<Origin, MessageBatch> openEnded = new TreeMap<>();
+        Map<Origin, MessageBatch> missing = new TreeMap<>();
         for (Entry entry : newestFirst) {
-            Run gap = asGap(Objects.requireNonNull(entry.content).run, 0);
+            MessageBatch gap = asGap(Objects.requireNonNull(entry.content).run, 0);
             readers.getOrDefault(entry, List.of())
                     .forEach(cursor -> cursor.skipTo(kept, openEnded.values(), missing.values()));
             if (gap.isOpenEnded()) {
@@ -122,11 +122,11 @@ final class BacklogLog {
         }
     }
 
-    private static Run asGap(Run run, int taken) {
-        return run.isGap() ? run : Run.gap(run.origin(), run.first() + taken, run.last(), Gap.Reason.OVERFLOW);
+    private static MessageBatch asGap(MessageBatch run, int taken) {
+        return run.isGap() ? run : MessageBatch.gap(run.origin(), run.first() + taken, run.last(), Gap.Reason.OVERFLOW);
     }
 
-    private record Content(Run run, Backlog.Charge charge, long arrivedAt, Entry next) {}
+    private record Content(MessageBatch run, Backlog.Charge charge, long arrivedAt, Entry next) {}
 
     private static final class Entry {
         /** The bytes appended before this entry. */
@@ -191,22 +191,22 @@ final class BacklogLog {
         }
 
         @Override
-        public long offer(Run run) {
+        public long offer(MessageBatch run) {
             stream.append(BacklogLog.this, run);
             return 0;
         }
 
         @Override
-        public @Nullable Run poll(int most, long mostLargeBytes) {
+        public @Nullable MessageBatch poll(int most, long mostLargeBytes) {
             synchronized (stream) {
-                Run gap = evicted == null ? null : evicted.poll(most, mostLargeBytes);
+                MessageBatch gap = evicted == null ? null : evicted.poll(most, mostLargeBytes);
                 Content content = entry.content;
                 if (gap != null || closed || content == null) {
                     return gap;
                 }
                 evicted = null;
                 long before = pendingBytes();
-                Run taken = take(content, most, mostLargeBytes);
+                MessageBatch taken = take(content, most, mostLargeBytes);
                 consumedBytes += before - pendingBytes();
                 if (consumedBytes >= updateAt) {
                     updateAt = Long.MAX_VALUE;
@@ -216,10 +216,10 @@ final class BacklogLog {
             }
         }
 
-        private @Nullable Run take(Content content, int most, long mostLargeBytes) {
-            Run taken = content.run;
+        private @Nullable MessageBatch take(Content content, int most, long mostLargeBytes) {
+            MessageBatch taken = content.run;
             if (!taken.isGap()) {
-                Run rest = taken.tail(offset);
+                MessageBatch rest = taken.tail(offset);
                 int count = DeliveryBuffer.within(rest, Math.min(most, rest.messages()), mostLargeBytes);
                 if (count == 0) {
                     return null;
@@ -241,7 +241,7 @@ final class BacklogLog {
             offset = 0;
         }
 
-        private void skipTo(Entry kept, Collection<Run> openEnded, Collection<Run> missing) {
+        private void skipTo(Entry kept, Collection<MessageBatch> openEnded, Collection<MessageBatch> missing) {
             DeliveryBuffer gaps = evicted != null ? evicted : new DeliveryBuffer(1, Overflow.DROP_OLDEST);
             evicted = gaps;
             if (subscriber.showsGaps()) {

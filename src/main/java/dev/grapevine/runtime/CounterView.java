@@ -9,7 +9,7 @@ import dev.grapevine.protocol.step.Input;
 import dev.grapevine.replicated.Conflicts;
 import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.replicated.ReplicatedCounter;
-import dev.grapevine.runtime.Tally.Total;
+import dev.grapevine.runtime.CounterTotals.Total;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -30,11 +30,12 @@ import reactor.core.publisher.Mono;
 final class CounterView extends TypedView implements ReplicatedCounter {
 
     /** How what a key holds is read: also the values that resets have written at the same time. */
-    static final MapOptions<Tally> OPTIONS = MapOptions.<Tally>defaults().withConflicts(Conflicts.merged(Tally::max));
+    static final MapOptions<CounterTotals> OPTIONS =
+            MapOptions.<CounterTotals>defaults().withConflicts(Conflicts.merged(CounterTotals::max));
 
     private static final Bytes FLOORS = CounterLayout.FLOORS;
 
-    private final MapView<Bytes, Tally> totals;
+    private final MapView<Bytes, CounterTotals> totals;
     private final Supplier<Origin> self;
     private final AtomicLong parts;
 
@@ -45,7 +46,7 @@ final class CounterView extends TypedView implements ReplicatedCounter {
      * @param self this member, once the node is bound
      * @param parts how many parts this node has begun in all counters
      */
-    CounterView(MapView<Bytes, Tally> totals, Supplier<Origin> self, AtomicLong parts) {
+    CounterView(MapView<Bytes, CounterTotals> totals, Supplier<Origin> self, AtomicLong parts) {
         super(totals);
         this.parts = parts;
         this.totals = totals;
@@ -61,7 +62,7 @@ final class CounterView extends TypedView implements ReplicatedCounter {
     public Mono<Void> add(long number) {
         return Mono.defer(() -> {
             totals.checkStores();
-            return totals.decide(2 * Tally.BYTES, entries -> add(entries, number));
+            return totals.decide(2 * CounterTotals.BYTES, entries -> add(entries, number));
         });
     }
 
@@ -79,7 +80,8 @@ final class CounterView extends TypedView implements ReplicatedCounter {
         }
         return write(
                 key(life),
-                new Tally(new TreeMap<>(Map.of(life, total(entries, life).plus(number)))));
+                new CounterTotals(
+                        new TreeMap<>(Map.of(life, total(entries, life).plus(number)))));
     }
 
     /** This node's parts: more than one only if a total has filled up. */
@@ -107,19 +109,19 @@ final class CounterView extends TypedView implements ReplicatedCounter {
         return Bytes.wrap(ByteBuffer.allocate(Long.BYTES).putLong(life).array());
     }
 
-    private List<Input.Write> write(Bytes key, Tally tally) {
+    private List<Input.Write> write(Bytes key, CounterTotals tally) {
         return List.of(totals.write(key, totals.reading().values().encode(tally)));
     }
 
     @Override
     public Mono<Void> reset() {
-        return Mono.defer(() -> totals.decide(Tally.BYTES * totals.size(), entries -> {
+        return Mono.defer(() -> totals.decide(CounterTotals.BYTES * totals.size(), entries -> {
             if (entries.size() == 0 || CounterLayout.isReset(entries)) {
                 return List.of();
             }
-            Tally added = added(entries);
+            CounterTotals added = added(entries);
             Siblings held = entries.get(FLOORS);
-            Tally floors = added.max(read(held));
+            CounterTotals floors = added.max(read(held));
             if (held != null && totals.wallMillis() - held.winner().stamp().millis() >= CounterLayout.QUIET_MILLIS) {
                 floors.totals()
                         .keySet()
@@ -155,8 +157,8 @@ final class CounterView extends TypedView implements ReplicatedCounter {
         }
     }
 
-    private Tally added(SortedTree<Siblings> entries) {
-        Tally added = new Tally(new TreeMap<>());
+    private CounterTotals added(SortedTree<Siblings> entries) {
+        CounterTotals added = new CounterTotals(new TreeMap<>());
         for (Iterator<Map.Entry<Bytes, Siblings>> all = entries.iterator(null); all.hasNext(); ) {
             Map.Entry<Bytes, Siblings> entry = all.next();
             if (!entry.getKey().equals(FLOORS)) {
@@ -166,12 +168,12 @@ final class CounterView extends TypedView implements ReplicatedCounter {
         return added;
     }
 
-    private Tally read(SortedTree<Siblings> entries, Bytes key) {
+    private CounterTotals read(SortedTree<Siblings> entries, Bytes key) {
         return read(entries.get(key));
     }
 
-    private Tally read(@Nullable Siblings held) {
-        Tally read = held == null ? null : totals.reading().shown(held);
-        return read == null ? new Tally(new TreeMap<>()) : read;
+    private CounterTotals read(@Nullable Siblings held) {
+        CounterTotals read = held == null ? null : totals.reading().shown(held);
+        return read == null ? new CounterTotals(new TreeMap<>()) : read;
     }
 }

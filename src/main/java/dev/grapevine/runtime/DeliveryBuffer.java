@@ -25,14 +25,14 @@ final class DeliveryBuffer implements DeliveryQueue {
 
     private final int capacity;
     private final Overflow overflow;
-    private final ArrayDeque<Run> runs = new ArrayDeque<>();
+    private final ArrayDeque<MessageBatch> runs = new ArrayDeque<>();
     /** Oldest messages that gave way, by publisher: to be told before anything else of that publisher. */
-    private final Map<Origin, Run> droppedBefore = new TreeMap<>();
+    private final Map<Origin, MessageBatch> droppedBefore = new TreeMap<>();
     /** What is missing behind the last message that waits, by publisher: to be told before the next one. */
-    private final Map<Origin, Run> untold = new TreeMap<>();
+    private final Map<Origin, MessageBatch> untold = new TreeMap<>();
 
     /** Publishers that may have said more than what is known, always behind all that is. */
-    private final Map<Origin, Run> unheard = new TreeMap<>();
+    private final Map<Origin, MessageBatch> unheard = new TreeMap<>();
 
     private int messages;
     private long largeBytes;
@@ -50,7 +50,7 @@ final class DeliveryBuffer implements DeliveryQueue {
      * @return how many messages the subscriber will not get because of it
      */
     @Override
-    public synchronized long offer(Run run) {
+    public synchronized long offer(MessageBatch run) {
         if (overflown) {
             return 0;
         }
@@ -59,7 +59,7 @@ final class DeliveryBuffer implements DeliveryQueue {
             return 0;
         }
         if (!unheard.isEmpty()) {
-            unheard.computeIfPresent(run.origin(), (origin, before) -> Run.unheard(origin, run.last() + 1));
+            unheard.computeIfPresent(run.origin(), (origin, before) -> MessageBatch.unheard(origin, run.last() + 1));
         }
         if (run.isGap()) {
             // Between two messages of a publisher there is one gap at most, so gaps cannot pile up without messages.
@@ -88,12 +88,12 @@ final class DeliveryBuffer implements DeliveryQueue {
     }
 
     /** How many messages of a run, from its first on, have room. */
-    private int room(Run run) {
+    private int room(MessageBatch run) {
         return within(run, Math.min(run.messages(), capacity - messages), MAX_LARGE_BYTES - largeBytes);
     }
 
     /** How many of the first messages of a run there are before the large ones among them pass a number of bytes. */
-    static int within(Run run, int most, long bytes) {
+    static int within(MessageBatch run, int most, long bytes) {
         long left = bytes;
         for (int i = 0; run.mayBeLarge() && i < most; i++) {
             left -= run.largeBytes(i);
@@ -104,14 +104,14 @@ final class DeliveryBuffer implements DeliveryQueue {
         return most;
     }
 
-    private void acceptHead(Run run, int room) {
+    private void acceptHead(MessageBatch run, int room) {
         if (room > 0) {
             accept(run.head(room));
         }
     }
 
-    private void accept(Run run) {
-        Run refused = untold.remove(run.origin());
+    private void accept(MessageBatch run) {
+        MessageBatch refused = untold.remove(run.origin());
         if (refused != null) {
             runs.add(refused);
         }
@@ -120,21 +120,21 @@ final class DeliveryBuffer implements DeliveryQueue {
         largeBytes += run.largeBytes();
     }
 
-    private void taken(Run run) {
+    private void taken(MessageBatch run) {
         messages -= run.messages();
         largeBytes -= run.largeBytes();
     }
 
-    private long dropOldest(Run run) {
+    private long dropOldest(MessageBatch run) {
         long dropped = 0;
         while (room(run) < run.messages() && !runs.isEmpty()) {
-            Run oldest = runs.remove();
+            MessageBatch oldest = runs.remove();
             if (oldest.isGap()) {
                 remember(droppedBefore, oldest);
                 continue;
             }
             int excess = Math.max(1, messages + run.messages() - capacity);
-            Run first = oldest.head(Math.min(excess, oldest.messages()));
+            MessageBatch first = oldest.head(Math.min(excess, oldest.messages()));
             remember(droppedBefore, first);
             if (first.messages() < oldest.messages()) {
                 runs.addFirst(oldest.tail(first.messages()));
@@ -144,7 +144,7 @@ final class DeliveryBuffer implements DeliveryQueue {
         }
         int skipped = tooMany(run);
         if (skipped > 0) {
-            Run missing = untold.remove(run.origin());
+            MessageBatch missing = untold.remove(run.origin());
             if (missing != null) {
                 remember(droppedBefore, missing);
             }
@@ -155,7 +155,7 @@ final class DeliveryBuffer implements DeliveryQueue {
     }
 
     /** How many messages of a run, from its first on, the empty buffer would have no room for beside those behind them. */
-    private int tooMany(Run run) {
+    private int tooMany(MessageBatch run) {
         int tooMany = Math.max(0, run.messages() - capacity);
         long left = MAX_LARGE_BYTES;
         for (int i = run.messages() - 1; run.mayBeLarge() && i >= tooMany; i--) {
@@ -167,18 +167,18 @@ final class DeliveryBuffer implements DeliveryQueue {
         return tooMany;
     }
 
-    private static void remember(Map<Origin, Run> dropped, Run run) {
+    private static void remember(Map<Origin, MessageBatch> dropped, MessageBatch run) {
         dropped.merge(
                 run.origin(),
-                Run.gap(run.origin(), run.first(), run.last(), Gap.Reason.OVERFLOW),
+                MessageBatch.gap(run.origin(), run.first(), run.last(), Gap.Reason.OVERFLOW),
                 (a, b) -> cover(a, b));
     }
 
-    static Run cover(Run earlier, Run later) {
+    static MessageBatch cover(MessageBatch earlier, MessageBatch later) {
         Gap.Reason reason = earlier.gap() == Gap.Reason.LOST && later.gap() == Gap.Reason.LOST
                 ? Gap.Reason.LOST
                 : Gap.Reason.OVERFLOW;
-        return Run.gap(earlier.origin(), earlier.first(), later.last(), reason);
+        return MessageBatch.gap(earlier.origin(), earlier.first(), later.last(), reason);
     }
 
     /**
@@ -189,14 +189,14 @@ final class DeliveryBuffer implements DeliveryQueue {
      * @return messages, one gap, or null if nothing waits that may be taken
      */
     @Override
-    public synchronized @Nullable Run poll(int most, long mostLargeBytes) {
-        Run next = runs.peek();
+    public synchronized @Nullable MessageBatch poll(int most, long mostLargeBytes) {
+        MessageBatch next = runs.peek();
         if (next == null) {
-            Run before = takeAny(droppedBefore);
-            Run behind = before != null ? before : takeAny(untold);
+            MessageBatch before = takeAny(droppedBefore);
+            MessageBatch behind = before != null ? before : takeAny(untold);
             return behind != null ? behind : takeAny(unheard);
         }
-        Run before = takenSinceGaps >= capacity ? overdue() : droppedBefore.remove(next.origin());
+        MessageBatch before = takenSinceGaps >= capacity ? overdue() : droppedBefore.remove(next.origin());
         if (before != null) {
             return before;
         }
@@ -221,14 +221,14 @@ final class DeliveryBuffer implements DeliveryQueue {
      * A gap of a publisher of whom nothing waits, as there may always be something of others: looked for once in so many
      * messages as may wait. Null if there is none.
      */
-    private @Nullable Run overdue() {
-        Run before = takeAny(droppedBefore);
+    private @Nullable MessageBatch overdue() {
+        MessageBatch before = takeAny(droppedBefore);
         if (before != null) {
             return before;
         }
         Set<Origin> waiting = new HashSet<>();
         runs.forEach(run -> waiting.add(run.origin()));
-        Run behind = takeBut(waiting, untold);
+        MessageBatch behind = takeBut(waiting, untold);
         if (behind == null) {
             behind = takeBut(waiting, unheard);
         }
@@ -238,7 +238,7 @@ final class DeliveryBuffer implements DeliveryQueue {
         return behind;
     }
 
-    private static @Nullable Run takeBut(Set<Origin> waiting, Map<Origin, Run> gaps) {
+    private static @Nullable MessageBatch takeBut(Set<Origin> waiting, Map<Origin, MessageBatch> gaps) {
         for (Origin origin : gaps.keySet()) {
             if (!waiting.contains(origin)) {
                 return gaps.remove(origin);
@@ -247,12 +247,12 @@ final class DeliveryBuffer implements DeliveryQueue {
         return null;
     }
 
-    private static @Nullable Run takeAny(Map<Origin, Run> dropped) {
-        Iterator<Run> all = dropped.values().iterator();
+    private static @Nullable MessageBatch takeAny(Map<Origin, MessageBatch> dropped) {
+        Iterator<MessageBatch> all = dropped.values().iterator();
         if (!all.hasNext()) {
             return null;
         }
-        Run first = all.next();
+        MessageBatch first = all.next();
         all.remove();
         return first;
     }

@@ -6,10 +6,10 @@ import org.jspecify.annotations.Nullable;
 interface DeliveryQueue {
 
     /** Adds a run for this subscriber alone, and returns how many messages its overflow strategy dropped. */
-    long offer(Run run);
+    long offer(MessageBatch run);
 
     /** Takes one gap, or messages within both limits; null if nothing can be taken. */
-    @Nullable Run poll(int most, long mostLargeBytes);
+    @Nullable MessageBatch poll(int most, long mostLargeBytes);
 
     /** How many retained messages may be fetched ahead. */
     int replayCapacity();

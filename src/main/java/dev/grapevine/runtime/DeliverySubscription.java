@@ -40,7 +40,7 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
     private final DeliveryQueue normal;
     private final DeliveryQueue critical;
     private final Codec<T> codec;
-    private final LargeRoom room;
+    private final LargeMessageQuota room;
     private final AtomicBoolean replayWaits = new AtomicBoolean();
     private volatile long replay;
 
@@ -52,7 +52,7 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
             CoreSubscriber<? super Delivery<T>> actual,
             SubscriberOptions options,
             boolean showGaps,
-            LargeRoom room) {
+            LargeMessageQuota room) {
         super(actual, channel.delivery(options));
         this.channel = channel;
         this.buffer = options.acknowledge().buffer();
@@ -96,7 +96,7 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
     }
 
     /** Adds a run, for when it is woken; on the node's thread. */
-    void offer(Priority priority, Run run) {
+    void offer(Priority priority, MessageBatch run) {
         if (isOverflown() || (!options.ownMessages() && channel.isOwn(run))) {
             return;
         }
@@ -153,7 +153,7 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
         while (true) {
             int slice = (int) Math.min(SLICE, most);
             Priority priority = Priority.CRITICAL;
-            Run run = critical.poll(slice, room.left());
+            MessageBatch run = critical.poll(slice, room.left());
             if (run == null) {
                 priority = Priority.NORMAL;
                 run = normal.poll(slice, room.left());
@@ -169,7 +169,7 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
         }
     }
 
-    private long showGap(Priority priority, Run run, Gap.Reason reason) {
+    private long showGap(Priority priority, MessageBatch run, Gap.Reason reason) {
         if (!showGaps) {
             return 0;
         }
@@ -177,7 +177,7 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
         return 1;
     }
 
-    private long show(Priority priority, Run run) {
+    private long show(Priority priority, MessageBatch run) {
         long sequence = run.first();
         long shown = 0;
         int messages = run.messages();
@@ -201,11 +201,11 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
         return shown;
     }
 
-    private @Nullable T decode(Priority priority, Run run, long sequence, Bytes payload) {
+    private @Nullable T decode(Priority priority, MessageBatch run, long sequence, Bytes payload) {
         try {
             return codec.decode(payload);
         } catch (Throwable error) {
-            Undecodable.throwIfOutOfMemory(error);
+            DecodingErrors.throwIfOutOfMemory(error);
             channel.observer().rejected(RejectReason.UNDECODABLE, channel.name() + ": " + error);
             tell(new Message<>(channel.name(), run.origin(), priority, sequence, payload), error);
             return null;
@@ -216,7 +216,7 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
         try {
             undecodable.undecodable(message, error);
         } catch (Throwable e) {
-            Undecodable.throwIfOutOfMemory(e);
+            DecodingErrors.throwIfOutOfMemory(e);
             log.warn("The error hook of a subscriber of topic {} failed", channel.name(), e);
         }
     }

@@ -106,7 +106,7 @@ final class DeliveryWarnings {
             log.warn(
                     key.cause.format,
                     node,
-                    key.topic == null ? "further topics" : "topic '" + Printable.of(key.topic) + "'",
+                    key.topic == null ? "further topics" : "topic '" + LogSanitizer.sanitize(key.topic) + "'",
                     counter.count);
             counter.count = 0;
             counter.loggedAt = nanos.getAsLong();

@@ -34,10 +34,10 @@ final class EffectDispatcher {
     private final Scheduler scheduler;
     private final PeerLinks links;
     private final NodeViews views;
-    private final Replaying replays;
-    private final Acknowledging acknowledging;
+    private final ReplayRegistry replays;
+    private final AcknowledgeTimeouts acknowledging;
     private final Backlog backlog;
-    private final Admission admission;
+    private final AdmissionController admission;
     private final NodeLog nodeLog;
     private final GrapevineObserver observer;
     private final Sinks.Many<Address> dials = Sinks.many().unicast().onBackpressureBuffer();
@@ -48,10 +48,10 @@ final class EffectDispatcher {
             Scheduler scheduler,
             PeerLinks links,
             NodeViews views,
-            Replaying replays,
-            Acknowledging acknowledging,
+            ReplayRegistry replays,
+            AcknowledgeTimeouts acknowledging,
             Backlog backlog,
-            Admission admission,
+            AdmissionController admission,
             NodeLog nodeLog,
             GrapevineObserver observer) {
         this.self = self;
@@ -154,7 +154,7 @@ final class EffectDispatcher {
             }
         } else if (effect instanceof Effect.Gap gap) {
             observer.lost(StreamName.topic(gap.topic()), gap.to() - gap.from() + 1);
-            views.offer(gap.topic(), Run.lost(gap));
+            views.offer(gap.topic(), MessageBatch.lost(gap));
         } else if (effect instanceof Effect.Unheard unheard) {
             views.offer(unheard);
         } else if (effect instanceof Effect.CreditAvailable credit) {
@@ -190,7 +190,7 @@ final class EffectDispatcher {
             observer.published(topic, count);
         }
         observer.delivered(topic, count);
-        views.offer(deliver.topic(), Run.messages(deliver.origin(), deliver.first(), deliver.payloads()));
+        views.offer(deliver.topic(), MessageBatch.messages(deliver.origin(), deliver.first(), deliver.payloads()));
     }
 
     /** A node that stops, perhaps on the stack of this very step, dials nobody any more. */

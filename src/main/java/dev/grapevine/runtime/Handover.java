@@ -41,9 +41,9 @@ final class Handover {
 
     private static final Logger log = LoggerFactory.getLogger(Handover.class);
 
-    private final Commands commands;
+    private final CommandQueue commands;
     private final PublishAnswers answers;
-    private final UnderWay underWay = new UnderWay("messages", MAX_MESSAGES, MAX_BYTES);
+    private final InFlightCalls underWay = new InFlightCalls("messages", MAX_MESSAGES, MAX_BYTES);
     private final AtomicInteger criticalCalls = new AtomicInteger();
     private final AtomicInteger normalCalls = new AtomicInteger();
     private final Queue<PublishCall> arriving = new ConcurrentLinkedQueue<>();
@@ -59,13 +59,13 @@ final class Handover {
      * @param commands the way to the core
      * @param answers where calls that waited are answered
      */
-    Handover(Commands commands, Scheduler answers) {
+    Handover(CommandQueue commands, Scheduler answers) {
         this.commands = commands;
         this.answers = new PublishAnswers(answers);
     }
 
     /** The node is bound; on its thread, before anything is given to it. */
-    void open(Admission admission) {
+    void open(AdmissionController admission) {
         for (Priority priority : Priority.values()) {
             for (boolean isLarge : new boolean[] {false, true}) {
                 PublishCalls calls =
@@ -91,7 +91,7 @@ final class Handover {
      * @param flow has the stream's name: the topic's, or that of its critical messages
      * @return whether it will be published
      */
-    boolean take(PublishFlow flow, Priority priority, Bytes payload, Admission admission) {
+    boolean take(PublishFlow flow, Priority priority, Bytes payload, AdmissionController admission) {
         PublishCall call = new PublishCall(flow, priority, payload, null);
         if (ended
                 || call.isLarge()
@@ -118,7 +118,7 @@ final class Handover {
      * @param flow has the stream's name: the topic's, or that of its critical messages
      * @return completes, or fails, on an answer thread
      */
-    Mono<Void> await(PublishFlow flow, Priority priority, Bytes payload, Admission admission) {
+    Mono<Void> await(PublishFlow flow, Priority priority, Bytes payload, AdmissionController admission) {
         return Mono.create(caller -> {
             PublishCall call = new PublishCall(flow, priority, payload, caller);
             if (!call.isLarge()) {
@@ -129,7 +129,7 @@ final class Handover {
         });
     }
 
-    private void cancel(PublishCall call, Admission admission) {
+    private void cancel(PublishCall call, AdmissionController admission) {
         if (takeBack(call)) {
             try {
                 admission.scheduler().schedule(() -> waiting(call).remove(call));
@@ -157,7 +157,7 @@ final class Handover {
     }
 
     /** Returns false if the node's thread is gone, and with it the node. */
-    private boolean send(PublishCall call, Admission admission) {
+    private boolean send(PublishCall call, AdmissionController admission) {
         arriving.add(call);
         if (!scheduled.compareAndSet(false, true)) {
             return true; // the node's thread has yet to look
@@ -177,7 +177,7 @@ final class Handover {
         }
     }
 
-    private void receive(Admission admission) {
+    private void receive(AdmissionController admission) {
         scheduled.set(false); // first: who comes from here on has the node's thread look again
         if (admission.isClosed()) {
             refuse(stranded());
@@ -204,7 +204,7 @@ final class Handover {
         return calls;
     }
 
-    private void publish(List<PublishCall> run, Admission admission) {
+    private void publish(List<PublishCall> run, AdmissionController admission) {
         if (run.isEmpty()) {
             return; // all were taken back
         }
@@ -227,7 +227,7 @@ final class Handover {
     }
 
     /** Waking the callers' threads before what the step has just written is flushed would make every peer wait. */
-    private void tellBehindFlush(Admission admission) {
+    private void tellBehindFlush(AdmissionController admission) {
         try {
             admission.scheduler().schedule(() -> {
                 if (!admission.isClosed()) { // else all have been told
@@ -240,7 +240,7 @@ final class Handover {
     }
 
     private void refuse(List<PublishCall> calls) {
-        end(calls, Stopped.MESSAGE);
+        end(calls, StoppedErrors.MESSAGE);
         answers.tell();
     }
 

@@ -185,7 +185,7 @@ final class KeyedCountersView<K> extends TypedView implements KeyedCounters<K> {
     }
 
     private Bytes prefix(K key) {
-        Bytes encoded = Encoding.encode(keys, key, "counters", name());
+        Bytes encoded = ValueEncoder.encode(keys, key, "counters", name());
         return Bytes.wrap(ByteBuffer.allocate(Integer.BYTES + encoded.length())
                 .putInt(encoded.length())
                 .put(encoded.asByteBuffer())

@@ -58,16 +58,21 @@ final class MapView<K, V> implements ReplicatedMap<K, V> {
     /** How values are written, and read. */
     private final Codec<V> values;
 
-    private final Reading<V> reading;
-    private final MapRoom room;
-    private final OneByOne updates;
+    private final ValueDecoder<V> reading;
+    private final MapQuota room;
+    private final SerialQueue updates;
 
     MapView(StoreType type, OpenStore store, Codec<K> keys, Codec<V> content, MapOptions<V> options) {
-        this(type, store, keys, content, options, new OneByOne());
+        this(type, store, keys, content, options, new SerialQueue());
     }
 
     private MapView(
-            StoreType type, OpenStore store, Codec<K> keys, Codec<V> content, MapOptions<V> options, OneByOne updates) {
+            StoreType type,
+            OpenStore store,
+            Codec<K> keys,
+            Codec<V> content,
+            MapOptions<V> options,
+            SerialQueue updates) {
         this.type = type;
         this.store = store;
         this.keys = keys;
@@ -75,8 +80,8 @@ final class MapView<K, V> implements ReplicatedMap<K, V> {
         this.content = content;
         this.options = options;
         this.values = type == StoreType.MAP ? content : lasting(options.timeToLive());
-        this.reading = new Reading<>(name(), values, options.conflicts(), store.observer(), store.failures());
-        this.room = new MapRoom(name(), options.maxEntries(), options.maxBytes());
+        this.reading = new ValueDecoder<>(name(), values, options.conflicts(), store.observer(), store.failures());
+        this.room = new MapQuota(name(), options.maxEntries(), options.maxBytes());
         this.updates = updates;
     }
 
@@ -274,7 +279,7 @@ final class MapView<K, V> implements ReplicatedMap<K, V> {
     }
 
     private Mono<Void> confirm(Input.Write write, Replicas replicas, Duration limit) {
-        Decided decided = decided(null, entries -> resolve(entries, write));
+        ConditionalWrite decided = decided(null, entries -> resolve(entries, write));
         return store.writing()
                 .write(
                         store.name(),
@@ -355,7 +360,7 @@ final class MapView<K, V> implements ReplicatedMap<K, V> {
                 .then(Mono.justOrEmpty(next));
     }
 
-    /** Reactor would throw these errors on, as {@link Encoding} has it, and this update and all later ones would never end. */
+    /** Reactor would throw these errors on, as {@link ValueEncoder} has it, and this update and all later ones would never end. */
     private @Nullable V changed(@Nullable V present, Function<@Nullable V, @Nullable V> change) {
         try {
             return change.apply(present);
@@ -382,7 +387,7 @@ final class MapView<K, V> implements ReplicatedMap<K, V> {
     private Mono<Void> decide(
             @Nullable Bytes reads, int length, Function<SortedTree<Siblings>, List<Input.Write>> decision) {
         return Mono.defer(() -> {
-            Decided decided = decided(reads, decision);
+            ConditionalWrite decided = decided(reads, decision);
             return store.writing()
                     .update(store.name(), length, decided)
                     .then(Mono.fromRunnable(decided::throwIfFailed));
@@ -402,7 +407,7 @@ final class MapView<K, V> implements ReplicatedMap<K, V> {
         });
     }
 
-    /** Applies a decision of the library itself, see {@link Writing#maintain}. */
+    /** Applies a decision of the library itself, see {@link WriteIngress#maintain}. */
     Mono<Void> maintain(Function<SortedTree<Siblings>, List<Input.Write>> decision) {
         return store.writing().maintain(store.name(), decided(null, decision));
     }
@@ -411,8 +416,9 @@ final class MapView<K, V> implements ReplicatedMap<K, V> {
         return store.delivery();
     }
 
-    private Decided decided(@Nullable Bytes reads, Function<SortedTree<Siblings>, List<Input.Write>> decision) {
-        return new Decided(
+    private ConditionalWrite decided(
+            @Nullable Bytes reads, Function<SortedTree<Siblings>, List<Input.Write>> decision) {
+        return new ConditionalWrite(
                 stored -> decision.apply(store.view().isMerged() ? entries() : stored), reading::warn, reads);
     }
 
@@ -487,11 +493,11 @@ final class MapView<K, V> implements ReplicatedMap<K, V> {
     }
 
     /** Reads what a key holds. */
-    Reading<V> reading() {
+    ValueDecoder<V> reading() {
         return reading;
     }
 
     private <T> Bytes encode(Codec<T> codec, T value) {
-        return Encoding.encode(codec, value, "map", name());
+        return ValueEncoder.encode(codec, value, "map", name());
     }
 }

@@ -28,13 +28,13 @@ import reactor.core.scheduler.Scheduler;
  */
 public final class Node {
 
-    private final NodeParts parts;
+    private final NodeComponents parts;
     private final NodeStatus status;
-    private final SelfDescription self;
-    private final Participation participation;
-    private final NodeEnd end;
-    private final NodeBinding binding;
-    private final DataTypes data;
+    private final LocalMember self;
+    private final JoinLeaveCoordinator participation;
+    private final NodeShutdown end;
+    private final NodeBinder binding;
+    private final DataTypeFactory data;
 
     /**
      * A node that does nothing yet.
@@ -42,13 +42,13 @@ public final class Node {
      * @param config what it is built from
      */
     public Node(NodeConfig config) {
-        this.parts = NodeParts.of(config);
+        this.parts = NodeComponents.of(config);
         this.status = new NodeStatus(config.environment().lifecycle());
-        this.self = new SelfDescription(config);
-        this.participation = new Participation(parts, status, self);
-        this.end = new NodeEnd(parts, status, participation);
-        this.binding = new NodeBinding(parts, status, self, end::failed);
-        this.data = new DataTypes(parts, status, self);
+        this.self = new LocalMember(config);
+        this.participation = new JoinLeaveCoordinator(parts, status, self);
+        this.end = new NodeShutdown(parts, status, participation);
+        this.binding = new NodeBinder(parts, status, self, end::failed);
+        this.data = new DataTypeFactory(parts, status, self);
     }
 
     /**
@@ -97,7 +97,7 @@ public final class Node {
                 .filling(parts.config().environment().lifecycle())
                 .filter(Filling::isReady)
                 .next()
-                .switchIfEmpty(Mono.error(Stopped::error))
+                .switchIfEmpty(Mono.error(StoppedErrors::create))
                 .then();
     }
 
@@ -286,7 +286,7 @@ public final class Node {
      *
      * @return what opens it
      */
-    public DataTypes data() {
+    public DataTypeFactory data() {
         return data;
     }
 

@@ -73,7 +73,7 @@ final class NodeHandshake implements Handshake {
             refusals.refused(
                     remote.member().address(),
                     failure,
-                    "refuses " + MembershipNews.described(remote.member()) + " of cluster '" + remote.cluster()
+                    "refuses " + MembershipLog.described(remote.member()) + " of cluster '" + remote.cluster()
                             + "', protocol versions " + remote.minVersion() + " to " + remote.version() + ": "
                             + failure);
         }
@@ -104,7 +104,7 @@ final class NodeHandshake implements Handshake {
             log.warn(
                     "Another process runs with the id of this member, {}: {}. The one that started later stays",
                     self,
-                    Printable.of(remote.toString()));
+                    LogSanitizer.sanitize(remote.toString()));
         }
     }
 

@@ -26,7 +26,7 @@ final class NodeLog {
     static final Duration SEEK_PATIENCE = Duration.ofSeconds(2);
 
     private final LongSupplier nanos;
-    private final MembershipNews news;
+    private final MembershipLog news;
     private final RefusalLog refusals;
     private List<?> seeds;
     private String node;
@@ -48,8 +48,8 @@ final class NodeLog {
         this.node = cluster;
         this.seeds = seeds;
         this.nanos = nanos;
-        this.news = new MembershipNews(nanos, size, line -> log.info("{}: {}", node, Printable.of(line)));
-        this.refusals = new RefusalLog(nanos, line -> log.warn("{}: {}", node, Printable.of(line)));
+        this.news = new MembershipLog(nanos, size, line -> log.info("{}: {}", node, LogSanitizer.sanitize(line)));
+        this.refusals = new RefusalLog(nanos, line -> log.warn("{}: {}", node, LogSanitizer.sanitize(line)));
     }
 
     /** The node knows who it is. */
@@ -116,21 +116,19 @@ final class NodeLog {
             log.info(
                     "{}: members that flap: {}",
                     node,
-                    changed.flapping().stream().map(MembershipNews::described).toList());
+                    changed.flapping().stream().map(MembershipLog::described).toList());
         }
         if (!changed.relayed().equals(health.relayed())) {
             log.info(
                     "{}: members without a link, reached by way of others: {}",
                     node,
-                    changed.relayed().stream().map(MembershipNews::described).toList());
+                    changed.relayed().stream().map(MembershipLog::described).toList());
         }
         if (!health.clocksAhead().containsAll(changed.clocksAhead())) {
             log.warn(
                     "{}: members whose clocks are more than a minute ahead of this one's: {}",
                     node,
-                    changed.clocksAhead().stream()
-                            .map(MembershipNews::described)
-                            .toList());
+                    changed.clocksAhead().stream().map(MembershipLog::described).toList());
         }
         divergedChanged(changed.diverged(), health.diverged());
         health = changed;
@@ -142,7 +140,7 @@ final class NodeLog {
             log.warn(
                     "{}: maps {} hold other entries here than at a peer, although both have applied the same writes",
                     node,
-                    Printable.of(added.toString()));
+                    LogSanitizer.sanitize(added.toString()));
         } else if (now.isEmpty() && !before.isEmpty()) {
             log.info("{}: all maps hold the same entries as at the peers again", node);
         }
@@ -159,7 +157,7 @@ final class NodeLog {
                     "{} has not been filled with what its cluster holds in time and counts as ready all the same: {}"
                             + " missing, {} of {} entries have come",
                     node,
-                    Printable.of(changed.missing().toString()),
+                    LogSanitizer.sanitize(changed.missing().toString()),
                     changed.entries(),
                     changed.expected() == 0 ? "an unknown number of" : changed.expected());
         } else if (filling == Filling.Stage.TIMED_OUT && changed.stage() == Filling.Stage.FILLED) {
@@ -174,7 +172,7 @@ final class NodeLog {
                     "{} stays unready until its cluster accepts it: {}. To start without the cluster's data, set"
                             + " readyWhenRefused (grapevine.maps.ready-when-refused)",
                     node,
-                    Printable.of(reasons.toString()));
+                    LogSanitizer.sanitize(reasons.toString()));
         } else if (refused && reasons.isEmpty()) {
             log.info("{}: refusals no longer delay readiness", node);
         }

@@ -33,7 +33,7 @@ final class NodeLoop {
     private final Endpoint endpoint;
     private final PeerLinks links;
     private final NodeHandshake handshake;
-    private final Commands commands;
+    private final CommandQueue commands;
     private final EffectDispatcher dispatcher;
     private final Flux<Input> seeds;
 
@@ -45,7 +45,7 @@ final class NodeLoop {
             Endpoint endpoint,
             PeerLinks links,
             NodeHandshake handshake,
-            Commands commands,
+            CommandQueue commands,
             EffectDispatcher dispatcher,
             Flux<Input> seeds) {
         this.self = self;
@@ -132,7 +132,8 @@ final class NodeLoop {
         if (error instanceof LinkRefusedException refused) {
             log.debug("{}", refused.getMessage());
             handshake.refusals().refused(address, refused.failure(), String.valueOf(refused.getMessage()));
-            return new Input.DialFailed(address, refused.failure(), Printable.of(String.valueOf(refused.getMessage())));
+            return new Input.DialFailed(
+                    address, refused.failure(), LogSanitizer.sanitize(String.valueOf(refused.getMessage())));
         }
         log.warn("Dialling {} failed in a way that no transport should", address, error);
         return new Input.DialFailed(address, DialFailure.UNREACHABLE);

@@ -18,10 +18,10 @@ final class NodeStatus {
     private final Scheduler lifecycle;
     private final Sinks.Empty<Void> joined = Sinks.empty();
     private final Sinks.Empty<Void> stopping = Sinks.empty();
-    private @Nullable Mono<Bound> binding;
+    private @Nullable Mono<BoundResources> binding;
     private volatile boolean stopRequested;
     private volatile NodeState state = NodeState.NEW;
-    private volatile @Nullable Bound bound;
+    private volatile @Nullable BoundResources bound;
 
     /** The status of a new node, whose calls complete on the given threads. */
     NodeStatus(Scheduler lifecycle) {
@@ -33,7 +33,7 @@ final class NodeStatus {
     }
 
     /** What it has, or null before it is bound. */
-    @Nullable Bound bound() {
+    @Nullable BoundResources bound() {
         return bound;
     }
 
@@ -52,11 +52,11 @@ final class NodeStatus {
     }
 
     /** One bind for all who ask, whether or not they wait for it. A failed one is not kept: the port may be free later. */
-    synchronized Mono<Bound> binding(Supplier<Mono<Bound>> bind) {
+    synchronized Mono<BoundResources> binding(Supplier<Mono<BoundResources>> bind) {
         if (stopRequested || state == NodeState.STOPPED) {
-            return Mono.error(Stopped.error());
+            return Mono.error(StoppedErrors.create());
         }
-        Mono<Bound> current = binding;
+        Mono<BoundResources> current = binding;
         if (current == null) {
             current = Mono.defer(bind).doOnError(error -> forgetBinding()).cache();
             binding = current;
@@ -80,9 +80,9 @@ final class NodeStatus {
      * @param first done at the same moment for everybody who asks
      * @throws IllegalStateException if the node was stopped meanwhile
      */
-    synchronized void becomeBound(Bound parts, Runnable first) {
+    synchronized void becomeBound(BoundResources parts, Runnable first) {
         if (stopRequested) {
-            throw Stopped.error();
+            throw StoppedErrors.create();
         }
         first.run();
         bound = parts;
@@ -108,7 +108,7 @@ final class NodeStatus {
     }
 
     /** Nothing begins from now on. What the node has, or null if it was never bound and so is stopped. */
-    synchronized @Nullable Bound requestStop() {
+    synchronized @Nullable BoundResources requestStop() {
         stopRequested = true;
         if (bound == null) {
             state = NodeState.STOPPED;
@@ -122,11 +122,11 @@ final class NodeStatus {
     }
 
     /** A call that is decided on the node's thread and answered on another. */
-    Mono<Void> onNodeThread(Function<Bound, Mono<Void>> action) {
+    Mono<Void> onNodeThread(Function<BoundResources, Mono<Void>> action) {
         return Mono.defer(() -> {
-            Bound parts = bound;
+            BoundResources parts = bound;
             if (state == NodeState.STOPPED) {
-                return Mono.error(Stopped.error());
+                return Mono.error(StoppedErrors.create());
             }
             if (parts == null) {
                 return Mono.error(new IllegalStateException("The node is not bound"));
@@ -134,7 +134,7 @@ final class NodeStatus {
             return Mono.defer(() -> action.apply(parts))
                     .subscribeOn(parts.scheduler())
                     .publishOn(lifecycle)
-                    .onErrorMap(RejectedExecutionException.class, rejected -> Stopped.error());
+                    .onErrorMap(RejectedExecutionException.class, rejected -> StoppedErrors.create());
         });
     }
 }

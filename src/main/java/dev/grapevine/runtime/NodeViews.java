@@ -30,7 +30,7 @@ final class NodeViews {
     private final List<DrainSubscription<?>> given = new ArrayList<>();
     private final ComparisonView comparisons = new ComparisonView();
     private final QuorumView quorum;
-    private @Nullable Confirming confirming;
+    private @Nullable ConfirmationTracker confirming;
     private volatile @Nullable TlsStatus tls;
 
     /** Views of a node that does not know how many members there are to be. */
@@ -57,7 +57,7 @@ final class NodeViews {
     }
 
     /** Puts a run into the buffers of the subscribers; they begin with it once they are woken. On the node's thread. */
-    void offer(String stream, Run run) {
+    void offer(String stream, MessageBatch run) {
         topics.offer(stream, run, given::add);
     }
 
@@ -153,7 +153,7 @@ final class NodeViews {
     }
 
     /** Who is told how waiting for other members ends. */
-    void confirming(Confirming calls) {
+    void confirming(ConfirmationTracker calls) {
         confirming = calls;
     }
 

@@ -21,8 +21,8 @@ import reactor.core.scheduler.Scheduler;
 record OpenStore(
         String name,
         StoreView view,
-        Writing writing,
-        Confirming confirming,
+        WriteIngress writing,
+        ConfirmationTracker confirming,
         QuorumView quorum,
         Scheduler delivery,
         GrapevineObserver observer,
@@ -35,7 +35,7 @@ record OpenStore(
         return new OpenStore(
                 name,
                 view,
-                new MajorityWriting(writing, quorum),
+                new QuorumWriteGuard(writing, quorum),
                 confirming,
                 quorum,
                 delivery,

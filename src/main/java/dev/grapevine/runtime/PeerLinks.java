@@ -42,7 +42,7 @@ import reactor.core.scheduler.Scheduler;
  * dialled. The other one is closed a moment after both use that, so that what is under way on it still arrives, and neither sees
  * it end before it knows of the one that stays.
  */
-final class PeerLinks implements Admission.Room {
+final class PeerLinks implements AdmissionController.Room {
 
     private static final Logger log = LoggerFactory.getLogger(PeerLinks.class);
 

@@ -46,7 +46,7 @@ final class PresenceTracker {
 
     synchronized Mono<Void> track(MapView<?, ?> map, Input.Write entry) {
         if (completed) {
-            return Mono.error(Stopped.error());
+            return Mono.error(StoppedErrors.create());
         }
         return Mono.<Void>create(sink -> {
                     long id = add(map.name(), new Holder(entry, sink));
@@ -62,7 +62,7 @@ final class PresenceTracker {
 
     private synchronized long add(String store, Holder holder) {
         if (completed) {
-            throw Stopped.error();
+            throw StoppedErrors.create();
         }
         Tracked tracked = stores.computeIfAbsent(store, unused -> new Tracked());
         tracked.holders

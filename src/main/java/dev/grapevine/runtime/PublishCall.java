@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.MonoSink;
 
 /** A single message on its way to the core; claimed once, by the node's thread to be published, or by who takes it back. */
-final class PublishCall implements Admission.Waiter {
+final class PublishCall implements AdmissionController.Waiter {
 
     private final PublishFlow flow;
     private final Priority priority;

@@ -13,9 +13,9 @@ import java.util.function.Consumer;
  * Single messages whose calls wait for the same room. Those of a stream go on together, as many as a portion of
  * {@code publishAll} holds. Confined to the node's thread.
  */
-final class PublishCalls extends Admission.Waiting<PublishCall> {
+final class PublishCalls extends AdmissionController.Waiting<PublishCall> {
 
-    private final Admission admission;
+    private final AdmissionController admission;
     private final Consumer<List<PublishCall>> publish;
     private final Consumer<List<PublishCall>> refuse;
 
@@ -28,7 +28,7 @@ final class PublishCalls extends Admission.Waiting<PublishCall> {
     PublishCalls(
             Priority priority,
             boolean isLarge,
-            Admission admission,
+            AdmissionController admission,
             Consumer<List<PublishCall>> publish,
             Consumer<List<PublishCall>> refuse) {
         super(priority, isLarge);

@@ -14,8 +14,8 @@ final class PublishMono extends Mono<Void> {
     private final String topic;
     private final Priority priority;
     private final Flux<Bytes> payloads;
-    private final Commands commands;
-    private final Admission admission;
+    private final CommandQueue commands;
+    private final AdmissionController admission;
     private final Scheduler sources;
     private final BooleanSupplier feedback;
 
@@ -28,14 +28,14 @@ final class PublishMono extends Mono<Void> {
      * @param commands the way to the core
      * @param admission says when there is room
      * @param sources where the node's thread has the payloads asked for, and cancelled
-     * @param feedback see {@link Publishing#publishAll}
+     * @param feedback see {@link PublishIngress#publishAll}
      */
     PublishMono(
             String topic,
             Priority priority,
             Flux<Bytes> payloads,
-            Commands commands,
-            Admission admission,
+            CommandQueue commands,
+            AdmissionController admission,
             Scheduler sources,
             BooleanSupplier feedback) {
         this.topic = topic;

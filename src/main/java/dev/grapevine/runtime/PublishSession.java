@@ -32,7 +32,7 @@ import reactor.util.context.Context;
  * {@link SourceWindow}, and is never called on the node's thread. Everything else happens there, but for subscription and
  * cancellation.
  */
-final class PublishSession implements CoreSubscriber<Bytes>, Subscription, Admission.Waiter {
+final class PublishSession implements CoreSubscriber<Bytes>, Subscription, AdmissionController.Waiter {
 
     /**
      * Bytes given to the core at a time, unless a single payload is longer: one run, which is one batch. Of several batches
@@ -52,8 +52,8 @@ final class PublishSession implements CoreSubscriber<Bytes>, Subscription, Admis
     private final String stream;
     private final Priority priority;
     private final CoreSubscriber<? super Void> actual;
-    private final Commands commands;
-    private final Admission admission;
+    private final CommandQueue commands;
+    private final AdmissionController admission;
     private final Scheduler sources;
     private final BooleanSupplier feedback;
     private final SourceWindow window;
@@ -74,8 +74,8 @@ final class PublishSession implements CoreSubscriber<Bytes>, Subscription, Admis
             String topic,
             Priority priority,
             CoreSubscriber<? super Void> actual,
-            Commands commands,
-            Admission admission,
+            CommandQueue commands,
+            AdmissionController admission,
             Scheduler sources,
             BooleanSupplier feedback) {
         this.stream = stream(topic, priority);
@@ -328,7 +328,7 @@ final class PublishSession implements CoreSubscriber<Bytes>, Subscription, Admis
         try {
             admission.scheduler().schedule(task);
         } catch (RejectedExecutionException e) {
-            fail(Stopped.error());
+            fail(StoppedErrors.create());
         }
     }
 

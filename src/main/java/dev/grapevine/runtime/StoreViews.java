@@ -27,7 +27,7 @@ final class StoreViews {
 
     private static final Logger log = LoggerFactory.getLogger(StoreViews.class);
 
-    private final Shared<StoreView> views = new Shared<>();
+    private final WeakValueCache<StoreView> views = new WeakValueCache<>();
 
     /** Refers to the views that have something to show or somebody to tell. */
     private final Set<StoreView> needed = ConcurrentHashMap.newKeySet();

@@ -87,7 +87,7 @@ final class StreamBacklog {
     }
 
     /** Stores a run once for all live subscribers. */
-    void append(Run run) {
+    void append(MessageBatch run) {
         BacklogLog all;
         BacklogLog remote;
         synchronized (this) {
@@ -102,7 +102,7 @@ final class StreamBacklog {
         }
     }
 
-    void append(BacklogLog log, Run run) {
+    void append(BacklogLog log, MessageBatch run) {
         Backlog.Charge charge = latest != null && latest.isFor(run) ? latest : backlog.charge(run);
         latest = charge;
         backlog.makeRoom(this, charge.bytes());

@@ -37,18 +37,18 @@ import reactor.core.scheduler.Scheduler;
  *
  * @param <T> type of the values
  */
-final class TopicChannel<T> implements ShortForms<T> {
+final class TopicChannel<T> implements AbstractTopic<T> {
 
     private static final Logger log = LoggerFactory.getLogger(TopicChannel.class);
 
     private final String name;
     private final Codec<T> codec;
     private final boolean isCausal;
-    private final Publishing publishing;
-    private final Replaying replays;
+    private final PublishIngress publishing;
+    private final ReplayRegistry replays;
     private final Scheduler delivery;
     private final GrapevineObserver observer;
-    private final Acknowledging acknowledging;
+    private final AcknowledgeTimeouts acknowledging;
     private final List<DeliverySubscription<T>> subscribers = new CopyOnWriteArrayList<>();
     private final List<DeliverySubscription<T>> replaying = new CopyOnWriteArrayList<>();
     private final Set<TopicChannel<?>> subscribed;
@@ -64,10 +64,10 @@ final class TopicChannel<T> implements ShortForms<T> {
             String name,
             Codec<T> codec,
             boolean isCausal,
-            Publishing publishing,
-            Replaying replays,
+            PublishIngress publishing,
+            ReplayRegistry replays,
             Scheduler delivery,
-            Acknowledging acknowledging,
+            AcknowledgeTimeouts acknowledging,
             GrapevineObserver observer,
             Set<TopicChannel<?>> subscribed,
             Backlog backlog) {
@@ -103,11 +103,11 @@ final class TopicChannel<T> implements ShortForms<T> {
         return isCausal ? "CAUSAL" : "PUBLISHER";
     }
 
-    Acknowledging acknowledging() {
+    AcknowledgeTimeouts acknowledging() {
         return acknowledging;
     }
 
-    Replaying replays() {
+    ReplayRegistry replays() {
         return replays;
     }
 
@@ -123,7 +123,7 @@ final class TopicChannel<T> implements ShortForms<T> {
         return backlog.warnings();
     }
 
-    boolean isOwn(Run run) {
+    boolean isOwn(MessageBatch run) {
         return backlog.isOwn(run);
     }
 
@@ -171,7 +171,7 @@ final class TopicChannel<T> implements ShortForms<T> {
     }
 
     private Bytes encode(T value) {
-        return publishing.withinLimit(stream(), Encoding.encode(codec, value, "topic", name));
+        return publishing.withinLimit(stream(), ValueEncoder.encode(codec, value, "topic", name));
     }
 
     @Override
@@ -200,15 +200,15 @@ final class TopicChannel<T> implements ShortForms<T> {
 
     @SuppressWarnings("unchecked") // without gaps all deliveries are messages: no operator need look at each
     Flux<Message<T>> messages(SubscriberOptions options) {
-        Flux<? extends Delivery<T>> messages = open(options, false, LargeRoom.UNLIMITED);
+        Flux<? extends Delivery<T>> messages = open(options, false, LargeMessageQuota.UNLIMITED);
         return (Flux<Message<T>>) messages;
     }
 
     Flux<Delivery<T>> deliveries(SubscriberOptions options) {
-        return open(options, true, LargeRoom.UNLIMITED);
+        return open(options, true, LargeMessageQuota.UNLIMITED);
     }
 
-    private Flux<Delivery<T>> open(SubscriberOptions options, boolean showGaps, LargeRoom room) {
+    private Flux<Delivery<T>> open(SubscriberOptions options, boolean showGaps, LargeMessageQuota room) {
         return new Flux<>() {
             @Override
             public void subscribe(CoreSubscriber<? super Delivery<T>> actual) {
@@ -231,7 +231,7 @@ final class TopicChannel<T> implements ShortForms<T> {
                 } else {
                     subscription.clear();
                     removeIfPacing(subscription);
-                    Operators.error(actual, Replaying.tooMany(name));
+                    Operators.error(actual, ReplayRegistry.tooMany(name));
                     return;
                 }
                 if (completed) {
@@ -277,7 +277,7 @@ final class TopicChannel<T> implements ShortForms<T> {
     }
 
     /** Hands a run of a stream to every subscriber, unless its topic is of another order, as {@link #offer(Priority, Run, Consumer)}. */
-    void offer(String stream, Run run, Consumer<? super DrainSubscription<?>> given) {
+    void offer(String stream, MessageBatch run, Consumer<? super DrainSubscription<?>> given) {
         if (StreamName.isCausal(stream) == isCausal) {
             offer(priority(stream), run, given);
             return;
@@ -294,7 +294,7 @@ final class TopicChannel<T> implements ShortForms<T> {
     }
 
     /** Hands a run to every subscriber and tells whom it was given, for them to be woken; on the node's thread. */
-    void offer(Priority priority, Run run, Consumer<? super DrainSubscription<?>> given) {
+    void offer(Priority priority, MessageBatch run, Consumer<? super DrainSubscription<?>> given) {
         if (subscribers.isEmpty()) {
             return;
         }
@@ -312,7 +312,7 @@ final class TopicChannel<T> implements ShortForms<T> {
         }
     }
 
-    void warnOfHiddenGap(Run gap) {
+    void warnOfHiddenGap(MessageBatch gap) {
         if (gap.isOpenEnded()) {
             warnings().add(name, DeliveryWarnings.Cause.PUBLISHER_GONE, 1);
         } else {
@@ -327,7 +327,7 @@ final class TopicChannel<T> implements ShortForms<T> {
             log.warn(
                     "{}: Backpressure on topic '{}' does not reach all publishers: {}. Their messages wait in the backlog and are dropped if its budget is exhausted",
                     warnings().node(),
-                    Printable.of(name),
+                    LogSanitizer.sanitize(name),
                     bypass.cause());
         }
     }
@@ -358,7 +358,7 @@ final class TopicChannel<T> implements ShortForms<T> {
     private void offer(
             Priority priority, @Nullable Long next, Origin publisher, Consumer<? super DrainSubscription<?>> given) {
         if (next != null) {
-            offer(priority, Run.unheard(publisher, next), given);
+            offer(priority, MessageBatch.unheard(publisher, next), given);
         }
     }
 

@@ -12,7 +12,7 @@ import reactor.core.publisher.Mono;
  * @param options what they chose
  * @param <T> type of the values
  */
-record TopicView<T>(TopicChannel<T> channel, SubscriberOptions options) implements ShortForms<T> {
+record TopicView<T>(TopicChannel<T> channel, SubscriberOptions options) implements AbstractTopic<T> {
 
     @Override
     public String name() {

@@ -11,7 +11,7 @@ import java.util.function.Function;
 /** The topics that have a subscriber here, or to which somebody refers. Others cost nothing. */
 final class TopicViews {
 
-    private final Shared<TopicChannel<?>> topics = new Shared<>();
+    private final WeakValueCache<TopicChannel<?>> topics = new WeakValueCache<>();
 
     /** Refers to those that have subscribers, one a name. */
     private final Set<TopicChannel<?>> subscribed =
@@ -34,7 +34,7 @@ final class TopicViews {
     }
 
     /** Hands a run of a stream to the subscribers of its topic; on the node's thread. */
-    void offer(String stream, Run run, Consumer<? super DrainSubscription<?>> given) {
+    void offer(String stream, MessageBatch run, Consumer<? super DrainSubscription<?>> given) {
         TopicChannel<?> topic = topics.find(StreamName.topic(stream));
         if (topic != null) {
             topic.offer(stream, run, given);

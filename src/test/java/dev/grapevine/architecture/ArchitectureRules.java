@@ -171,7 +171,7 @@ final class ArchitectureRules {
                 .resideOutsideOfPackages(
                         within("transport.rsocket"), within("simulation"), within("cache"), within("spring"))
                 .and()
-                .doNotHaveFullyQualifiedName(root + ".runtime.NodeBinding")
+                .doNotHaveFullyQualifiedName(root + ".runtime.NodeBinder")
                 .should()
                 .callMethodWhere(start)
                 .allowEmptyShould(true)

@@ -55,7 +55,7 @@ class AcknowledgeTest {
     private long now = Long.MAX_VALUE - 5 * SECOND; // the clock may overflow
     private boolean isClockBroken;
 
-    private final Acknowledging acknowledging = new Acknowledging(this::now);
+    private final AcknowledgeTimeouts acknowledging = new AcknowledgeTimeouts(this::now);
 
     private TopicChannel<String> channel = channel(Codecs.utf8());
 
@@ -76,7 +76,7 @@ class AcknowledgeTest {
                 codec,
                 false,
                 new Nowhere(),
-                new Replaying(new Commands()),
+                new ReplayRegistry(new CommandQueue()),
                 delivery,
                 acknowledging,
                 new GrapevineObserver() {
@@ -86,7 +86,7 @@ class AcknowledgeTest {
                     }
                 },
                 new HashSet<>(),
-                new Backlog(1L << 30, new Commands(), () -> 0, GrapevineObserver.NONE));
+                new Backlog(1L << 30, new CommandQueue(), () -> 0, GrapevineObserver.NONE));
     }
 
     private Flux<String> told(AcknowledgeOptions options) {
@@ -104,7 +104,8 @@ class AcknowledgeTest {
     private void publish(long first, String... words) {
         channel.offer(
                 Priority.NORMAL,
-                Run.messages(ORIGIN, first, Stream.of(words).map(Bytes::utf8).toList()),
+                MessageBatch.messages(
+                        ORIGIN, first, Stream.of(words).map(Bytes::utf8).toList()),
                 DrainSubscription::wake);
     }
 
@@ -134,15 +135,17 @@ class AcknowledgeTest {
         Bytes large = Bytes.wrap(new byte[50 << 20]);
         StepVerifier.create(told(OPTIONS.withMaxUnacknowledged(10)))
                 .then(() -> channel.offer(
-                        Priority.NORMAL, Run.messages(ORIGIN, 1, List.of(large, large)), DrainSubscription::wake))
+                        Priority.NORMAL,
+                        MessageBatch.messages(ORIGIN, 1, List.of(large, large)),
+                        DrainSubscription::wake))
                 .expectNext("52428800 1", "52428800 1")
                 .then(() -> channel.offer(
                         Priority.NORMAL,
-                        Run.messages(ORIGIN, 3, List.of(large, large, Bytes.utf8("small"))),
+                        MessageBatch.messages(ORIGIN, 3, List.of(large, large, Bytes.utf8("small"))),
                         DrainSubscription::wake))
                 .then(() -> channel.offer(
                         Priority.CRITICAL,
-                        Run.messages(ORIGIN, 1, List.of(Bytes.utf8("critical"))),
+                        MessageBatch.messages(ORIGIN, 1, List.of(Bytes.utf8("critical"))),
                         DrainSubscription::wake))
                 .expectNext("8 1")
                 .then(() -> given.get(0).reject())
@@ -165,10 +168,12 @@ class AcknowledgeTest {
         AcknowledgeOptions once = OPTIONS.withMaxUnacknowledged(10).withRedelivery(Duration.ZERO, 1, Duration.ZERO);
         StepVerifier.create(told(once))
                 .then(() -> channel.offer(
-                        Priority.NORMAL, Run.messages(ORIGIN, 1, List.of(large, large)), DrainSubscription::wake))
+                        Priority.NORMAL,
+                        MessageBatch.messages(ORIGIN, 1, List.of(large, large)),
+                        DrainSubscription::wake))
                 .expectNext("62914560 1", "62914560 1")
                 .then(() -> channel.offer(
-                        Priority.NORMAL, Run.messages(ORIGIN, 3, List.of(large)), DrainSubscription::wake))
+                        Priority.NORMAL, MessageBatch.messages(ORIGIN, 3, List.of(large)), DrainSubscription::wake))
                 .then(() -> given.get(0).reject())
                 .expectNext("GIVEN_UP 1-1", "62914560 1")
                 .thenCancel()
@@ -323,8 +328,8 @@ class AcknowledgeTest {
     void gapsNeedNoAnswerAndWhatWaitsTooLongBelowIsOneOfThem() {
         StepVerifier.create(told(OPTIONS.withBuffer(1, Overflow.DROP_OLDEST)))
                 .then(() -> publish(1, "a"))
-                .then(() ->
-                        channel.offer(Priority.NORMAL, Run.gap(ORIGIN, 2, 3, Gap.Reason.LOST), DrainSubscription::wake))
+                .then(() -> channel.offer(
+                        Priority.NORMAL, MessageBatch.gap(ORIGIN, 2, 3, Gap.Reason.LOST), DrainSubscription::wake))
                 .expectNext("a1", "LOST 2-3")
                 .then(() -> assertThat(given.get(1).acknowledge()).isFalse())
                 .then(() -> assertThat(given.get(1).reject()).isFalse())

@@ -34,7 +34,7 @@ class DataTypeInputTest {
 
     private CounterView counter() {
         return new CounterView(
-                replica.open(StoreType.COUNTER, Codecs.bytes(), Tally.CODEC, CounterView.OPTIONS),
+                replica.open(StoreType.COUNTER, Codecs.bytes(), CounterTotals.CODEC, CounterView.OPTIONS),
                 () -> replica.self,
                 new AtomicLong());
     }
@@ -109,7 +109,7 @@ class DataTypeInputTest {
         CounterView counter = counter();
         counter.add(Long.MAX_VALUE).block();
         CounterView there = new CounterView(
-                other.open(StoreType.COUNTER, Codecs.bytes(), Tally.CODEC, CounterView.OPTIONS),
+                other.open(StoreType.COUNTER, Codecs.bytes(), CounterTotals.CODEC, CounterView.OPTIONS),
                 () -> other.self,
                 new AtomicLong());
         there.add(1).block();
@@ -239,7 +239,7 @@ class DataTypeInputTest {
     void whatCannotBeReadIsCountedEachTimeAndLoggedLessAndLess() {
         MapView<String, String> map = map(MapOptions.defaults());
         replica.put(Bytes.utf8("k"), value(99, Bytes.utf8("of a later version")));
-        List<String> log = LogLines.of(Reading.class.getName(), () -> {
+        List<String> log = LogLines.of(ValueDecoder.class.getName(), () -> {
             for (int i = 0; i < 1000; i++) {
                 map.get("k");
             }

@@ -23,19 +23,21 @@ class DeliveryBufferTest {
     /** The longest message there can be; one array for all. */
     private static final Bytes LARGEST = Bytes.wrap(new byte[64 << 20]);
 
-    private static Run messages(Origin origin, long first, int count) {
-        return Run.messages(origin, first, Collections.nCopies(count, Bytes.EMPTY));
+    private static MessageBatch messages(Origin origin, long first, int count) {
+        return MessageBatch.messages(origin, first, Collections.nCopies(count, Bytes.EMPTY));
     }
 
     private static List<String> drain(DeliveryBuffer buffer, int most) {
         List<String> told = new ArrayList<>();
-        for (Run run = buffer.poll(most, Long.MAX_VALUE); run != null; run = buffer.poll(most, Long.MAX_VALUE)) {
+        for (MessageBatch run = buffer.poll(most, Long.MAX_VALUE);
+                run != null;
+                run = buffer.poll(most, Long.MAX_VALUE)) {
             told.add(tell(run));
         }
         return told;
     }
 
-    private static String tell(Run run) {
+    private static String tell(MessageBatch run) {
         String range = (run.origin().equals(A) ? "A" : "B") + run.first() + ".." + run.last();
         return run.gap() == null ? range : range + " " + run.gap();
     }
@@ -53,7 +55,7 @@ class DeliveryBufferTest {
     void aGapBehindTheLastMessageIsToldThoughThereIsAlwaysSomethingOfOthers() {
         DeliveryBuffer buffer = new DeliveryBuffer(8, Overflow.DROP_OLDEST);
         buffer.offer(messages(B, 1, 1));
-        buffer.offer(Run.gap(B, 2, 9, Gap.Reason.LOST));
+        buffer.offer(MessageBatch.gap(B, 2, 9, Gap.Reason.LOST));
         buffer.offer(messages(A, 1, 3));
         List<String> told = new ArrayList<>();
         for (int i = 4; i < 30; i++) {
@@ -74,7 +76,7 @@ class DeliveryBufferTest {
         }
         buffer.offer(messages(A, 8, 1));
         buffer.offer(messages(B, 1, 1));
-        buffer.offer(Run.gap(B, 2, 9, Gap.Reason.LOST));
+        buffer.offer(MessageBatch.gap(B, 2, 9, Gap.Reason.LOST));
         told.addAll(drain(buffer, 1));
         assertThat(told).endsWith("A8..8", "B1..1", "B2..9 LOST");
     }
@@ -104,8 +106,8 @@ class DeliveryBufferTest {
         assertThat(drain(buffer, 9)).containsExactly("A3..5 OVERFLOW", "A6..6");
     }
 
-    private static Run large(Origin origin, long first, int count) {
-        return Run.messages(origin, first, Collections.nCopies(count, LARGEST));
+    private static MessageBatch large(Origin origin, long first, int count) {
+        return MessageBatch.messages(origin, first, Collections.nCopies(count, LARGEST));
     }
 
     @Test
@@ -155,7 +157,7 @@ class DeliveryBufferTest {
     void aLostRangeKeepsItsPlaceAndItsReason() {
         DeliveryBuffer buffer = new DeliveryBuffer(9, Overflow.DROP_OLDEST);
         buffer.offer(messages(A, 1, 1));
-        buffer.offer(Run.gap(A, 2, 4, Gap.Reason.LOST));
+        buffer.offer(MessageBatch.gap(A, 2, 4, Gap.Reason.LOST));
         buffer.offer(messages(A, 5, 1));
         assertThat(drain(buffer, 9)).containsExactly("A1..1", "A2..4 LOST", "A5..5");
     }
@@ -164,8 +166,8 @@ class DeliveryBufferTest {
     void gapsOfAPublisherWithNothingBetweenThemAreOneHoweverManyPublishersTakeTurns() {
         DeliveryBuffer buffer = new DeliveryBuffer(9, Overflow.DROP_OLDEST);
         for (int i = 1; i <= 1000; i++) {
-            buffer.offer(Run.gap(A, i, i, Gap.Reason.LOST));
-            buffer.offer(Run.gap(B, i, i, Gap.Reason.LOST));
+            buffer.offer(MessageBatch.gap(A, i, i, Gap.Reason.LOST));
+            buffer.offer(MessageBatch.gap(B, i, i, Gap.Reason.LOST));
         }
         buffer.offer(messages(B, 1001, 1));
         assertThat(drain(buffer, 9)).containsExactly("B1..1000 LOST", "B1001..1001", "A1..1000 LOST");
@@ -174,7 +176,7 @@ class DeliveryBufferTest {
     @Test
     void aGapBeforeARunThatIsTooLongIsToldBeforeWhatTheRunLost() {
         DeliveryBuffer buffer = new DeliveryBuffer(2, Overflow.DROP_OLDEST);
-        buffer.offer(Run.gap(A, 1, 4, Gap.Reason.LOST));
+        buffer.offer(MessageBatch.gap(A, 1, 4, Gap.Reason.LOST));
         buffer.offer(messages(A, 5, 6));
         assertThat(drain(buffer, 9)).containsExactly("A1..8 OVERFLOW", "A9..10");
     }
@@ -193,8 +195,8 @@ class DeliveryBufferTest {
                 if (random.nextInt(3) > 0) {
                     Origin origin = random.nextBoolean() ? A : B;
                     int count = 1 + random.nextInt(5);
-                    Run run = random.nextInt(6) == 0
-                            ? Run.gap(origin, sent.get(origin) + 1, sent.get(origin) + count, Gap.Reason.LOST)
+                    MessageBatch run = random.nextInt(6) == 0
+                            ? MessageBatch.gap(origin, sent.get(origin) + 1, sent.get(origin) + count, Gap.Reason.LOST)
                             : messages(origin, sent.get(origin) + 1, count);
                     sent.merge(origin, (long) count, Long::sum);
                     long missed = buffer.offer(run);
@@ -212,7 +214,7 @@ class DeliveryBufferTest {
     }
 
     private static int take(DeliveryBuffer buffer, int most, Map<Origin, Long> told, int seed) {
-        Run run = buffer.poll(most, Long.MAX_VALUE);
+        MessageBatch run = buffer.poll(most, Long.MAX_VALUE);
         if (run == null) {
             return 0;
         }

@@ -56,9 +56,9 @@ class EffectDispatcherTest {
     private final GrapevineObserver observer = new GrapevineObserver() {};
     private final PeerLinks links = new PeerLinks(SELF.id(), LinkLimits.DEFAULT, loop, () -> 0, observer);
     private final NodeViews views = new NodeViews();
-    private final Replaying replays = new Replaying(new Commands());
-    private final Acknowledging acknowledging = new Acknowledging(() -> 0);
-    private final Backlog backlog = new Backlog(1L << 30, new Commands(), () -> 0, GrapevineObserver.NONE);
+    private final ReplayRegistry replays = new ReplayRegistry(new CommandQueue());
+    private final AcknowledgeTimeouts acknowledging = new AcknowledgeTimeouts(() -> 0);
+    private final Backlog backlog = new Backlog(1L << 30, new CommandQueue(), () -> 0, GrapevineObserver.NONE);
     private final EffectDispatcher dispatcher = new EffectDispatcher(
             SELF,
             loop,
@@ -67,7 +67,7 @@ class EffectDispatcherTest {
             replays,
             acknowledging,
             backlog,
-            new Admission(links, loop),
+            new AdmissionController(links, loop),
             new NodeLog("c", List.of(), () -> 0, () -> 1),
             observer);
 

@@ -47,13 +47,13 @@ class HandleTest {
     private final List<String> calls = new ArrayList<>();
     private final List<Sinks.Empty<Void>> work = new ArrayList<>();
     private long now = Long.MAX_VALUE - 5 * SECOND; // the clock may overflow
-    private final Acknowledging acknowledging = new Acknowledging(() -> now);
+    private final AcknowledgeTimeouts acknowledging = new AcknowledgeTimeouts(() -> now);
     private final TopicChannel<String> channel = new TopicChannel<>(
             "t",
             Codecs.utf8(),
             false,
             new Nowhere(),
-            new Replaying(new Commands()),
+            new ReplayRegistry(new CommandQueue()),
             Schedulers.immediate(),
             acknowledging,
             new GrapevineObserver() {
@@ -63,7 +63,7 @@ class HandleTest {
                 }
             },
             new HashSet<>(),
-            new Backlog(1L << 30, new Commands(), () -> 0, GrapevineObserver.NONE));
+            new Backlog(1L << 30, new CommandQueue(), () -> 0, GrapevineObserver.NONE));
 
     private void publish(long first, String... words) {
         publish(Priority.NORMAL, first, words);
@@ -71,7 +71,7 @@ class HandleTest {
 
     private void publish(Priority priority, long first, String... words) {
         List<Bytes> payloads = Stream.of(words).map(Bytes::utf8).toList();
-        channel.offer(priority, Run.messages(ORIGIN, first, payloads), DrainSubscription::wake);
+        channel.offer(priority, MessageBatch.messages(ORIGIN, first, payloads), DrainSubscription::wake);
     }
 
     private void after(long seconds) {

@@ -7,7 +7,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** The way in of a topic that only has subscribers: what is published never ends and goes nowhere. */
-final class Nowhere implements Publishing {
+final class Nowhere implements PublishIngress {
 
     @Override
     public Mono<Void> publish(String topic, Priority priority, Bytes payload, boolean feedback) {

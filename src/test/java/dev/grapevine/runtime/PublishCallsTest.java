@@ -32,18 +32,18 @@ class PublishCallsTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
-    private final Commands commands = new Commands();
+    private final CommandQueue commands = new CommandQueue();
     private final List<Input.Publish> runs = new ArrayList<>();
     private final AtomicBoolean room = new AtomicBoolean(true);
     private final Scheduler node = Schedulers.newSingle("node");
     private final UserThreads answers = new UserThreads("answers", System::nanoTime);
-    private final Submissions submissions = new Submissions(
+    private final Ingress submissions = new Ingress(
             65_536,
             64 << 20,
             commands,
             NodeSettings.DEFAULT,
             new Environment(answers, answers, answers, () -> 0, () -> 0, new SplittableRandom(1)));
-    private final Admission.Room gate = new Admission.Room() {
+    private final AdmissionController.Room gate = new AdmissionController.Room() {
         @Override
         public boolean isThere(Priority priority, boolean isLarge) {
             return room.get();
@@ -54,7 +54,8 @@ class PublishCallsTest {
             return !stream.equals("refused");
         }
     };
-    private final Admission admission = onNode(() -> new Admission(gate, node)).block(PATIENCE);
+    private final AdmissionController admission =
+            onNode(() -> new AdmissionController(gate, node)).block(PATIENCE);
 
     PublishCallsTest() {
         commands.flux().subscribe(input -> runs.add((Input.Publish) input));

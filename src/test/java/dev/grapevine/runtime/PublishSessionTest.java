@@ -34,14 +34,14 @@ class PublishSessionTest {
     private static final long STRESS_NANOS = 1_500_000_000L;
     private static final long PATIENCE_NANOS = 20_000_000_000L;
 
-    private final Commands commands = new Commands();
+    private final CommandQueue commands = new CommandQueue();
     private final List<Bytes> published = new ArrayList<>();
     private final List<Integer> portions = new ArrayList<>();
     private final Turns turns = new Turns();
     private boolean room = true;
     private boolean criticalRoom = true;
     private boolean largeRoom = true;
-    private final Admission admission = new Admission(
+    private final AdmissionController admission = new AdmissionController(
             (priority, isLarge) -> (priority == Priority.CRITICAL ? criticalRoom : room) && (largeRoom || !isLarge),
             turns);
 
@@ -116,7 +116,7 @@ class PublishSessionTest {
     @Test
     void whatIsCriticalIsPublishedOnAStreamOfItsOwn() {
         List<String> streams = new ArrayList<>();
-        Commands told = new Commands();
+        CommandQueue told = new CommandQueue();
         told.flux().subscribe(input -> streams.add(((Input.Publish) input).topic()));
         new PublishMono(
                         "t",
@@ -143,7 +143,7 @@ class PublishSessionTest {
     void whatIsGivenToTheCoreAtATimeIsOneRunThatAllPeersShare() {
         room = false;
         List<Integer> portions = new ArrayList<>();
-        Commands counted = new Commands();
+        CommandQueue counted = new CommandQueue();
         counted.flux()
                 .subscribe(
                         input -> portions.add(((Input.Publish) input).payloads().size()));
@@ -218,7 +218,7 @@ class PublishSessionTest {
             call(Flux.range(0, 1000).map(n -> LONG_PAYLOAD).doOnNext(payload -> given.incrementAndGet()))
                     .subscribe();
         }
-        long crowd = Admission.MAX_HELD_BYTES / LONG + SourceWindow.MAX_AHEAD;
+        long crowd = AdmissionController.MAX_HELD_BYTES / LONG + SourceWindow.MAX_AHEAD;
         assertThat(given.get()).isBetween(200L, crowd + 200);
 
         room = true;
@@ -253,7 +253,7 @@ class PublishSessionTest {
                 .subscribe();
 
         assertThat(published).hasSize(1000);
-        assertThat(looks.get(1) - looks.get(0)).isLessThanOrEqualTo(Admission.PORTIONS_A_TURN);
+        assertThat(looks.get(1) - looks.get(0)).isLessThanOrEqualTo(AdmissionController.PORTIONS_A_TURN);
     }
 
     @Test
@@ -286,7 +286,7 @@ class PublishSessionTest {
         Scheduler node = Schedulers.newSingle("node");
         try {
             AtomicLong given = new AtomicLong();
-            Commands counted = new Commands();
+            CommandQueue counted = new CommandQueue();
             counted.flux()
                     .subscribe(input ->
                             given.addAndGet(((Input.Publish) input).payloads().size()));
@@ -296,7 +296,7 @@ class PublishSessionTest {
                             Priority.NORMAL,
                             source.asFlux(),
                             counted,
-                            new Admission((priority, isLarge) -> true, node),
+                            new AdmissionController((priority, isLarge) -> true, node),
                             Schedulers.immediate(),
                             () -> false)
                     .subscribe();

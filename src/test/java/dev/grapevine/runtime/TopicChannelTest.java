@@ -51,15 +51,15 @@ class TopicChannelTest {
         return channel(codec, new Nowhere());
     }
 
-    private <T> TopicChannel<T> channel(Codec<T> codec, Publishing publishing) {
+    private <T> TopicChannel<T> channel(Codec<T> codec, PublishIngress publishing) {
         return new TopicChannel<>(
                 "t",
                 codec,
                 false,
                 publishing,
-                new Replaying(new Commands()),
+                new ReplayRegistry(new CommandQueue()),
                 Schedulers.immediate(),
-                new Acknowledging(() -> now),
+                new AcknowledgeTimeouts(() -> now),
                 new GrapevineObserver() {
                     @Override
                     public void subscriberMissed(String topic, long count) {
@@ -72,11 +72,12 @@ class TopicChannelTest {
                     }
                 },
                 new HashSet<>(),
-                new Backlog(1L << 30, new Commands(), () -> 0, GrapevineObserver.NONE));
+                new Backlog(1L << 30, new CommandQueue(), () -> 0, GrapevineObserver.NONE));
     }
 
-    private static Run words(long first, String... words) {
-        return Run.messages(ORIGIN, first, Stream.of(words).map(Bytes::utf8).toList());
+    private static MessageBatch words(long first, String... words) {
+        return MessageBatch.messages(
+                ORIGIN, first, Stream.of(words).map(Bytes::utf8).toList());
     }
 
     private static String told(Delivery<String> delivery) {
@@ -148,7 +149,7 @@ class TopicChannelTest {
         });
         channel.offer(
                 Priority.NORMAL,
-                Run.messages(ORIGIN, 1, List.of(Bytes.utf8("a"), Bytes.utf8("b"))),
+                MessageBatch.messages(ORIGIN, 1, List.of(Bytes.utf8("a"), Bytes.utf8("b"))),
                 DrainSubscription::wake);
         assertThat(missed).isEmpty();
     }
@@ -162,7 +163,7 @@ class TopicChannelTest {
                         .map(delivery -> delivery instanceof Message<String> message ? message.value() : "gap"))
                 .then(() -> channel.offer(
                         Priority.NORMAL,
-                        Run.messages(ORIGIN, 1, List.of(Bytes.utf8("bad"), Bytes.utf8("good"))),
+                        MessageBatch.messages(ORIGIN, 1, List.of(Bytes.utf8("bad"), Bytes.utf8("good"))),
                         DrainSubscription::wake))
                 .expectNext("gap", "good")
                 .thenCancel()
@@ -212,7 +213,7 @@ class TopicChannelTest {
                         .map(delivery -> delivery instanceof Message<String> message ? message.value() : "gap"))
                 .then(() -> channel.offer(
                         Priority.NORMAL,
-                        Run.messages(ORIGIN, 1, List.of(Bytes.utf8("a"), Bytes.utf8("bad"), Bytes.utf8("b"))),
+                        MessageBatch.messages(ORIGIN, 1, List.of(Bytes.utf8("a"), Bytes.utf8("bad"), Bytes.utf8("b"))),
                         DrainSubscription::wake))
                 .expectNext("a", "gap", "b")
                 .then(channel::complete)
@@ -227,7 +228,7 @@ class TopicChannelTest {
     @ParameterizedTest
     @MethodSource("errorsThatReactorThrowsOn")
     void aFatalErrorOfACodecEndsThePublishCallWithIt(Throwable thrown) {
-        Publishing publishing = new Publishing() {
+        PublishIngress publishing = new PublishIngress() {
             @Override
             public Mono<Void> publish(String topic, Priority priority, Bytes payload, boolean feedback) {
                 return publishAll(topic, priority, Flux.just(payload), () -> feedback);
@@ -257,8 +258,8 @@ class TopicChannelTest {
         }
     }
 
-    private static Writing unasked() {
-        return new Writing() {
+    private static WriteIngress unasked() {
+        return new WriteIngress() {
             @Override
             public Mono<Void> write(
                     String store, Bytes key, @Nullable Bytes value, @Nullable Function<Input.Write, Mono<Void>> way) {
@@ -289,7 +290,7 @@ class TopicChannelTest {
                 "m",
                 new StoreView(),
                 unasked(),
-                new Confirming(new Commands(), List::of, 0),
+                new ConfirmationTracker(new CommandQueue(), List::of, 0),
                 new QuorumView(0, () -> 0),
                 Schedulers.immediate(),
                 new GrapevineObserver() {},
@@ -312,7 +313,7 @@ class TopicChannelTest {
         StepVerifier.create(channel.messages().map(Message::value))
                 .then(() -> channel.offer(
                         Priority.NORMAL,
-                        Run.messages(ORIGIN, 1, List.of(Bytes.utf8("a"), Bytes.utf8("bad"))),
+                        MessageBatch.messages(ORIGIN, 1, List.of(Bytes.utf8("a"), Bytes.utf8("bad"))),
                         DrainSubscription::wake))
                 .expectNext("a")
                 .verifyError(OutOfMemoryError.class);
@@ -344,8 +345,10 @@ class TopicChannelTest {
             }
         });
         channel.messages().subscribe(message -> seen.add(message.value()));
-        channel.offer(Priority.NORMAL, Run.messages(ORIGIN, 1, List.of(Bytes.utf8("a"))), DrainSubscription::wake);
-        channel.offer(Priority.NORMAL, Run.messages(ORIGIN, 2, List.of(Bytes.utf8("b"))), DrainSubscription::wake);
+        channel.offer(
+                Priority.NORMAL, MessageBatch.messages(ORIGIN, 1, List.of(Bytes.utf8("a"))), DrainSubscription::wake);
+        channel.offer(
+                Priority.NORMAL, MessageBatch.messages(ORIGIN, 2, List.of(Bytes.utf8("b"))), DrainSubscription::wake);
         assertThat(seen).containsExactly("provoked", "a", "b");
     }
 

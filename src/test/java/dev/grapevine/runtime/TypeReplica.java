@@ -24,7 +24,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 /** One store at one member without a node: what is written takes effect at once, and is kept to be handed to others. */
-final class TypeReplica implements Writing {
+final class TypeReplica implements WriteIngress {
 
     /** An operation as it travels. */
     record Operation(Bytes key, Dot dot, @Nullable Sibling written, List<Dot> superseded) {}
@@ -52,7 +52,7 @@ final class TypeReplica implements Writing {
                 TypedValue.store("x"),
                 view,
                 this,
-                new Confirming(new Commands(), List::of, 0),
+                new ConfirmationTracker(new CommandQueue(), List::of, 0),
                 new QuorumView(0, () -> 0),
                 Schedulers.immediate(),
                 new GrapevineObserver() {

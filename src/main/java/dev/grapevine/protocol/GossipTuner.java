@@ -1,0 +1,55 @@
+package dev.grapevine.protocol;
+
+import dev.grapevine.protocol.membership.SwimCore;
+import dev.grapevine.protocol.step.Effects;
+import dev.grapevine.protocol.step.ProtocolEvent;
+import dev.grapevine.protocol.step.Time;
+import dev.grapevine.protocol.step.Tuning;
+import dev.grapevine.protocol.topics.DisseminationCore;
+import dev.grapevine.protocol.tuning.TuningCore;
+import dev.grapevine.protocol.writes.RumorCore;
+import org.jspecify.annotations.Nullable;
+
+/** Gives the cores the pace that follows from what they measure. */
+final class GossipTuner {
+
+    private final TuningCore tuning;
+    private final SwimCore swim;
+    private final StoreRumors rumors;
+    private final DisseminationCore topics;
+    private @Nullable Tuning pace;
+
+    GossipTuner(NodeSettings settings, SwimCore swim, StoreRumors rumors, DisseminationCore topics, Time now) {
+        this.tuning = new TuningCore(
+                settings.tuning(),
+                RumorCore.setPace(settings.rumors()),
+                DisseminationCore.setPace(settings.dissemination()),
+                now);
+        this.swim = swim;
+        this.rumors = rumors;
+        this.topics = topics;
+    }
+
+    void noted(ProtocolEvent event, long count, Time now) {
+        tuning.noted(event, count);
+        if (event == ProtocolEvent.PROBE_ACKED_INDIRECTLY || event == ProtocolEvent.PROBE_FAILED) {
+            topics.lossSeen(now);
+        }
+    }
+
+    void roundTrip(long nanos) {
+        tuning.roundTrip(nanos);
+    }
+
+    @SuppressWarnings(
+            "ReferenceEquality") // an unchanged decision is the same object, and to compare values takes a while
+    void tick(int links, Time now, Effects out) {
+        Tuning tuned = tuning.tick(swim.present().size(), links, swim.setPace(), now, out);
+        if (tuned != pace) {
+            pace = tuned;
+            swim.pace(tuned.membership());
+            rumors.pace(tuned.writes());
+            topics.pace(tuned.topics());
+        }
+    }
+}

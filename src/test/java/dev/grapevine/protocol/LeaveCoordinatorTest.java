@@ -1,0 +1,150 @@
+package dev.grapevine.protocol;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.clock.VersionVector;
+import dev.grapevine.crdt.CausalContext;
+import dev.grapevine.membership.MemberId;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.antientropy.AntiEntropySettings;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreDigest;
+import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.PeerCapabilities;
+import dev.grapevine.protocol.step.Time;
+import dev.grapevine.protocol.stores.AntiEntropyCore;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+
+class LeaveCoordinatorTest {
+
+    private static final Origin SELF = new Origin(new MemberId(0, 1), 1);
+    private static final Origin PEER = new Origin(new MemberId(0, 2), 1);
+    private static final Origin OTHER = new Origin(new MemberId(0, 3), 1);
+    private static final Duration LIMIT = Duration.ofSeconds(10);
+
+    private final AntiEntropyCore stores = new AntiEntropyCore(
+            SELF, AntiEntropySettings.DEFAULT, new SplittableRandom(1), new Time(0, 0), new PeerCapabilities());
+    private final Set<Origin> staying = new TreeSet<>(Set.of(PEER, OTHER));
+    private final List<Effect> effects = new ArrayList<>();
+    private final LeaveCoordinator departure = new LeaveCoordinator(
+            stores, staying::contains, LIMIT, () -> false, () -> effects.add(new Effect.JoinChanged(null)));
+    private Time now = new Time(0, 0);
+
+    @Test
+    void whoHoldsNothingAloneLeavesAtOnce() {
+        stores.linkUp(PEER, now, effect -> {});
+        departure.leave(now);
+        look(true);
+        assertThat(effects).as("announced, and not confirmed yet").hasSize(1);
+        departure.confirmed();
+        look(true);
+        assertThat(effects).last().isEqualTo(new Effect.LeaveConfirmed());
+    }
+
+    @Test
+    void theEndWaitsUntilAMemberThatStaysHasEverything() {
+        stores.linkUp(PEER, now, effect -> {});
+        write();
+        departure.leave(now);
+        departure.confirmed();
+        look(true);
+        assertThat(questions()).containsExactly(PEER);
+        assertThat(effects).doesNotContain(new Effect.LeaveConfirmed());
+        hears(PEER, 1);
+        look(true);
+        assertThat(effects).last().isEqualTo(new Effect.LeaveConfirmed());
+    }
+
+    @Test
+    void aWriteAfterTheAnnouncementIsLeftToTheSecondHandover() {
+        stores.linkUp(PEER, now, effect -> {});
+        write();
+        departure.leave(now);
+        departure.confirmed();
+        look(true);
+        write();
+        hears(PEER, 1);
+        look(true);
+        assertThat(effects).last().isEqualTo(new Effect.LeaveConfirmed());
+        departure.handOver(now);
+        look(true);
+        assertThat(effects).noneMatch(Effect.HandedOver.class::isInstance);
+        hears(PEER, 2);
+        look(true);
+        assertThat(effects).last().isEqualTo(new Effect.HandedOver(0));
+    }
+
+    @Test
+    void aMemberThatGoesTooIsNotCountedOn() {
+        stores.linkUp(PEER, now, effect -> {});
+        stores.linkUp(OTHER, now, effect -> {});
+        write();
+        hears(PEER, 1);
+        staying.remove(PEER);
+        departure.handOver(now);
+        look(true);
+        assertThat(questions()).containsExactly(OTHER);
+        staying.remove(OTHER);
+        look(false);
+        assertThat(effects).last().isEqualTo(new Effect.HandedOver(1));
+    }
+
+    @Test
+    void whoHasNoLinkYetWaitsForOneBeforeItAnnouncesThatItGoes() {
+        write();
+        departure.leave(now);
+        departure.look(true, false, now, effects::add);
+        assertThat(effects).isEmpty();
+        departure.look(false, false, now, effects::add); // nobody is to be found any more
+        assertThat(effects).hasSize(1);
+    }
+
+    @Test
+    void aPeerThatNeverAnswersIsWaitedForUntilTheLimitAndNotAgain() {
+        stores.linkUp(PEER, now, effect -> {});
+        write();
+        departure.handOver(now);
+        look(true);
+        pass(LIMIT.toMillis() - 1);
+        look(true);
+        assertThat(effects).doesNotContain(new Effect.HandedOver(1));
+        pass(1);
+        look(true);
+        assertThat(effects).last().isEqualTo(new Effect.HandedOver(1));
+        effects.clear();
+        departure.handOver(now);
+        look(true);
+        assertThat(effects).as("what was given up").containsExactly(new Effect.HandedOver(1));
+    }
+
+    private void write() {
+        stores.write("flags", Bytes.utf8("k"), Bytes.utf8("v"), now, effect -> {});
+    }
+
+    private void hears(Origin from, long run) {
+        CausalContext context = new CausalContext(VersionVector.of(Map.of(SELF, run)), List.of());
+        stores.receive(from, new StoreDigest("flags", context, false), now, effect -> {});
+    }
+
+    private void look(boolean linked) {
+        departure.look(false, linked, now, effects::add);
+    }
+
+    private void pass(long millis) {
+        now = new Time(now.nanos() + millis * 1_000_000, now.wallMillis() + millis);
+    }
+
+    private List<Origin> questions() {
+        return effects.stream()
+                .filter(effect -> effect instanceof Effect.Send send && send.frame() instanceof StoreDigest)
+                .map(effect -> ((Effect.Send) effect).to())
+                .toList();
+    }
+}

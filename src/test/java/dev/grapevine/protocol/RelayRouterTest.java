@@ -1,0 +1,136 @@
+package dev.grapevine.protocol;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.membership.Address;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MemberId;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.dissemination.DisseminationSettings;
+import dev.grapevine.protocol.frame.DisseminationFrame.Pull;
+import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
+import dev.grapevine.protocol.frame.Lane;
+import dev.grapevine.protocol.frame.Relayed;
+import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.PeerCapabilities;
+import dev.grapevine.protocol.step.RejectReason;
+import dev.grapevine.protocol.step.Time;
+import dev.grapevine.protocol.topics.DisseminationCore;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+
+class RelayRouterTest {
+
+    private static final Member SELF = member(1);
+    private static final Member ANN = member(2);
+    private static final Member BEN = member(3);
+    private static final Member CLE = member(4);
+    private static final StreamDigest HERE = new StreamDigest(List.of());
+    private static final Pull PULL = new Pull(ANN.origin(), "news", 1, 2);
+
+    private final TreeSet<Origin> linked = new TreeSet<>(List.of(ANN.origin(), BEN.origin()));
+    private final Map<Origin, Member> present =
+            new TreeMap<>(Map.of(SELF.origin(), SELF, ANN.origin(), ANN, BEN.origin(), BEN, CLE.origin(), CLE));
+    private final PeerCapabilities capabilities = new PeerCapabilities();
+    private final DisseminationCore topics = new DisseminationCore(
+            SELF.origin(),
+            DisseminationSettings.DEFAULT,
+            new Random(1),
+            present::containsKey,
+            new PeerCapabilities(),
+            () -> 0);
+    private final RelayRouter detours = new RelayRouter(SELF, linked, topics, capabilities);
+    private final List<Effect> effects = new ArrayList<>();
+
+    private static Member member(int number) {
+        Origin origin = new Origin(new MemberId(number, number), 1);
+        return new Member(origin, "m" + number, new Address("10.0.0." + number, 1), "", Map.of());
+    }
+
+    private List<Effect> tick(double seconds) {
+        effects.clear();
+        detours.tick(present, at(seconds), effects::add);
+        return List.copyOf(effects);
+    }
+
+    private List<Effect> receive(Member from, Relayed relayed) {
+        effects.clear();
+        detours.receive(from.origin(), relayed, present, at(3), effects::add);
+        return List.copyOf(effects);
+    }
+
+    private static Time at(double seconds) {
+        return new Time((long) (seconds * 1e9), 0);
+    }
+
+    private static Effect toCleBy(Member relay) {
+        Relayed call = new Relayed(SELF.origin(), List.of(CLE.origin()), Lane.CONTROL, HERE);
+        return new Effect.Send(relay.origin(), Lane.CONTROL, call);
+    }
+
+    @Test
+    void whoHasNoLinkForThreeSecondsIsCalledByWayOfOnePeerAfterTheOtherButNotOfTheFirstRelease() {
+        capabilities.infer(ANN.origin(), false);
+        assertThat(tick(0)).isEmpty();
+        assertThat(tick(2.9)).isEmpty();
+        assertThat(tick(3)).containsExactly(toCleBy(ANN));
+        assertThat(tick(3.5)).isEmpty();
+        assertThat(tick(4)).containsExactly(toCleBy(ANN));
+        capabilities.infer(BEN.origin(), false);
+        List<Effect> calls = new ArrayList<>(tick(5));
+        calls.addAll(tick(6));
+        assertThat(calls).containsExactlyInAnyOrder(toCleBy(ANN), toCleBy(BEN));
+    }
+
+    @Test
+    void whoAnswersIsSpokenToByTheWayOfTheAnswerUntilItIsSilent() {
+        Effect.Send said = new Effect.Send(CLE.origin(), Lane.BULK, PULL);
+        assertThat(detours.route(said)).isEqualTo(said);
+
+        assertThat(receive(BEN, new Relayed(CLE.origin(), List.of(), Lane.CONTROL, HERE)))
+                .contains(toCleBy(BEN));
+        assertThat(detours.route(said))
+                .isEqualTo(new Effect.Send(
+                        BEN.origin(), Lane.BULK, new Relayed(SELF.origin(), List.of(CLE.origin()), Lane.BULK, PULL)));
+        assertThat(detours.tick(present, at(7.9), effects::add)).containsExactly(CLE);
+        assertThat(detours.tick(present, at(8), effects::add)).isEmpty();
+        assertThat(detours.route(said)).isEqualTo(said);
+    }
+
+    @Test
+    void aRelayPassesOnToThoseToWhomItHasALinkAndOnlyWhatTheSenderItselfGivesIt() {
+        List<Origin> all = List.of(ANN.origin(), BEN.origin(), CLE.origin());
+        assertThat(receive(ANN, new Relayed(ANN.origin(), all, Lane.DATA, PULL)))
+                .containsExactly(new Effect.Send(
+                        BEN.origin(), Lane.DATA, new Relayed(ANN.origin(), List.of(), Lane.DATA, PULL)));
+
+        Member stranger = member(9);
+        for (Member lied : List.of(BEN, stranger)) {
+            assertThat(receive(ANN, new Relayed(lied.origin(), all, Lane.DATA, PULL)))
+                    .singleElement()
+                    .isInstanceOfSatisfying(Effect.Rejected.class, rejected -> assertThat(rejected.reason())
+                            .isEqualTo(RejectReason.FORGED_ORIGIN));
+        }
+    }
+
+    @Test
+    void aRelayedPeerHasTheVersionOfItsRouteUntilThatCloses() {
+        capabilities.negotiate(ANN.origin(), 2);
+
+        List<Effect> answer = receive(ANN, new Relayed(CLE.origin(), List.of(), Lane.CONTROL, HERE, 2));
+
+        assertThat(answer)
+                .containsExactly(new Effect.Send(
+                        ANN.origin(),
+                        Lane.CONTROL,
+                        new Relayed(SELF.origin(), List.of(CLE.origin()), Lane.CONTROL, HERE, 2)));
+        assertThat(capabilities.commonVersion(CLE.origin())).isEqualTo(2);
+        detours.linkDown(ANN.origin(), at(4), effects::add);
+        assertThat(capabilities.commonVersion(CLE.origin())).isEqualTo(1);
+    }
+}
