@@ -961,7 +961,7 @@
           <doclint>${javadoc.doclint}</doclint>
           <additionalOptions>
             <!-- What a user never calls is documented as far as it helps its reader, not parameter by parameter. -->
-            <additionalOption>-Xdoclint/package:-dev.grapevine.crdt,-dev.grapevine.protocol,-dev.grapevine.protocol.*,-dev.grapevine.wire,-dev.grapevine.runtime,-dev.grapevine.transport.rsocket</additionalOption>
+            <additionalOption>-Xdoclint/package:-dev.grapevine.crdt,-dev.grapevine.protocol,-dev.grapevine.protocol.*,-dev.grapevine.wire,-dev.grapevine.runtime,-dev.grapevine.runtime.*,-dev.grapevine.transport.rsocket</additionalOption>
           </additionalOptions>
           <failOnWarnings>true</failOnWarnings>
           <quiet>true</quiet>

@@ -5,7 +5,7 @@
     </encoder>
   </appender>
   <!-- Simulated clusters join thousands of times, and each member says that it has found nobody yet. -->
-  <logger name="dev.grapevine.runtime.NodeLog" level="ERROR"/>
+  <logger name="dev.grapevine.runtime.node.NodeLog" level="ERROR"/>
   <root level="WARN">
     <appender-ref ref="CONSOLE"/>
   </root>

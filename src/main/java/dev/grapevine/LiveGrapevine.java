@@ -19,7 +19,7 @@ import dev.grapevine.replicated.ReplicatedFlag;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.replicated.ReplicatedRegister;
 import dev.grapevine.replicated.ReplicatedSet;
-import dev.grapevine.runtime.Node;
+import dev.grapevine.runtime.node.Node;
 import dev.grapevine.tls.TlsStatus;
 import dev.grapevine.topic.Order;
 import dev.grapevine.topic.Topic;

@@ -92,7 +92,7 @@ class SlowSubscribersTest {
         topic.messages().concatMap(message -> Mono.never()).subscribe();
         publish(10);
 
-        assertThat(LogLines.of("dev.grapevine.runtime.NodeShutdown", this::stop))
+        assertThat(LogLines.of("dev.grapevine.runtime.node.NodeShutdown", this::stop))
                 .anyMatch(line -> line.matches("slow/one stopped with up to (9|10) messages.*"));
     }
 
@@ -101,7 +101,7 @@ class SlowSubscribersTest {
         topic.handle(message -> Mono.never()).subscribe();
         publish(1);
 
-        assertThat(LogLines.of("dev.grapevine.runtime.NodeShutdown", this::stop))
+        assertThat(LogLines.of("dev.grapevine.runtime.node.NodeShutdown", this::stop))
                 .anyMatch(line -> line.contains("unfinished handlers"));
     }
 }

@@ -35,7 +35,7 @@ class TlsPolicyTest extends SecureNodes {
     private final Log log = new Log("dev.grapevine", Level.INFO);
 
     /** The test configuration silences this one. */
-    private final Log nodeLog = new Log("dev.grapevine.runtime.NodeLog", Level.WARN);
+    private final Log nodeLog = new Log("dev.grapevine.runtime.node.NodeLog", Level.WARN);
 
     @AfterEach
     void closeLog() {

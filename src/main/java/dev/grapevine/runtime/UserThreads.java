@@ -18,10 +18,10 @@ import reactor.core.scheduler.Schedulers;
  * ends when it has been idle for long; tasks beyond the bound wait in one queue for whichever thread is free next. So
  * code that holds its thread holds up nothing else until as many of its kind as there may be threads do.
  */
-final class UserThreads implements Scheduler {
+public final class UserThreads implements Scheduler {
 
     /** Most threads of one kind a node. */
-    static final int MAX_THREADS = 16;
+    public static final int MAX_THREADS = 16;
 
     private static final Duration IDLE = Duration.ofSeconds(10);
 
@@ -33,7 +33,7 @@ final class UserThreads implements Scheduler {
     private final Pool pool;
     private final Scheduler tasks;
 
-    UserThreads(String name, LongSupplier nanos) {
+    public UserThreads(String name, LongSupplier nanos) {
         this(name, IDLE, nanos);
     }
 
@@ -51,17 +51,17 @@ final class UserThreads implements Scheduler {
         return thread;
     }
 
-    long nanos() {
+    public long nanos() {
         return nanos.getAsLong();
     }
 
     /** Whether tasks wait for a thread, and another one can still queue up behind them. */
-    boolean hasWaitingTasks() {
+    public boolean hasWaitingTasks() {
         return !tasks.isDisposed() && !waiting.isEmpty();
     }
 
     /** Whether the caller runs on one of these threads. */
-    boolean isCurrent() {
+    public boolean isCurrent() {
         return Thread.currentThread() instanceof UserThread thread && thread.owner() == this;
     }
 

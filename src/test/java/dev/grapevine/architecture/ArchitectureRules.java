@@ -171,7 +171,7 @@ final class ArchitectureRules {
                 .resideOutsideOfPackages(
                         within("transport.rsocket"), within("simulation"), within("cache"), within("spring"))
                 .and()
-                .doNotHaveFullyQualifiedName(root + ".runtime.NodeBinder")
+                .doNotHaveFullyQualifiedName(root + ".runtime.node.NodeBinder")
                 .should()
                 .callMethodWhere(start)
                 .allowEmptyShould(true)

@@ -29,7 +29,7 @@ import reactor.core.publisher.Mono;
 /** Subscribers on default options. A test that is about the budget lowers it, so that it needs fewer messages. */
 class BacklogTest {
 
-    private static final String WARNINGS = "dev.grapevine.runtime.DeliveryWarnings";
+    private static final String WARNINGS = "dev.grapevine.runtime.topic.DeliveryWarnings";
 
     private static FlowScenario withBudget(int mebibytes) {
         return new FlowScenario(SimulatedCluster.builder().members(2).backlogBytes((long) mebibytes * MIB));

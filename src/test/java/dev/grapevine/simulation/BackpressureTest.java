@@ -183,7 +183,7 @@ class BackpressureTest {
         s.pass(60);
         reader.pause();
 
-        List<String> lines = LogLines.of("dev.grapevine.runtime.DeliveryWarnings", () -> assertThat(
+        List<String> lines = LogLines.of("dev.grapevine.runtime.topic.DeliveryWarnings", () -> assertThat(
                         s.time(s.topic(0).publishAll(burst(5_000, KIB))))
                 .isBetween(Duration.ofSeconds(10), Duration.ofSeconds(11)));
         assertThat(lines).singleElement().asString().contains("topic 't'", "stall timeout");
@@ -309,7 +309,7 @@ class BackpressureTest {
         s.pass(20);
         Reader reader = s.read(s.topic(1).with(PACED), 10_000);
 
-        List<String> lines = LogLines.of("dev.grapevine.runtime.TopicChannel", () -> {
+        List<String> lines = LogLines.of("dev.grapevine.runtime.topic.TopicChannel", () -> {
             s.time(s.topic(0).publishAll(burst(2_000, KIB)));
             reader.assertAccountsFor(2_000);
         });

@@ -305,7 +305,7 @@ class DataTypesTest {
     @Test
     void aNameStaysWhatItIsHereWhateverAnotherMemberWritesUnderIt() {
         SimulatedCluster cluster = start(2);
-        List<String> log = LogLines.of("dev.grapevine.runtime.StoreViews", () -> {
+        List<String> log = LogLines.of("dev.grapevine.runtime.store.StoreViews", () -> {
             ReplicatedSet<String> set = cluster.node(0).set("x", Codecs.utf8());
             ReplicatedMap<String, String> map = cluster.node(1).map("x", Codecs.utf8());
             call(cluster, map.put("k", "v"));

@@ -1,0 +1,222 @@
+package dev.grapevine.runtime.link;
+
+import dev.grapevine.discovery.Seed;
+import dev.grapevine.discovery.SeedProvider;
+import dev.grapevine.membership.Address;
+import dev.grapevine.protocol.step.Input;
+import dev.grapevine.transport.Transport;
+import java.time.Duration;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/**
+ * Asks for the seeds and looks up every address of each, for as long as the node runs, and tells the core when that
+ * changes. What fails is asked again; meanwhile the last answer holds. Confined to the node's thread.
+ */
+public final class SeedResolver {
+
+    private static final Logger log = LoggerFactory.getLogger(SeedResolver.class);
+
+    /** Most addresses that the core is told. */
+    static final int MAX_ADDRESSES = 256;
+
+    /** So many hosts of a service are looked up at a time: one without an answer does not hold up all others. */
+    private static final int HOSTS_AT_ONCE = 16;
+
+    private static final Duration PATIENCE = Duration.ofSeconds(SeedProvider.PATIENCE_SECONDS);
+    private static final Duration LOOKUP_REFRESH = Duration.ofSeconds(10);
+    private static final Duration SHORTEST_REFRESH = Duration.ofSeconds(1);
+
+    /** The backoff of an unready node grows slowly, so that retries cover the whole grace period. */
+    private static final Duration FIRST_RETRY = Duration.ofMillis(250);
+
+    private static final Duration RETRY_INCREMENT = Duration.ofMillis(25);
+
+    private final String node;
+    private final List<String> fixed;
+    private final @Nullable SeedProvider provider;
+    private final int defaultPort;
+    private final Transport transport;
+    private final RandomGenerator random;
+    private final BooleanSupplier ready;
+
+    /** What the provider named last. */
+    private List<String> provided = List.of();
+
+    /** The last answer for each seed that is named now, and for each host of a service. */
+    private SortedMap<String, List<Address>> known = new TreeMap<>();
+
+    /** What went wrong the last time with what, so that each is logged once. */
+    private SortedMap<String, String> troubles = new TreeMap<>();
+
+    private Input.@Nullable Seeds told;
+    private boolean incomplete;
+    private long retries;
+
+    public SeedResolver(
+            String node,
+            List<String> fixed,
+            @Nullable SeedProvider provider,
+            int defaultPort,
+            Transport transport,
+            RandomGenerator random,
+            BooleanSupplier ready) {
+        this.node = node;
+        this.fixed = fixed;
+        this.provider = provider;
+        this.defaultPort = defaultPort;
+        this.transport = transport;
+        this.random = random;
+        this.ready = ready;
+    }
+
+    /** The seeds whenever they have changed; never ends. */
+    public Flux<Input.Seeds> changes() {
+        return Mono.defer(this::lookUp)
+                .repeatWhen(rounds -> rounds.concatMap(round -> Mono.delay(pause(), transport.scheduler())))
+                .concatMapIterable(this::news);
+    }
+
+    private Duration pause() {
+        Duration refresh = provider == null ? LOOKUP_REFRESH : provider.refresh();
+        long nanos = (refresh.compareTo(SHORTEST_REFRESH) < 0 ? SHORTEST_REFRESH : refresh).toNanos();
+        if (incomplete && !ready.getAsBoolean()) {
+            nanos = Math.min(nanos, FIRST_RETRY.toNanos() + retries++ * RETRY_INCREMENT.toNanos());
+        }
+        return Duration.ofNanos(nanos - nanos / 4 + random.nextLong(nanos / 2));
+    }
+
+    private List<Input.Seeds> news(List<Address> addresses) {
+        Input.Seeds seeds = new Input.Seeds(addresses, incomplete);
+        if (seeds.equals(told)) {
+            return List.of();
+        }
+        told = seeds;
+        return List.of(seeds);
+    }
+
+    /** One round: the addresses of everything that is named now. */
+    private Mono<List<Address>> lookUp() {
+        Round round = new Round(new TreeMap<>(), new TreeMap<>());
+        return ask(round.wrong())
+                .thenMany(Flux.defer(() -> Flux.fromIterable(named(round.wrong()))))
+                .concatMap(seed -> addresses(seed, round))
+                .then(Mono.fromSupplier(() -> {
+                    known = round.answers();
+                    // A failed look-up falls back on its previous answer, so only one without any is a gap.
+                    incomplete = known.isEmpty()
+                            || known.containsValue(List.<Address>of())
+                            || (provider != null && provided.isEmpty());
+                    List<Address> all = merged(round.answers(), round.wrong());
+                    tell(round.wrong());
+                    return all;
+                }));
+    }
+
+    /** What the provider names now; if it fails, what it named last still holds. */
+    private Mono<Void> ask(SortedMap<String, String> wrong) {
+        SeedProvider asked = provider;
+        if (asked == null) {
+            return Mono.empty();
+        }
+        return Mono.defer(asked::seeds)
+                .timeout(PATIENCE, transport.scheduler())
+                .publishOn(transport.scheduler())
+                .defaultIfEmpty(List.of())
+                .doOnNext(named -> provided = named)
+                .doOnError(error -> wrong.put("the provider of seeds", String.valueOf(error)))
+                .onErrorComplete()
+                .then();
+    }
+
+    private List<Seed> named(SortedMap<String, String> wrong) {
+        TreeMap<String, Seed> seeds = new TreeMap<>();
+        for (String text : Stream.concat(fixed.stream(), provided.stream())
+                .limit(MAX_ADDRESSES)
+                .toList()) {
+            try {
+                Seed seed = Seed.parse(text, defaultPort);
+                seeds.put(seed.toString(), seed);
+            } catch (IllegalArgumentException e) {
+                wrong.put(text, String.valueOf(e.getMessage()));
+            }
+        }
+        return List.copyOf(seeds.values());
+    }
+
+    private Mono<List<Address>> addresses(Seed seed, Round round) {
+        String name = seed.toString();
+        if (seed instanceof Seed.Service service) {
+            Mono<List<Address>> hosts =
+                    transport.resolveService(service.name()).timeout(PATIENCE, transport.scheduler());
+            return answer(name, hosts.flatMap(found -> ofHosts(found, name, round)), round);
+        }
+        return host(name, ((Seed.Host) seed).address(), round);
+    }
+
+    /** A host of a service that is not found costs the others nothing. */
+    private Mono<List<Address>> ofHosts(List<Address> hosts, String service, Round round) {
+        return Flux.fromIterable(hosts)
+                .flatMap(host -> host(readable(host) + " of " + service, host, round), HOSTS_AT_ONCE)
+                .collectList()
+                .map(SeedResolver::flattened);
+    }
+
+    /** Without the dot of the root, which only a lookup needs. */
+    private static String readable(Address host) {
+        return host.toString().replace(".:", ":");
+    }
+
+    private Mono<List<Address>> host(String name, Address host, Round round) {
+        return answer(name, transport.resolve(host).timeout(PATIENCE, transport.scheduler()), round);
+    }
+
+    /** What a lookup finds; if it fails, what it found last still holds. */
+    private Mono<List<Address>> answer(String name, Mono<List<Address>> lookup, Round round) {
+        return lookup.onErrorResume(error -> {
+                    round.wrong().put(name, String.valueOf(error));
+                    return Mono.just(known.getOrDefault(name, List.of()));
+                })
+                .doOnNext(found -> round.answers().put(name, found));
+    }
+
+    private static List<Address> flattened(List<List<Address>> lists) {
+        return lists.stream().flatMap(List::stream).toList();
+    }
+
+    private static List<Address> merged(SortedMap<String, List<Address>> answers, SortedMap<String, String> wrong) {
+        TreeSet<Address> all = new TreeSet<>();
+        answers.values().forEach(all::addAll);
+        if (all.size() > MAX_ADDRESSES) {
+            wrong.put(
+                    "the number of seeds",
+                    "of " + all.size() + " addresses only the first " + MAX_ADDRESSES + " are used");
+        }
+        return all.stream().limit(MAX_ADDRESSES).toList();
+    }
+
+    private void tell(SortedMap<String, String> wrong) {
+        wrong.forEach((what, why) -> {
+            if (!troubles.containsKey(what)) {
+                log.warn("{}: trouble with {}: {}; it goes on with what it knew and asks again", node, what, why);
+            }
+        });
+        troubles.keySet().stream()
+                .filter(what -> !wrong.containsKey(what))
+                .forEach(what -> log.info("{}: no more trouble with {}", node, what));
+        troubles = wrong;
+    }
+
+    /** What one round has found, and what went wrong with what. */
+    private record Round(SortedMap<String, List<Address>> answers, SortedMap<String, String> wrong) {}
+}

@@ -1,0 +1,173 @@
+package dev.grapevine.runtime.node;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.codec.Codec;
+import dev.grapevine.crdt.TypedValue;
+import dev.grapevine.observe.GrapevineObserver;
+import dev.grapevine.protocol.frame.StreamName;
+import dev.grapevine.replicated.MapOptions;
+import dev.grapevine.runtime.Environment;
+import dev.grapevine.runtime.ingress.Ingress;
+import dev.grapevine.runtime.store.ConfirmationTracker;
+import dev.grapevine.runtime.store.MapView;
+import dev.grapevine.runtime.store.MergedEntries;
+import dev.grapevine.runtime.store.OpenStore;
+import dev.grapevine.runtime.store.StoreType;
+import dev.grapevine.runtime.store.StoreView;
+import dev.grapevine.runtime.support.DecodingErrors;
+import dev.grapevine.runtime.topic.AcknowledgeTimeouts;
+import dev.grapevine.runtime.topic.Backlog;
+import dev.grapevine.runtime.topic.ReplayRegistry;
+import dev.grapevine.runtime.topic.TopicChannel;
+import dev.grapevine.topic.Topic;
+import java.nio.charset.StandardCharsets;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import reactor.core.scheduler.Scheduler;
+
+/** The topics and maps that this node uses, one a name. Used from any thread. */
+final class HandleRegistry {
+
+    private final NodeViews views;
+    private final Ingress submissions;
+    private final ConfirmationTracker confirming;
+    private final ReplayRegistry replays;
+    private final Scheduler delivery;
+    private final AcknowledgeTimeouts acknowledging;
+    private final Backlog backlog;
+    private final GrapevineObserver observer;
+    private final LongSupplier wallMillis;
+
+    HandleRegistry(
+            NodeViews views,
+            Ingress submissions,
+            ConfirmationTracker confirming,
+            ReplayRegistry replays,
+            AcknowledgeTimeouts acknowledging,
+            Backlog backlog,
+            Environment environment,
+            GrapevineObserver observer) {
+        this.views = views;
+        this.submissions = submissions;
+        this.confirming = confirming;
+        this.replays = replays;
+        this.delivery = environment.delivery();
+        this.acknowledging = acknowledging;
+        this.backlog = backlog;
+        this.observer = observer;
+        this.wallMillis = environment.wallMillis();
+    }
+
+    /** Names of the maps that are in use. */
+    Set<String> maps() {
+        return views.stores().opened();
+    }
+
+    @SuppressWarnings("unchecked") // the codecs' names are the same, which says that they are interchangeable
+    <T> Topic<T> topic(String name, Codec<T> codec, boolean isCausal) {
+        checkTopic(name);
+        TopicChannel<?> channel = views.topics()
+                .of(
+                        name,
+                        used -> new TopicChannel<>(
+                                name,
+                                codec,
+                                isCausal,
+                                submissions,
+                                replays,
+                                delivery,
+                                acknowledging,
+                                observer,
+                                used,
+                                backlog));
+        checkFormat("Topic", name, channel.codec().name(), codec.name());
+        if (channel.isCausal() != isCausal) {
+            throw new IllegalArgumentException("Topic '" + name + "' is open with order " + channel.order()
+                    + ", and cannot be opened with another");
+        }
+        return (Topic<T>) channel;
+    }
+
+    /**
+     * Opens a store as a type.
+     *
+     * @throws IllegalArgumentException if the name is used otherwise
+     */
+    @SuppressWarnings("unchecked") // the codecs' names are the same, which says that they are interchangeable
+    <K, V> MapView<K, V> open(StoreType type, String name, Codec<K> keys, Codec<V> values, MapOptions<V> options) {
+        StoreView view = views.stores().of(type.store(name));
+        checkType(name, type, views.stores().type(name));
+        MapView<?, ?> map = view.openedAs(() -> {
+            Codec<K> canonical = keys.forKeys();
+            StoreView twin = type.isMap() ? views.stores().of(TypedValue.twin(type.store(name))) : null;
+            view.merge(
+                    new MergedEntries(type, canonical.equals(keys) ? null : stored -> reencode(canonical, stored)),
+                    twin);
+            return new MapView<>(
+                    type,
+                    new OpenStore(
+                            type.store(name),
+                            view,
+                            submissions,
+                            confirming,
+                            views.quorum(),
+                            delivery,
+                            observer,
+                            wallMillis,
+                            new AtomicLong()),
+                    keys,
+                    values,
+                    MapOptions.defaults());
+        });
+        checkType(name, type, map.type());
+        checkFormat("Map", name, map.format(), MapView.format(keys, values));
+        return ((MapView<K, V>) map).with(options);
+    }
+
+    private static <K> Bytes reencode(Codec<K> canonical, Bytes stored) {
+        try {
+            Bytes key = canonical.encode(canonical.decode(stored));
+            // Reordering keeps the length. A key with fields that this version drops is a different key.
+            return key.length() == stored.length() ? key : stored;
+        } catch (Throwable error) {
+            DecodingErrors.throwIfOutOfMemory(error);
+            return stored; // counted when it is read
+        }
+    }
+
+    private static void checkType(String name, StoreType wanted, @Nullable StoreType used) {
+        if (used != null && used != wanted && !(used.isMap() && wanted.isMap())) {
+            throw new IllegalArgumentException("'" + name + "' is " + used + ", and cannot be opened as " + wanted);
+        }
+    }
+
+    private static void checkTopic(String name) {
+        checkName(name);
+        if (!StreamName.isTopic(name)) {
+            throw new IllegalArgumentException(
+                    "The name of a topic does not begin with U+0001 or U+0002: '" + name + "'");
+        }
+    }
+
+    /** Fails if this is no name of a topic or map. */
+    static void checkName(String name) {
+        if (Objects.requireNonNull(name, "The name of a topic or map is null").isBlank()
+                || name.length() > StreamName.MAX_TOPIC_LENGTH) {
+            throw new IllegalArgumentException("The name of a topic or map has 1 to " + StreamName.MAX_TOPIC_LENGTH
+                    + " characters: '" + name + "'");
+        }
+        if (!StandardCharsets.UTF_8.newEncoder().canEncode(name)) {
+            throw new IllegalArgumentException(
+                    "The name of a topic or map was cut in the middle of a character: '" + name + "'");
+        }
+    }
+
+    private static void checkFormat(String kind, String name, String open, String wanted) {
+        if (!open.equals(wanted)) {
+            throw new IllegalArgumentException(kind + " '" + name + "' is open with codec " + open + ", not " + wanted);
+        }
+    }
+}

@@ -1,0 +1,179 @@
+package dev.grapevine.runtime.store;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.crdt.CounterLayout;
+import dev.grapevine.crdt.Siblings;
+import dev.grapevine.crdt.SortedTree;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.step.Input;
+import dev.grapevine.replicated.Conflicts;
+import dev.grapevine.replicated.MapOptions;
+import dev.grapevine.replicated.ReplicatedCounter;
+import dev.grapevine.runtime.store.CounterTotals.Total;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/**
+ * A counter. Each life of a node has a key of its own, where it alone writes what it has added in all. A reset writes under one more key
+ * what all lives had added by then, the floors; the number is what is beyond them. Of concurrent resets the greater floors count, so an
+ * addition that one of them had not seen stays, and nothing is taken away twice.
+ */
+public final class CounterView extends TypedView implements ReplicatedCounter {
+
+    /** How what a key holds is read: also the values that resets have written at the same time. */
+    public static final MapOptions<CounterTotals> OPTIONS =
+            MapOptions.<CounterTotals>defaults().withConflicts(Conflicts.merged(CounterTotals::max));
+
+    private static final Bytes FLOORS = CounterLayout.FLOORS;
+
+    private final MapView<Bytes, CounterTotals> totals;
+    private final Supplier<Origin> self;
+    private final AtomicLong parts;
+
+    /**
+     * A counter.
+     *
+     * @param totals what was added
+     * @param self this member, once the node is bound
+     * @param parts how many parts this node has begun in all counters
+     */
+    public CounterView(MapView<Bytes, CounterTotals> totals, Supplier<Origin> self, AtomicLong parts) {
+        super(totals);
+        this.parts = parts;
+        this.totals = totals;
+        this.self = self;
+    }
+
+    /** A number that no other life of any node has: ids are random, or differ, and no two lives of an id have the same epoch. */
+    static long life(Origin origin) {
+        return origin.id().high() ^ Long.rotateLeft(origin.id().low(), 32) ^ (origin.epoch() * 0x9e3779b97f4a7c15L);
+    }
+
+    @Override
+    public Mono<Void> add(long number) {
+        return Mono.defer(() -> {
+            totals.checkStores();
+            return totals.decide(2 * CounterTotals.BYTES, entries -> add(entries, number));
+        });
+    }
+
+    private List<Input.Write> add(SortedTree<Siblings> entries, long number) {
+        Math.negateExact(number); // the one number that no total has room for
+        long first = life(self.get());
+        List<Long> own = ownParts(entries, first);
+        // A number is never reused, because a floor may outlive its part.
+        long life = own.stream()
+                .filter(part -> total(entries, part).hasRoomFor(number))
+                .findFirst()
+                .orElseGet(() -> first + parts.getAndIncrement());
+        if (!own.isEmpty() && !own.equals(List.of(life))) {
+            Math.addExact(sum(entries), number); // fails if there is no room after all
+        }
+        return write(
+                key(life),
+                new CounterTotals(
+                        new TreeMap<>(Map.of(life, total(entries, life).plus(number)))));
+    }
+
+    /** This node's parts: more than one only if a total has filled up. */
+    private List<Long> ownParts(SortedTree<Siblings> entries, long first) {
+        List<Long> own = new ArrayList<>(1);
+        Origin origin = self.get();
+        Bytes end = key(first + parts.get());
+        for (Iterator<Map.Entry<Bytes, Siblings>> all = entries.iterator(key(first)); all.hasNext(); ) {
+            Map.Entry<Bytes, Siblings> entry = all.next();
+            if (entry.getKey().compareTo(end) >= 0) {
+                break;
+            }
+            if (entry.getValue().winner().dot().origin().id().equals(origin.id())) {
+                own.add(entry.getKey().asByteBuffer().getLong());
+            }
+        }
+        return own;
+    }
+
+    private Total total(SortedTree<Siblings> entries, long life) {
+        return read(entries, key(life)).totals().getOrDefault(life, Total.NONE);
+    }
+
+    private static Bytes key(long life) {
+        return Bytes.wrap(ByteBuffer.allocate(Long.BYTES).putLong(life).array());
+    }
+
+    private List<Input.Write> write(Bytes key, CounterTotals tally) {
+        return List.of(totals.write(key, totals.reading().values().encode(tally)));
+    }
+
+    @Override
+    public Mono<Void> reset() {
+        return Mono.defer(() -> totals.decide(CounterTotals.BYTES * totals.size(), entries -> {
+            if (entries.size() == 0 || CounterLayout.isReset(entries)) {
+                return List.of();
+            }
+            CounterTotals added = added(entries);
+            Siblings held = entries.get(FLOORS);
+            CounterTotals floors = added.max(read(held));
+            if (held != null && totals.wallMillis() - held.winner().stamp().millis() >= CounterLayout.QUIET_MILLIS) {
+                floors.totals()
+                        .keySet()
+                        .retainAll(added.totals().keySet()); // by now a missing part was removed, and is not in flight
+            }
+            return write(FLOORS, floors);
+        }));
+    }
+
+    @Override
+    public long value() {
+        return sum(totals.entries());
+    }
+
+    @Override
+    public Flux<Long> changes() {
+        return totals.versions()
+                .<Long>handle((entries, sink) -> {
+                    try {
+                        sink.next(sum(entries));
+                    } catch (ArithmeticException e) {
+                        return; // value() tells
+                    }
+                })
+                .distinctUntilChanged();
+    }
+
+    private long sum(SortedTree<Siblings> entries) {
+        try {
+            return added(entries).beyond(read(entries, FLOORS));
+        } catch (ArithmeticException e) {
+            throw new ArithmeticException("Counter '" + name() + "' has run over");
+        }
+    }
+
+    private CounterTotals added(SortedTree<Siblings> entries) {
+        CounterTotals added = new CounterTotals(new TreeMap<>());
+        for (Iterator<Map.Entry<Bytes, Siblings>> all = entries.iterator(null); all.hasNext(); ) {
+            Map.Entry<Bytes, Siblings> entry = all.next();
+            if (!entry.getKey().equals(FLOORS)) {
+                added.totals().putAll(read(entry.getValue()).totals());
+            }
+        }
+        return added;
+    }
+
+    private CounterTotals read(SortedTree<Siblings> entries, Bytes key) {
+        return read(entries.get(key));
+    }
+
+    private CounterTotals read(@Nullable Siblings held) {
+        CounterTotals read = held == null ? null : totals.reading().shown(held);
+        return read == null ? new CounterTotals(new TreeMap<>()) : read;
+    }
+}

@@ -1,0 +1,43 @@
+package dev.grapevine.runtime.store;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.crdt.Siblings;
+import dev.grapevine.replicated.ReplicatedFlag;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/** A flag: a set that holds one element or none. */
+public final class FlagView extends TypedView implements ReplicatedFlag {
+
+    private final MapView<Bytes, Bytes> element;
+
+    public FlagView(MapView<Bytes, Bytes> element) {
+        super(element);
+        this.element = element;
+    }
+
+    @Override
+    public Mono<Void> enable() {
+        return element.put(Bytes.EMPTY, Bytes.EMPTY);
+    }
+
+    @Override
+    public Mono<Void> disable() {
+        return element.remove(Bytes.EMPTY);
+    }
+
+    @Override
+    public boolean isEnabled() {
+        return element.get(Bytes.EMPTY) != null;
+    }
+
+    @Override
+    public Flux<Boolean> changes() {
+        return element.versions()
+                .map(entries -> {
+                    Siblings held = entries.get(Bytes.EMPTY);
+                    return held != null && element.reading().shown(held) != null;
+                })
+                .distinctUntilChanged();
+    }
+}

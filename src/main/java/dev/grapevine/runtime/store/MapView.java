@@ -1,0 +1,504 @@
+package dev.grapevine.runtime.store;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.codec.Codec;
+import dev.grapevine.crdt.Sibling;
+import dev.grapevine.crdt.Siblings;
+import dev.grapevine.crdt.SortedTree;
+import dev.grapevine.crdt.TypedValue;
+import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.Input.Confirm.What;
+import dev.grapevine.replicated.MapChange;
+import dev.grapevine.replicated.MapOptions;
+import dev.grapevine.replicated.NotConfirmedException;
+import dev.grapevine.replicated.Replicas;
+import dev.grapevine.replicated.ReplicatedMap;
+import dev.grapevine.runtime.support.ValueEncoder;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Scheduler;
+import reactor.util.retry.Retry;
+
+/**
+ * A replicated map as this node uses it: reads come from the store's view, writes go to the core. The other data types are views
+ * over one of these.
+ *
+ * @param <K> type of the keys
+ * @param <V> type of the values
+ */
+public final class MapView<K, V> implements ReplicatedMap<K, V> {
+
+    /** A key holds something else than what its next value was made of. */
+    private static final class Overtaken extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        Overtaken() {
+            super("The key has changed", null, false, false);
+        }
+    }
+
+    private final StoreType type;
+    private final OpenStore store;
+    private final Codec<K> keys;
+    private final Codec<K> canonicalKeys;
+    private final Codec<V> content;
+    private final MapOptions<V> options;
+
+    /** How values are written, and read. */
+    private final Codec<V> values;
+
+    private final ValueDecoder<V> reading;
+    private final MapQuota room;
+    private final SerialQueue updates;
+
+    public MapView(StoreType type, OpenStore store, Codec<K> keys, Codec<V> content, MapOptions<V> options) {
+        this(type, store, keys, content, options, new SerialQueue());
+    }
+
+    private MapView(
+            StoreType type,
+            OpenStore store,
+            Codec<K> keys,
+            Codec<V> content,
+            MapOptions<V> options,
+            SerialQueue updates) {
+        this.type = type;
+        this.store = store;
+        this.keys = keys;
+        this.canonicalKeys = keys.forKeys();
+        this.content = content;
+        this.options = options;
+        this.values = type == StoreType.MAP ? content : lasting(options.timeToLive());
+        this.reading = new ValueDecoder<>(name(), values, options.conflicts(), store.observer(), store.failures());
+        this.room = new MapQuota(name(), options.maxEntries(), options.maxBytes());
+        this.updates = updates;
+    }
+
+    private Codec<V> lasting(@Nullable Duration timeToLive) {
+        if (timeToLive != null && timeToLive.compareTo(Duration.ofMillis(TypedValue.LONGEST)) > 0) {
+            throw new IllegalArgumentException("A time to live of " + timeToLive + " is for ever: leave it out");
+        }
+        return new TypedCodec<>(type, timeToLive == null ? TypedValue.FOR_EVER : timeToLive.toMillis(), content);
+    }
+
+    /** The same map with other options; they hold for this member, and for whoever uses what is returned. */
+    public MapView<K, V> with(MapOptions<V> other) {
+        return other.equals(options) ? this : new MapView<>(type, store, keys, content, other, updates);
+    }
+
+    @Override
+    public String name() {
+        return TypedValue.name(store.name());
+    }
+
+    public StoreType type() {
+        return type;
+    }
+
+    public String format() {
+        return format(keys, content);
+    }
+
+    /** The formats of keys and values, which have to be the same wherever this node opens the map. */
+    public static String format(Codec<?> keys, Codec<?> values) {
+        return keys.name() + " -> " + values.name();
+    }
+
+    @Override
+    public @Nullable V get(K key) {
+        Siblings held = held(encodeKey(key));
+        return held == null ? null : reading.shown(held);
+    }
+
+    private @Nullable Siblings held(Bytes key) {
+        return lasting(store.view().get(key));
+    }
+
+    /** What is over is not read, also where the core has yet to hide it: that takes seconds if a million are over at once. */
+    private @Nullable Siblings lasting(@Nullable Siblings held) {
+        if (held == null || type != StoreType.EXPIRING_MAP) {
+            return held;
+        }
+        long now = wallMillis();
+        return options.conflicts().isTold() || held.winner().lasting(now) != null ? held.lasting(now) : null;
+    }
+
+    long wallMillis() {
+        return store.wallMillis().getAsLong();
+    }
+
+    @Override
+    public boolean containsKey(K key) {
+        return held(encodeKey(key)) != null;
+    }
+
+    @Override
+    public int size() {
+        return store.view().entries().size();
+    }
+
+    @Override
+    public List<V> siblings(K key) {
+        Siblings held = held(encodeKey(key));
+        return held == null ? List.of() : reading.all(held);
+    }
+
+    @Override
+    public Map<K, V> snapshot() {
+        return read(Bytes.EMPTY);
+    }
+
+    @Override
+    public Map<K, V> startingWith(K prefix) {
+        return read(encode(keys, prefix));
+    }
+
+    private Map<K, V> read(Bytes prefix) {
+        Map<K, V> read = new LinkedHashMap<>();
+        Iterator<Map.Entry<Bytes, Siblings>> entries = store.view().entries().iterator(prefix);
+        while (entries.hasNext()) {
+            Map.Entry<Bytes, Siblings> entry = entries.next();
+            if (!entry.getKey().startsWith(prefix)) {
+                break;
+            }
+            K key = reading.decode(keys, entry.getKey());
+            Siblings held = lasting(entry.getValue());
+            V value = held == null ? null : reading.shown(held);
+            if (key != null && value != null) {
+                read.put(key, value);
+            }
+        }
+        return read;
+    }
+
+    @Override
+    public Mono<Void> put(K key, V value) {
+        return put(key, value, values);
+    }
+
+    @Override
+    public Mono<Void> put(K key, V value, Duration timeToLive) {
+        return Mono.defer(() -> {
+            checkExpiring();
+            return put(key, value, lasting(options.withTimeToLive(timeToLive).timeToLive()));
+        });
+    }
+
+    private void checkExpiring() {
+        if (type != StoreType.EXPIRING_MAP) {
+            throw new IllegalStateException(
+                    "Map '" + name() + "' was opened without a time to live: see MapOptions.withTimeToLive");
+        }
+    }
+
+    private Mono<Void> put(K key, V value, Codec<V> codec) {
+        return Mono.defer(() -> submit(checked(encodeKey(key), encode(codec, value))));
+    }
+
+    @Override
+    public Mono<Void> remove(K key) {
+        return Mono.defer(() -> submit(checked(encodeKey(key), null)));
+    }
+
+    @Override
+    public Mono<Void> put(K key, V value, Replicas replicas, Duration limit) {
+        return Mono.defer(() -> confirm(prepare(key, value), replicas, limit));
+    }
+
+    @Override
+    public Mono<Boolean> touch(K key) {
+        return Mono.defer(() -> {
+            checkExpiring();
+            Bytes encoded = encodeKey(key);
+            return decideAndGet(encoded, encoded.length(), (entries, found) -> {
+                Siblings held = lasting(entries.get(encoded));
+                found.accept(held != null);
+                return held == null ? List.of() : renewals(encoded, held);
+            });
+        });
+    }
+
+    private List<Input.Write> renewals(Bytes key, Siblings held) {
+        Bytes stored = store.view().encodings(key).get(0);
+        List<Input.Write> renewals = new ArrayList<>(1);
+        for (Sibling sibling : options.conflicts().isTold() ? held.latestFirst() : List.of(held.winner())) {
+            Bytes written = TypedValue.read(sibling.value()).content();
+            Bytes value = new TypedValue(type.number(), false, timeToLive(sibling), written).toBytes();
+            renewals.add(0, write(stored, TypedValue.renewal(value))); // the winner stays the latest
+        }
+        return renewals;
+    }
+
+    /** An entry's own duration; the map's default if it was written without one. */
+    private long timeToLive(Sibling entry) {
+        long own = TypedValue.timeToLive(entry.value());
+        Duration fallback = options.timeToLive();
+        return own == TypedValue.FOR_EVER && fallback != null ? fallback.toMillis() : own;
+    }
+
+    Bytes encodeKey(K key) {
+        Bytes canonical = encode(canonicalKeys, key);
+        if (canonicalKeys.equals(keys) || entries().get(canonical) != null) {
+            return canonical;
+        }
+        // A set in a field of type Collection or Object decodes as a list, so its 0.2.0 entry keeps the order it was
+        // written in.
+        Bytes asWritten = encode(keys, key);
+        return entries().get(asWritten) == null ? canonical : asWritten;
+    }
+
+    /** Encodes an entry and checks it against all limits. */
+    Input.Write prepare(K key, V value) {
+        return checked(encodeKey(key), encode(values, value));
+    }
+
+    private Input.Write checked(Bytes key, @Nullable Bytes value) {
+        if (value != null) {
+            checkRoom(key, value);
+        }
+        return write(key, value);
+    }
+
+    private Mono<Void> submit(Input.Write write) {
+        Bytes value = write.value();
+        return room.isLimited() || store.view().isMerged()
+                ? decide(
+                        write.key().length() + (value == null ? 0 : value.length()), entries -> resolve(entries, write))
+                : store.writing().write(store.name(), write.key(), value);
+    }
+
+    private Mono<Void> confirm(Input.Write write, Replicas replicas, Duration limit) {
+        ConditionalWrite decided = decided(null, entries -> resolve(entries, write));
+        return store.writing()
+                .write(
+                        store.name(),
+                        write.key(),
+                        write.value(),
+                        store.confirming().written(store.name(), replicas, limit, decided))
+                .doOnError(NotConfirmedException.class, late -> decided.throwIfFailed())
+                .then(Mono.fromRunnable(decided::throwIfFailed));
+    }
+
+    /** Checks the quota again, which calls in flight may have used, and addresses every encoding of the key. On the event loop. */
+    List<Input.Write> resolve(SortedTree<Siblings> entries, Input.Write write) {
+        Bytes value = write.value();
+        if (value != null) {
+            room.check(entries, write.key(), value);
+        }
+        List<Input.Write> writes = new ArrayList<>(1);
+        for (Bytes stored : store.view().encodings(write.key())) {
+            writes.add(write(stored, writes.isEmpty() ? value : null));
+        }
+        return writes;
+    }
+
+    private void checkRoom(Bytes key, Bytes value) {
+        checkStores();
+        room.check(store.view().entries(), key, value);
+    }
+
+    /** Fails if others would refuse this store, since too many hold something. */
+    void checkStores() {
+        int most = store.writing().mostStores();
+        if (!store.view().hasRoom(most)) {
+            throw new IllegalStateException(
+                    "At most " + most
+                            + " maps can hold something (maxStores, grapevine.maps.max-maps); for many short-lived counters, use counters()");
+        }
+    }
+
+    @Override
+    public Mono<Void> remove(K key, Replicas replicas, Duration limit) {
+        return Mono.defer(() -> confirm(checked(encodeKey(key), null), replicas, limit));
+    }
+
+    @Override
+    public Mono<V> update(K key, Function<@Nullable V, @Nullable V> change) {
+        return Mono.defer(() -> {
+            Bytes encoded = encodeKey(key);
+            Mono<V> attempt = Mono.defer(() -> attempt(encoded, change));
+            Retry again = Retry.indefinitely().filter(Overtaken.class::isInstance);
+            return updates.next(store.writing().bound().then(attempt.retryWhen(again)));
+        });
+    }
+
+    private Mono<V> attempt(Bytes key, Function<@Nullable V, @Nullable V> change) {
+        Siblings held = store.view().entries().get(key);
+        Siblings lasting = lasting(held);
+        V present = lasting == null ? null : reading.shown(lasting);
+        if (lasting != null && present == null) {
+            throw new IllegalStateException("The value in map '" + name() + "' cannot be read as " + content.name()
+                    + ", and stays as it is; put(key, value) replaces it");
+        }
+
+        Siblings expiring = type == StoreType.EXPIRING_MAP ? lasting : null;
+        Codec<V> codec = expiring == null ? values : new TypedCodec<>(type, timeToLive(expiring.winner()), content);
+        // Not the stored bytes: another version of the codec may have written those.
+        Bytes unchanged = expiring == null || present == null ? null : encode(codec, present);
+        V next = changed(present, change);
+        Bytes value = next == null ? null : encode(codec, next);
+        Input.Write write = checked(key, value);
+        return decide(key, key.length() + (value == null ? 0 : value.length()), entries -> {
+                    if (!isSame(entries.get(key), held)) {
+                        throw new Overtaken();
+                    }
+                    return expiring instanceof Sibling only && Objects.equals(unchanged, value)
+                            ? renewals(key, only)
+                            : resolve(entries, write);
+                })
+                .then(Mono.justOrEmpty(next));
+    }
+
+    /** Reactor would throw these errors on, as {@link ValueEncoder} has it, and this update and all later ones would never end. */
+    private @Nullable V changed(@Nullable V present, Function<@Nullable V, @Nullable V> change) {
+        try {
+            return change.apply(present);
+        } catch (StackOverflowError | LinkageError error) {
+            throw new IllegalStateException("The function that updates map '" + name() + "' failed: " + error, error);
+        }
+    }
+
+    /** Whether two versions hold the same writes of a key, maybe in other objects. */
+    private static boolean isSame(@Nullable Siblings one, @Nullable Siblings other) {
+        return one == other || (one != null && other != null && one.sameDots(other));
+    }
+
+    /**
+     * Writes as follows from what the store holds, without a write of this member between.
+     *
+     * @param length about how long key and value will be
+     * @param decision gives the write; on the node's thread, so it must be quick. If it throws, the call fails
+     */
+    Mono<Void> decide(int length, Function<SortedTree<Siblings>, List<Input.Write>> decision) {
+        return decide(null, length, decision);
+    }
+
+    private Mono<Void> decide(
+            @Nullable Bytes reads, int length, Function<SortedTree<Siblings>, List<Input.Write>> decision) {
+        return Mono.defer(() -> {
+            ConditionalWrite decided = decided(reads, decision);
+            return store.writing()
+                    .update(store.name(), length, decided)
+                    .then(Mono.fromRunnable(decided::throwIfFailed));
+        });
+    }
+
+    /** Like {@link #decide}, for a decision that also yields a result. It therefore waits until the node is bound. */
+    <R> Mono<R> decideAndGet(
+            @Nullable Bytes reads,
+            int length,
+            BiFunction<SortedTree<Siblings>, Consumer<R>, List<Input.Write>> decision) {
+        return Mono.defer(() -> {
+            AtomicReference<R> result = new AtomicReference<>();
+            Mono<Void> call = decide(reads, length, entries -> decision.apply(entries, result::set));
+            return (store.writing().isBound() ? call : store.writing().bound().then(call))
+                    .then(Mono.fromSupplier(result::get));
+        });
+    }
+
+    /** Applies a decision of the library itself, see {@link dev.grapevine.runtime.ingress.WriteIngress#maintain}. */
+    Mono<Void> maintain(Function<SortedTree<Siblings>, List<Input.Write>> decision) {
+        return store.writing().maintain(store.name(), decided(null, decision));
+    }
+
+    Scheduler delivery() {
+        return store.delivery();
+    }
+
+    private ConditionalWrite decided(
+            @Nullable Bytes reads, Function<SortedTree<Siblings>, List<Input.Write>> decision) {
+        return new ConditionalWrite(
+                stored -> decision.apply(store.view().isMerged() ? entries() : stored), reading::warn, reads);
+    }
+
+    /**
+     * A write as the core takes it.
+     *
+     * @throws IllegalArgumentException if it is too long
+     */
+    Input.Write write(Bytes key, @Nullable Bytes value) {
+        return store.writing().withinLimit(new Input.Write(store.name(), key, value));
+    }
+
+    @Override
+    public Mono<Void> caughtUp(Replicas replicas, Duration limit) {
+        return Mono.defer(
+                () -> store.writing().onNode(store.confirming().call(store.name(), replicas, limit, What.CAUGHT_UP)));
+    }
+
+    @Override
+    public Mono<Void> awaitConverged(Duration limit) {
+        return Mono.defer(() ->
+                store.writing().onNode(store.confirming().call(store.name(), Replicas.all(), limit, What.CONVERGED)));
+    }
+
+    @Override
+    public ReplicatedMap<K, V> majorityOnly() {
+        return new MapView<>(type, store.majorityOnly(), keys, content, options, updates);
+    }
+
+    @Override
+    public Flux<MapChange<K, V>> changes() {
+        return read(store.view().changes(null, options.conflicts().isTold(), store.delivery()));
+    }
+
+    @Override
+    public Flux<MapChange<K, V>> changes(K key) {
+        return read(store.view().changes(encodeKey(key), options.conflicts().isTold(), store.delivery()));
+    }
+
+    /** Each key that is there, and then each that comes or goes, but no new value of one that is there. */
+    Flux<MapChange<K, V>> arrivals() {
+        return read(store.view().changes(store.delivery()).filter(change -> change.isNew() || change.held() == null));
+    }
+
+    private Flux<MapChange<K, V>> read(Flux<StoreView.Change> changes) {
+        return changes.handle((change, sink) -> {
+            K key = reading.decode(keys, change.key());
+            Siblings held = change.held();
+            V value = held == null ? null : reading.shown(held);
+            if (key != null && (value != null || !change.isNew())) { // who knew a value learns that it is none any more
+                sink.next(new MapChange<>(key, value, change.writer(), others(held)));
+            }
+        });
+    }
+
+    private List<V> others(@Nullable Siblings held) {
+        if (held == null || held.all().size() == 1) {
+            return List.of();
+        }
+        List<V> all = reading.all(held);
+        return all.isEmpty() ? all : all.subList(1, all.size());
+    }
+
+    /** The store as it is, and its latest version whenever it has changed. */
+    Flux<SortedTree<Siblings>> versions() {
+        return store.view().versions(store.delivery());
+    }
+
+    /** What the store holds now. */
+    SortedTree<Siblings> entries() {
+        return store.view().entries();
+    }
+
+    /** Reads what a key holds. */
+    ValueDecoder<V> reading() {
+        return reading;
+    }
+
+    private <T> Bytes encode(Codec<T> codec, T value) {
+        return ValueEncoder.encode(codec, value, "map", name());
+    }
+}

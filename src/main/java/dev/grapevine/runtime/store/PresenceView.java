@@ -1,0 +1,138 @@
+package dev.grapevine.runtime.store;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.codec.Codec;
+import dev.grapevine.crdt.Siblings;
+import dev.grapevine.crdt.SortedTree;
+import dev.grapevine.membership.MemberId;
+import dev.grapevine.replicated.Presence;
+import dev.grapevine.replicated.PresenceChange;
+import dev.grapevine.replicated.Present;
+import dev.grapevine.replicated.Replicas;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/** Presences: a map whose keys belong to members. The core hides those of whoever is none. */
+public final class PresenceView<K, V> extends TypedView implements Presence<K, V> {
+
+    /**
+     * What a member has entered.
+     *
+     * @param member its id
+     * @param key what
+     */
+    record Place<K>(MemberId member, K key) {}
+
+    /** Writes the member's id before the key. */
+    public record PlaceCodec<K>(Codec<K> keys) implements Codec<Place<K>> {
+
+        private static final int ID_BYTES = 16;
+
+        @Override
+        public String name() {
+            return keys.name();
+        }
+
+        @Override
+        public Codec<Place<K>> forKeys() {
+            return new PlaceCodec<>(keys.forKeys());
+        }
+
+        @Override
+        public Bytes encode(Place<K> place) {
+            Bytes key = keys.encode(place.key);
+            ByteBuffer out = ByteBuffer.allocate(ID_BYTES + key.length());
+            out.putLong(place.member.high()).putLong(place.member.low()).put(key.asByteBuffer());
+            return Bytes.wrap(out.array());
+        }
+
+        @Override
+        public Place<K> decode(Bytes bytes) {
+            if (bytes.length() < ID_BYTES) {
+                throw new IllegalArgumentException("A presence without a member");
+            }
+            ByteBuffer in = bytes.asByteBuffer();
+            MemberId member = new MemberId(in.getLong(), in.getLong());
+            return new Place<>(member, keys.decode(bytes.slice(ID_BYTES, bytes.length() - ID_BYTES)));
+        }
+    }
+
+    private final MapView<Place<K>, V> places;
+    private final MemberId self;
+    private final PresenceTracker tracker;
+
+    public PresenceView(MapView<Place<K>, V> places, MemberId self, PresenceTracker tracker) {
+        super(places);
+        this.tracker = tracker;
+        this.places = places;
+        this.self = self;
+    }
+
+    @Override
+    public Mono<Void> enter(K key, V value) {
+        return places.put(new Place<>(self, key), value);
+    }
+
+    @Override
+    public Mono<Void> enter(K key, V value, Replicas replicas, Duration limit) {
+        return places.put(new Place<>(self, key), value, replicas, limit);
+    }
+
+    @Override
+    public Mono<Void> track(K key, V value) {
+        return Mono.defer(() -> tracker.track(places, places.prepare(new Place<>(self, key), value)));
+    }
+
+    /** Entries are ordered by member, so this takes one look-up per member that has any. */
+    @Override
+    public List<Present<K, V>> get(K key) {
+        SortedTree<Siblings> entries = places.entries();
+        byte[] wanted = places.encodeKey(new Place<>(self, key)).toArray();
+        List<Present<K, V>> found = new ArrayList<>(1);
+        for (int index = 0; index < entries.size(); index++) {
+            ByteBuffer first = entries.at(index).getKey().asByteBuffer();
+            if (first.remaining() < PlaceCodec.ID_BYTES) {
+                continue;
+            }
+            MemberId member = new MemberId(first.getLong(), first.getLong());
+            ByteBuffer.wrap(wanted).putLong(member.high()).putLong(member.low());
+            Siblings held = entries.get(Bytes.wrap(wanted));
+            V value = held == null ? null : places.reading().shown(held);
+            if (value != null) {
+                found.add(new Present<>(key, value, member));
+            }
+            index = endOf(member, entries) - 1;
+        }
+        return found;
+    }
+
+    /** The index after a member's last entry. */
+    private static int endOf(MemberId member, SortedTree<Siblings> entries) {
+        long low = member.low() + 1;
+        long high = low == 0 ? member.high() + 1 : member.high();
+        ByteBuffer next = ByteBuffer.allocate(PlaceCodec.ID_BYTES).putLong(high).putLong(low);
+        return high == 0 && low == 0 ? entries.size() : entries.indexOf(Bytes.wrap(next.array()));
+    }
+
+    @Override
+    public Mono<Void> leave(K key) {
+        return places.remove(new Place<>(self, key));
+    }
+
+    @Override
+    public List<Present<K, V>> snapshot() {
+        List<Present<K, V>> present = new ArrayList<>();
+        places.snapshot().forEach((place, value) -> present.add(new Present<>(place.key, value, place.member)));
+        return present;
+    }
+
+    @Override
+    public Flux<PresenceChange<K, V>> changes() {
+        return places.changes()
+                .map(change -> new PresenceChange<>(change.key().key, change.value(), change.key().member));
+    }
+}

@@ -1,0 +1,48 @@
+package dev.grapevine.runtime.store;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.crdt.Siblings;
+import dev.grapevine.replicated.ReplicatedRegister;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/** A register: a map of one key that shows its concurrent writes. */
+public final class RegisterView<V> extends TypedView implements ReplicatedRegister<V> {
+
+    private final MapView<Bytes, V> value;
+
+    public RegisterView(MapView<Bytes, V> value) {
+        super(value);
+        this.value = value;
+    }
+
+    @Override
+    public Mono<Void> set(V newValue) {
+        return value.put(Bytes.EMPTY, newValue);
+    }
+
+    @Override
+    public Mono<Void> clear() {
+        return value.remove(Bytes.EMPTY);
+    }
+
+    @Override
+    public @Nullable V get() {
+        return value.get(Bytes.EMPTY);
+    }
+
+    @Override
+    public List<V> siblings() {
+        return value.siblings(Bytes.EMPTY);
+    }
+
+    @Override
+    public Flux<List<V>> changes() {
+        return value.versions().map(entries -> {
+            Siblings held = entries.get(Bytes.EMPTY);
+            return held == null ? List.of() : value.reading().all(held);
+        });
+    }
+}

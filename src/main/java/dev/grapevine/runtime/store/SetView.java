@@ -1,0 +1,49 @@
+package dev.grapevine.runtime.store;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.replicated.ReplicatedSet;
+import dev.grapevine.replicated.SetChange;
+import java.util.Set;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/** A set: a key an element. A removal removes the additions that its member has seen, so that others win. */
+public final class SetView<E> extends TypedView implements ReplicatedSet<E> {
+
+    private final MapView<E, Bytes> elements;
+
+    public SetView(MapView<E, Bytes> elements) {
+        super(elements);
+        this.elements = elements;
+    }
+
+    @Override
+    public Mono<Void> add(E element) {
+        return elements.put(element, Bytes.EMPTY);
+    }
+
+    @Override
+    public Mono<Void> remove(E element) {
+        return elements.remove(element);
+    }
+
+    @Override
+    public boolean contains(E element) {
+        return elements.get(element) != null;
+    }
+
+    @Override
+    public int size() {
+        return elements.size();
+    }
+
+    @Override
+    public Set<E> snapshot() {
+        return elements.snapshot().keySet();
+    }
+
+    @Override
+    public Flux<SetChange<E>> changes() {
+        return elements.arrivals().map(change -> new SetChange<>(change.key(), change.isRemoval(), change.writer()));
+    }
+}

@@ -1,0 +1,31 @@
+package dev.grapevine.runtime.store;
+
+import dev.grapevine.replicated.Replicas;
+import dev.grapevine.replicated.Replicated;
+import java.time.Duration;
+import reactor.core.publisher.Mono;
+
+/** A data type as a view over a map. */
+abstract class TypedView implements Replicated {
+
+    private final MapView<?, ?> entries;
+
+    TypedView(MapView<?, ?> entries) {
+        this.entries = entries;
+    }
+
+    @Override
+    public final String name() {
+        return entries.name();
+    }
+
+    @Override
+    public final Mono<Void> caughtUp(Replicas replicas, Duration limit) {
+        return entries.caughtUp(replicas, limit);
+    }
+
+    @Override
+    public final Mono<Void> awaitConverged(Duration limit) {
+        return entries.awaitConverged(limit);
+    }
+}

@@ -1,0 +1,68 @@
+package dev.grapevine.runtime.store;
+
+import dev.grapevine.crdt.Siblings;
+import dev.grapevine.crdt.SortedTree;
+import dev.grapevine.protocol.step.Effect;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import reactor.core.CoreSubscriber;
+import reactor.core.scheduler.Scheduler;
+
+/** One watcher of a store as a whole: is given the store as it is, and then its latest version whenever it has changed. */
+final class VersionSubscription extends StoreWatcher<SortedTree<Siblings>> {
+
+    private final Consumer<StoreWatcher<?>> leave;
+    private @Nullable SortedTree<Siblings> latest;
+
+    VersionSubscription(
+            SortedTree<Siblings> entries,
+            CoreSubscriber<? super SortedTree<Siblings>> actual,
+            Scheduler delivery,
+            Consumer<StoreWatcher<?>> leave) {
+        super(actual, delivery);
+        this.latest = entries;
+        this.leave = leave;
+    }
+
+    @Override
+    synchronized void changed(SortedTree<Siblings> now, List<Effect> changes) {
+        latest = now;
+    }
+
+    private synchronized @Nullable SortedTree<Siblings> take() {
+        SortedTree<Siblings> taken = latest;
+        latest = null;
+        return taken;
+    }
+
+    @Override
+    protected long emit(long most) {
+        SortedTree<Siblings> taken = take();
+        if (taken == null) {
+            return 0;
+        }
+        next(taken);
+        return 1;
+    }
+
+    @Override
+    protected synchronized boolean isEmpty() {
+        return latest == null;
+    }
+
+    @Override
+    protected void clear() {
+        take();
+    }
+
+    @Override
+    protected void onCancel() {
+        leave.accept(this);
+    }
+
+    @Override
+    protected @Nullable Throwable failure() {
+        return null;
+    }
+}

@@ -1,0 +1,87 @@
+package dev.grapevine.runtime.topic;
+
+import dev.grapevine.topic.AcknowledgeOptions;
+import dev.grapevine.topic.Acknowledgeable;
+import dev.grapevine.topic.Delivery;
+import dev.grapevine.topic.Message;
+import dev.grapevine.topic.Overflow;
+import dev.grapevine.topic.Start;
+import dev.grapevine.topic.SubscriberOptions;
+import dev.grapevine.topic.Topic;
+import dev.grapevine.topic.UndecodableHandler;
+import dev.grapevine.topic.Unhandled;
+import java.util.Objects;
+import java.util.function.Function;
+import org.reactivestreams.Publisher;
+import reactor.core.publisher.Flux;
+import reactor.core.scheduler.Scheduler;
+
+/**
+ * A topic whose ways to subscribe all come down to its options.
+ *
+ * @param <T> type of the values
+ */
+public interface AbstractTopic<T> extends Topic<T> {
+
+    /** The topic itself. */
+    TopicChannel<T> channel();
+
+    /** How subscribers are served. */
+    SubscriberOptions options();
+
+    @Override
+    default Topic<T> with(SubscriberOptions options) {
+        return channel().view(options);
+    }
+
+    @Override
+    default Flux<Message<T>> messages() {
+        return channel().messages(options());
+    }
+
+    @Override
+    default Flux<Delivery<T>> deliveries() {
+        return channel().deliveries(options());
+    }
+
+    @Override
+    default Flux<Acknowledgeable<T>> acknowledgeable() {
+        return channel().acknowledgeable(options());
+    }
+
+    @Override
+    default Topic<T> from(Start start) {
+        return with(options().withStart(start));
+    }
+
+    @Override
+    default Topic<T> deliverOn(Scheduler scheduler) {
+        return with(options().withScheduler(Objects.requireNonNull(scheduler, "scheduler")));
+    }
+
+    @Override
+    default Flux<Message<T>> messages(int buffer, Overflow overflow) {
+        return with(options().withBuffer(buffer, overflow)).messages();
+    }
+
+    @Override
+    default Flux<Delivery<T>> deliveries(int buffer, Overflow overflow) {
+        return with(options().withBuffer(buffer, overflow)).deliveries();
+    }
+
+    @Override
+    default Flux<Delivery<T>> deliveries(int buffer, Overflow overflow, UndecodableHandler handler) {
+        return with(options().withBuffer(buffer, overflow).withUndecodable(handler))
+                .deliveries();
+    }
+
+    @Override
+    default Flux<Acknowledgeable<T>> acknowledgeable(AcknowledgeOptions acknowledge) {
+        return with(options().withAcknowledge(acknowledge)).acknowledgeable();
+    }
+
+    @Override
+    default Flux<Unhandled<T>> handle(Function<? super Message<T>, ? extends Publisher<?>> handler) {
+        return channel().acknowledging().track(Topic.super.handle(handler));
+    }
+}

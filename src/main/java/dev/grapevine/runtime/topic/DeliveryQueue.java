@@ -1,0 +1,26 @@
+package dev.grapevine.runtime.topic;
+
+import org.jspecify.annotations.Nullable;
+
+/** The messages and gaps of one priority that wait for one subscriber. Filled on the event loop, drained on the subscriber's thread. */
+interface DeliveryQueue {
+
+    /** Adds a run for this subscriber alone, and returns how many messages its overflow strategy dropped. */
+    long offer(MessageBatch run);
+
+    /** Takes one gap, or messages within both limits; null if nothing can be taken. */
+    @Nullable MessageBatch poll(int most, long mostLargeBytes);
+
+    /** How many retained messages may be fetched ahead. */
+    int replayCapacity();
+
+    boolean isEmpty();
+
+    /** Whether the subscription must fail once the queue is empty. */
+    default boolean isOverflown() {
+        return false;
+    }
+
+    /** Releases everything; the subscription has ended. */
+    void clear();
+}

@@ -1,0 +1,251 @@
+package dev.grapevine.runtime.topic;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.codec.Codec;
+import dev.grapevine.protocol.step.RejectReason;
+import dev.grapevine.runtime.support.DecodingErrors;
+import dev.grapevine.runtime.support.DrainSubscription;
+import dev.grapevine.topic.AcknowledgeOptions;
+import dev.grapevine.topic.Delivery;
+import dev.grapevine.topic.Gap;
+import dev.grapevine.topic.Message;
+import dev.grapevine.topic.Priority;
+import dev.grapevine.topic.Start;
+import dev.grapevine.topic.SubscriberOptions;
+import dev.grapevine.topic.SubscriberOverflowException;
+import dev.grapevine.topic.UndecodableHandler;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import reactor.core.CoreSubscriber;
+
+/**
+ * One subscriber of a topic. Critical messages have a buffer of their own, which is emptied first. Values are decoded where they are delivered, so that a slow codec harms this subscriber
+ * only.
+ *
+ * @param <T> type of the values
+ */
+final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
+
+    private static final Logger log = LoggerFactory.getLogger(DeliverySubscription.class);
+
+    /** Messages taken from the buffer at a time: enough to make its lock cheap, few enough to keep its bound honest. */
+    private static final int SLICE = 64;
+
+    private final TopicChannel<T> channel;
+    private final int buffer;
+    private final boolean showGaps;
+    private final UndecodableHandler undecodable;
+    private final SubscriberOptions options;
+    private final DeliveryQueue normal;
+    private final DeliveryQueue critical;
+    private final Codec<T> codec;
+    private final LargeMessageQuota room;
+    private final AtomicBoolean replayWaits = new AtomicBoolean();
+    private volatile long replay;
+
+    /** Counts single messages, since a slow subscriber spends long on one slice. Written by the draining thread only. */
+    private final AtomicLong taken = new AtomicLong();
+
+    DeliverySubscription(
+            TopicChannel<T> channel,
+            CoreSubscriber<? super Delivery<T>> actual,
+            SubscriberOptions options,
+            boolean showGaps,
+            LargeMessageQuota room) {
+        super(actual, channel.delivery(options));
+        this.channel = channel;
+        this.buffer = options.acknowledge().buffer();
+        this.showGaps = showGaps;
+        UndecodableHandler chosen = options.undecodable();
+        this.undecodable = chosen != null ? chosen : channel::logUndecodable;
+        this.codec = channel.codec();
+        this.room = room;
+        this.options = options;
+        // Last, since the event loop sees a cursor as soon as it is open.
+        this.normal = openQueue(Priority.NORMAL);
+        this.critical = openQueue(Priority.CRITICAL);
+    }
+
+    private DeliveryQueue openQueue(Priority priority) {
+        return usesBacklog()
+                ? channel.backlog(priority).open(this, options)
+                : new DeliveryBuffer(buffer, options.acknowledge().overflow());
+    }
+
+    /** Whether messages wait in the node's backlog rather than in a buffer of the subscriber's own. */
+    boolean usesBacklog() {
+        return buffer == AcknowledgeOptions.SHARED_BACKLOG || options.stallTimeout() != null;
+    }
+
+    boolean showsGaps() {
+        return showGaps;
+    }
+
+    long taken() {
+        return taken.get();
+    }
+
+    @Override
+    public @Nullable TopicChannel<?> pacedTopic() {
+        return options.stallTimeout() != null ? channel : null;
+    }
+
+    String topic() {
+        return channel.name();
+    }
+
+    /** Adds a run, for when it is woken; on the node's thread. */
+    void offer(Priority priority, MessageBatch run) {
+        if (isOverflown() || (!options.ownMessages() && channel.isOwn(run))) {
+            return;
+        }
+        if (run.isGap() && !showGaps) {
+            if (options.start() == Start.RETAINED) {
+                channel.warnOfHiddenGap(run);
+            }
+            return;
+        }
+        missed((priority == Priority.CRITICAL ? critical : normal).offer(run), DeliveryWarnings.Cause.BUFFER);
+    }
+
+    /** Reports messages that were dropped for this subscriber; on the event loop. */
+    void missed(long count, DeliveryWarnings.Cause cause) {
+        if (count > 0) {
+            channel.observer().subscriberMissed(channel.name(), count);
+            if (!showGaps && (usesBacklog() || !isOverflown())) {
+                channel.warnings().add(channel.name(), cause, count);
+            }
+        }
+    }
+
+    /** The number under which it is given what is retained; 0 if it did not ask for that. */
+    long replay() {
+        return replay;
+    }
+
+    void replay(long number) {
+        replay = number;
+    }
+
+    /** More is retained for this subscription: says how much it takes, now or once half of its buffer is free. */
+    void replayWaits() {
+        if (pacedTopic() != null) {
+            channel.backlog(Priority.NORMAL).replaying();
+        }
+        replayWaits.set(true);
+        tellRoom();
+    }
+
+    private void tellRoom() {
+        if (replayWaits.get()) {
+            int room = Math.min(
+                    normal.replayCapacity(), critical.isEmpty() ? Integer.MAX_VALUE : critical.replayCapacity());
+            if (room > 0 && replayWaits.compareAndSet(true, false)) {
+                channel.replays().room(replay, room);
+            }
+        }
+    }
+
+    @Override
+    protected long emit(long most) {
+        // Runs that show nothing (gaps unseen, undecodable messages) cost no demand: go on until something was shown.
+        while (true) {
+            int slice = (int) Math.min(SLICE, most);
+            Priority priority = Priority.CRITICAL;
+            MessageBatch run = critical.poll(slice, room.left());
+            if (run == null) {
+                priority = Priority.NORMAL;
+                run = normal.poll(slice, room.left());
+            }
+            if (run == null) {
+                return 0;
+            }
+            tellRoom();
+            long shown = run.gap() != null ? showGap(priority, run, run.gap()) : show(priority, run);
+            if (shown > 0 || isCancelled()) {
+                return shown;
+            }
+        }
+    }
+
+    private long showGap(Priority priority, MessageBatch run, Gap.Reason reason) {
+        if (!showGaps) {
+            return 0;
+        }
+        next(new Gap<>(channel.name(), run.origin(), priority, run.first(), run.last(), reason));
+        return 1;
+    }
+
+    private long show(Priority priority, MessageBatch run) {
+        long sequence = run.first();
+        long shown = 0;
+        int messages = run.messages();
+        for (int i = 0; i < messages; i++) {
+            if (isCancelled()) {
+                return shown;
+            }
+            taken.lazySet(taken.getPlain() + 1);
+            Bytes payload = run.message(i);
+            T value = decode(priority, run, sequence, payload);
+            if (value != null) {
+                room.taken(run.largeBytes(i));
+                next(new Message<>(channel.name(), run.origin(), priority, sequence, value));
+                shown++;
+            } else if (showGaps) {
+                next(new Gap<>(channel.name(), run.origin(), priority, sequence, sequence, Gap.Reason.UNDECODABLE));
+                shown++;
+            }
+            sequence++;
+        }
+        return shown;
+    }
+
+    private @Nullable T decode(Priority priority, MessageBatch run, long sequence, Bytes payload) {
+        try {
+            return codec.decode(payload);
+        } catch (Throwable error) {
+            DecodingErrors.throwIfOutOfMemory(error);
+            channel.observer().rejected(RejectReason.UNDECODABLE, channel.name() + ": " + error);
+            tell(new Message<>(channel.name(), run.origin(), priority, sequence, payload), error);
+            return null;
+        }
+    }
+
+    private void tell(Message<Bytes> message, Throwable error) {
+        try {
+            undecodable.undecodable(message, error);
+        } catch (Throwable e) {
+            DecodingErrors.throwIfOutOfMemory(e);
+            log.warn("The error hook of a subscriber of topic {} failed", channel.name(), e);
+        }
+    }
+
+    @Override
+    protected boolean isEmpty() {
+        return critical.isEmpty() && normal.isEmpty();
+    }
+
+    @Override
+    protected void clear() {
+        critical.clear();
+        normal.clear();
+    }
+
+    @Override
+    protected void onCancel() {
+        channel.remove(this);
+        clear(); // now, since a blocked subscriber must not keep holding publishers back
+    }
+
+    private boolean isOverflown() {
+        return critical.isOverflown() || normal.isOverflown();
+    }
+
+    @Override
+    protected @Nullable Throwable failure() {
+        return isOverflown() ? new SubscriberOverflowException(channel.name(), buffer) : null;
+    }
+}

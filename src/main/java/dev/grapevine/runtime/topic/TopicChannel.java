@@ -1,0 +1,399 @@
+package dev.grapevine.runtime.topic;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.codec.Codec;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.observe.GrapevineObserver;
+import dev.grapevine.protocol.frame.Demand;
+import dev.grapevine.protocol.frame.StreamName;
+import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.RejectReason;
+import dev.grapevine.runtime.ingress.PublishIngress;
+import dev.grapevine.runtime.support.DrainSubscription;
+import dev.grapevine.runtime.support.FeedbackDetector;
+import dev.grapevine.runtime.support.LogSanitizer;
+import dev.grapevine.runtime.support.ValueEncoder;
+import dev.grapevine.topic.Acknowledgeable;
+import dev.grapevine.topic.Delivery;
+import dev.grapevine.topic.Message;
+import dev.grapevine.topic.Priority;
+import dev.grapevine.topic.Start;
+import dev.grapevine.topic.SubscriberOptions;
+import dev.grapevine.topic.Topic;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Publisher;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import reactor.core.CoreSubscriber;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Operators;
+import reactor.core.scheduler.Scheduler;
+
+/**
+ * A topic as this node uses it: its subscribers here, and the way in for what is published here.
+ *
+ * @param <T> type of the values
+ */
+public final class TopicChannel<T> implements AbstractTopic<T> {
+
+    private static final Logger log = LoggerFactory.getLogger(TopicChannel.class);
+
+    private final String name;
+    private final Codec<T> codec;
+    private final boolean isCausal;
+    private final PublishIngress publishing;
+    private final ReplayRegistry replays;
+    private final Scheduler delivery;
+    private final GrapevineObserver observer;
+    private final AcknowledgeTimeouts acknowledging;
+    private final List<DeliverySubscription<T>> subscribers = new CopyOnWriteArrayList<>();
+    private final List<DeliverySubscription<T>> replaying = new CopyOnWriteArrayList<>();
+    private final Set<TopicChannel<?>> subscribed;
+    private final Backlog backlog;
+    private final StreamBacklog normal;
+    private final StreamBacklog critical;
+    private final AtomicInteger pacingSubscribers = new AtomicInteger();
+    private volatile boolean completed;
+    private boolean warnedOfBypass;
+    private boolean toldOfOtherOrder;
+
+    public TopicChannel(
+            String name,
+            Codec<T> codec,
+            boolean isCausal,
+            PublishIngress publishing,
+            ReplayRegistry replays,
+            Scheduler delivery,
+            AcknowledgeTimeouts acknowledging,
+            GrapevineObserver observer,
+            Set<TopicChannel<?>> subscribed,
+            Backlog backlog) {
+        this.name = name;
+        this.codec = codec;
+        this.isCausal = isCausal;
+        this.publishing = publishing;
+        this.replays = replays;
+        this.delivery = delivery;
+        this.acknowledging = acknowledging;
+        this.observer = observer;
+        this.subscribed = subscribed;
+        this.backlog = backlog;
+        this.normal = new StreamBacklog(stream(), backlog);
+        this.critical = new StreamBacklog(StreamName.critical(name), backlog);
+    }
+
+    @Override
+    public String name() {
+        return name;
+    }
+
+    public Codec<T> codec() {
+        return codec;
+    }
+
+    public boolean isCausal() {
+        return isCausal;
+    }
+
+    /** For people. */
+    public String order() {
+        return isCausal ? "CAUSAL" : "PUBLISHER";
+    }
+
+    AcknowledgeTimeouts acknowledging() {
+        return acknowledging;
+    }
+
+    ReplayRegistry replays() {
+        return replays;
+    }
+
+    GrapevineObserver observer() {
+        return observer;
+    }
+
+    StreamBacklog backlog(Priority priority) {
+        return priority == Priority.CRITICAL ? critical : normal;
+    }
+
+    DeliveryWarnings warnings() {
+        return backlog.warnings();
+    }
+
+    boolean isOwn(MessageBatch run) {
+        return backlog.isOwn(run);
+    }
+
+    @Override
+    public Mono<Void> publish(T value, Priority priority) {
+        return call(feedback -> publishing.publish(published(priority), priority, encode(value), feedback));
+    }
+
+    @Override
+    public Mono<Void> publishAll(Publisher<? extends T> values, Priority priority) {
+        return call(feedback -> {
+            // The source may itself be a subscription to this topic, which shows only once it is subscribed to.
+            AtomicBoolean loops = new AtomicBoolean(feedback);
+            Flux<Bytes> payloads = ForeignSource.<T>flux(values)
+                    .doOnSubscribe(source -> loops.compareAndSet(false, FeedbackDetector.isFedBy(this, source)))
+                    .map(this::encode);
+            return publishing.publishAll(published(priority), priority, payloads, loops::get);
+        });
+    }
+
+    /** Defers a publish call, and passes it whether it is {@linkplain FeedbackDetector feedback}. */
+    private Mono<Void> call(Function<Boolean, Mono<Void>> action) {
+        return new Mono<>() {
+            @Override
+            public void subscribe(CoreSubscriber<? super Void> actual) {
+                Mono.defer(() -> action.apply(
+                                pacingSubscribers.get() > 0 && FeedbackDetector.isFeedback(TopicChannel.this, actual)))
+                        .subscribe(actual);
+            }
+        };
+    }
+
+    /** Under which name messages are published, but for the mark of critical ones. */
+    private String published(Priority priority) {
+        if (isCausal && priority == Priority.CRITICAL) {
+            throw new IllegalArgumentException(
+                    "A critical message would pass what it depends on: topic '" + name + "' is causal");
+        }
+        return stream();
+    }
+
+    /** The name of the stream of what is not critical. */
+    private String stream() {
+        return isCausal ? StreamName.causal(name) : name;
+    }
+
+    private Bytes encode(T value) {
+        return publishing.withinLimit(stream(), ValueEncoder.encode(codec, value, "topic", name));
+    }
+
+    @Override
+    public TopicChannel<T> channel() {
+        return this;
+    }
+
+    @Override
+    public SubscriberOptions options() {
+        return SubscriberOptions.DEFAULT;
+    }
+
+    Topic<T> view(SubscriberOptions options) {
+        if (options.start() == Start.RETAINED && isCausal) {
+            throw new IllegalArgumentException(
+                    "What is retained of a causal topic comes in no causal order: '" + name + "'");
+        }
+        return new TopicView<>(this, options);
+    }
+
+    /** Where such subscribers are called. */
+    Scheduler delivery(SubscriberOptions options) {
+        Scheduler chosen = options.scheduler();
+        return chosen != null ? chosen : delivery;
+    }
+
+    @SuppressWarnings("unchecked") // without gaps all deliveries are messages: no operator need look at each
+    Flux<Message<T>> messages(SubscriberOptions options) {
+        Flux<? extends Delivery<T>> messages = open(options, false, LargeMessageQuota.UNLIMITED);
+        return (Flux<Message<T>>) messages;
+    }
+
+    Flux<Delivery<T>> deliveries(SubscriberOptions options) {
+        return open(options, true, LargeMessageQuota.UNLIMITED);
+    }
+
+    private Flux<Delivery<T>> open(SubscriberOptions options, boolean showGaps, LargeMessageQuota room) {
+        return new Flux<>() {
+            @Override
+            public void subscribe(CoreSubscriber<? super Delivery<T>> actual) {
+                if (options.stallTimeout() != null && !addPacingSubscriber()) {
+                    Operators.error(
+                            actual,
+                            new IllegalStateException("Cannot subscribe to '" + name
+                                    + "': a node applies backpressure to at most " + Demand.MAX_TOPICS + " topics"));
+                    return;
+                }
+                DeliverySubscription<T> subscription =
+                        new DeliverySubscription<>(TopicChannel.this, actual, options, showGaps, room);
+                // First: a subscriber may cancel as it is given its subscription.
+                if (options.start() == Start.NOW) {
+                    subscribers.add(subscription);
+                    settle();
+                } else if (replays.begin(subscription)) {
+                    replaying.add(subscription);
+                    settle();
+                } else {
+                    subscription.clear();
+                    removeIfPacing(subscription);
+                    Operators.error(actual, ReplayRegistry.tooMany(name));
+                    return;
+                }
+                if (completed) {
+                    subscription.complete();
+                }
+                subscription.begin();
+            }
+        };
+    }
+
+    Flux<Acknowledgeable<T>> acknowledgeable(SubscriberOptions options) {
+        return new Flux<>() {
+            @Override
+            public void subscribe(CoreSubscriber<? super Acknowledgeable<T>> actual) {
+                acknowledge(actual, options);
+            }
+        };
+    }
+
+    private void acknowledge(CoreSubscriber<? super Acknowledgeable<T>> actual, SubscriberOptions options) {
+        AcknowledgeSubscription<T> subscription = new AcknowledgeSubscription<>(
+                actual,
+                options,
+                options.stallTimeout() != null ? this : null,
+                delivery(options),
+                acknowledging.nanos(),
+                count -> observer.subscriberMissed(name, count),
+                () -> completed,
+                acknowledging::remove);
+        acknowledging.add(subscription);
+        subscription.begin(open(options, true, subscription.largeRoom()));
+    }
+
+    /** The error hook of subscribers that have none. */
+    void logUndecodable(Message<Bytes> message, Throwable error) {
+        log.warn(
+                "Message {} of {} on topic {} could not be read as {}: {}",
+                message.sequence(),
+                message.publisher(),
+                name,
+                codec.name(),
+                error.toString());
+    }
+
+    /** Hands a run of a stream to every subscriber, unless its topic is of another order, as {@link #offer(Priority, Run, Consumer)}. */
+    void offer(String stream, MessageBatch run, Consumer<? super DrainSubscription<?>> given) {
+        if (StreamName.isCausal(stream) == isCausal) {
+            offer(priority(stream), run, given);
+            return;
+        }
+        observer.rejected(RejectReason.OTHER_ORDER, name + " of " + run.origin());
+        if (!toldOfOtherOrder) {
+            toldOfOtherOrder = true;
+            log.warn(
+                    "Topic {} has order {} here and another one at {}: nobody here is given what is published there",
+                    name,
+                    order(),
+                    run.origin());
+        }
+    }
+
+    /** Hands a run to every subscriber and tells whom it was given, for them to be woken; on the node's thread. */
+    void offer(Priority priority, MessageBatch run, Consumer<? super DrainSubscription<?>> given) {
+        if (subscribers.isEmpty()) {
+            return;
+        }
+        backlog(priority).append(run);
+        for (DeliverySubscription<T> subscriber : subscribers) {
+            if (!subscriber.usesBacklog()) {
+                subscriber.offer(priority, run);
+                given.accept(subscriber);
+            } else if (subscriber.hasDemand()) { // otherwise its next request wakes it
+                given.accept(subscriber);
+            }
+        }
+        if (run.isGap() && !subscribers.stream().allMatch(DeliverySubscription::showsGaps)) {
+            warnOfHiddenGap(run);
+        }
+    }
+
+    void warnOfHiddenGap(MessageBatch gap) {
+        if (gap.isOpenEnded()) {
+            warnings().add(name, DeliveryWarnings.Cause.PUBLISHER_GONE, 1);
+        } else {
+            warnings().add(name, DeliveryWarnings.Cause.NETWORK, gap.last() - gap.first() + 1);
+        }
+    }
+
+    void bypassed(Effect.BackpressureBypassed bypass) {
+        backlog(priority(bypass.stream())).bypassed();
+        if (!warnedOfBypass) {
+            warnedOfBypass = true;
+            log.warn(
+                    "{}: Backpressure on topic '{}' does not reach all publishers: {}. Their messages wait in the backlog and are dropped if its budget is exhausted",
+                    warnings().node(),
+                    LogSanitizer.sanitize(name),
+                    bypass.cause());
+        }
+    }
+
+    private synchronized boolean addPacingSubscriber() {
+        if (pacingSubscribers.get() == 0 && !backlog.addBackpressureTopic()) {
+            return false;
+        }
+        pacingSubscribers.incrementAndGet();
+        return true;
+    }
+
+    private synchronized void removeIfPacing(DeliverySubscription<T> subscription) {
+        if (subscription.pacedTopic() != null && pacingSubscribers.decrementAndGet() == 0) {
+            backlog.removeBackpressureTopic();
+        }
+    }
+
+    /**
+     * Tells subscribers that a publisher may have said more; on the node's thread. Those that began at the retained window may yet be
+     * given what others were: the core tells them.
+     */
+    void offer(Effect.Unheard unheard, Consumer<? super DrainSubscription<?>> given) {
+        offer(Priority.NORMAL, unheard.nextOf(stream()), unheard.publisher(), given);
+        offer(Priority.CRITICAL, unheard.nextOf(StreamName.critical(name)), unheard.publisher(), given);
+    }
+
+    private void offer(
+            Priority priority, @Nullable Long next, Origin publisher, Consumer<? super DrainSubscription<?>> given) {
+        if (next != null) {
+            offer(priority, MessageBatch.unheard(publisher, next), given);
+        }
+    }
+
+    void remove(DeliverySubscription<T> subscription) {
+        if (subscribers.remove(subscription)) {
+            removeIfPacing(subscription);
+        } else if (replaying.remove(subscription)) {
+            replays.end(subscription);
+            removeIfPacing(subscription);
+        }
+        settle();
+    }
+
+    /** While it has subscribers it is there, though nobody else may refer to it. */
+    private synchronized void settle() {
+        if (subscribers.isEmpty() && replaying.isEmpty()) {
+            subscribed.remove(this);
+        } else {
+            subscribed.add(this);
+        }
+    }
+
+    void complete() {
+        completed = true;
+        subscribers.forEach(DrainSubscription::complete);
+        replaying.forEach(DrainSubscription::complete);
+    }
+
+    /** The priority of a stream's messages. */
+    static Priority priority(String stream) {
+        return StreamName.isCritical(stream) ? Priority.CRITICAL : Priority.NORMAL;
+    }
+}

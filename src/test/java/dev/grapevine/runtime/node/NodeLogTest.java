@@ -1,0 +1,170 @@
+package dev.grapevine.runtime.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import dev.grapevine.membership.Address;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MemberId;
+import dev.grapevine.membership.NodeHealth;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.step.DialFailure;
+import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.Filling;
+import dev.grapevine.protocol.step.JoinState;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
+
+class NodeLogTest {
+
+    private static final Member SELF =
+            new Member(new Origin(new MemberId(7, 7), 1), "till-1", new Address("10.0.0.1", 7946), "", Map.of());
+
+    private final Logger logger = (Logger) LoggerFactory.getLogger(NodeLog.class);
+    private final Level level = logger.getLevel();
+    private final ListAppender<ILoggingEvent> appender = new ListAppender<>();
+    private long nanos;
+    private final NodeLog log = new NodeLog("shop", List.of("seed:7946"), () -> nanos, () -> 1);
+
+    @BeforeEach
+    void listen() {
+        appender.start();
+        logger.addAppender(appender);
+        logger.setLevel(Level.INFO);
+        log.named("shop", SELF);
+    }
+
+    @AfterEach
+    void stopListening() {
+        logger.detachAppender(appender);
+        logger.setLevel(level);
+    }
+
+    private List<String> lines() {
+        return appender.list.stream()
+                .map(event -> event.getLevel() + " " + event.getFormattedMessage())
+                .toList();
+    }
+
+    @Test
+    void seedsThatCannotBeReachedAreWarnedOfOnceAndOnlyAfterTwoSeconds() {
+        log.joinChanged(new Effect.JoinChanged(JoinState.SEEKING));
+        nanos += NodeLog.SEEK_PATIENCE.toNanos() - 1;
+        log.tick();
+        assertThat(lines()).isEmpty();
+        nanos++;
+        log.tick();
+        log.tick();
+        assertThat(lines())
+                .containsExactly("WARN shop/till-1 has reached none of its seeds [seed:7946] so far; it keeps trying");
+    }
+
+    @Test
+    void whoFindsItsClusterWithinTwoSecondsWarnsOfNothing() {
+        log.joinChanged(new Effect.JoinChanged(JoinState.SEEKING));
+        log.joinChanged(new Effect.JoinChanged(JoinState.JOINED));
+        nanos += NodeLog.SEEK_PATIENCE.toNanos();
+        log.tick();
+        assertThat(lines()).containsExactly("INFO shop/till-1 has found its cluster");
+    }
+
+    @Test
+    void whoLostAllOthersWarnsAndWhomAllOthersLeftDoesNot() {
+        log.joinChanged(new Effect.JoinChanged(JoinState.ISOLATED, false));
+        log.joinChanged(new Effect.JoinChanged(JoinState.ISOLATED, true));
+        assertThat(lines())
+                .containsExactly(
+                        "WARN shop/till-1 has lost sight of every other member; it keeps trying to find them",
+                        "INFO shop/till-1 is the last member: all others have left");
+    }
+
+    @Test
+    void mapsThatDifferAreWarnedOfOnceAndTheirEndIsALine() {
+        log.healthChanged(new NodeHealth(0, false, List.of(), false, List.of("flags", "x\ny"), List.of(), List.of()));
+        log.healthChanged(new NodeHealth(3, false, List.of(), false, List.of("flags", "x\ny"), List.of(), List.of()));
+        log.healthChanged(new NodeHealth(3, false, List.of(), false, List.of("flags"), List.of(), List.of()));
+        log.healthChanged(NodeHealth.GOOD);
+        assertThat(lines())
+                .containsExactly(
+                        "WARN shop/till-1: maps [flags, x?y] hold other entries here than at a peer, although both have"
+                                + " applied the same writes",
+                        "INFO shop/till-1: all maps hold the same entries as at the peers again");
+    }
+
+    @Test
+    void aNodeThatIsReadyBeforeItIsFilledSaysWhatIsMissingOnce() {
+        log.fillingChanged(new Filling(Filling.Stage.FILLING, List.of("carts"), 5, 9));
+        log.fillingChanged(new Filling(Filling.Stage.TIMED_OUT, List.of("carts"), 7, 9));
+        log.fillingChanged(new Filling(Filling.Stage.TIMED_OUT, List.of("carts"), 8, 9));
+        log.fillingChanged(Filling.FILLED);
+        assertThat(lines())
+                .containsExactly(
+                        "WARN shop/till-1 has not been filled with what its cluster holds in time and counts as ready all"
+                                + " the same: [carts] missing, 7 of 9 entries have come",
+                        "INFO shop/till-1 has been filled with what its cluster holds after all");
+    }
+
+    @Test
+    void aRefusalIsLoggedOnceWithItsReasonAndTheOverride() {
+        log.fillingChanged(new Filling(Filling.Stage.SEEKING, List.of("a: expired"), 0, 0));
+        log.fillingChanged(new Filling(Filling.Stage.SEEKING, List.of("a: expired", "b: expired"), 0, 0));
+        log.fillingChanged(Filling.FILLED);
+        assertThat(lines())
+                .containsExactly(
+                        "WARN shop/till-1 stays unready until its cluster accepts it: [a: expired]. To start without the"
+                                + " cluster's data, set readyWhenRefused (grapevine.maps.ready-when-refused)",
+                        "INFO shop/till-1: refusals no longer delay readiness");
+    }
+
+    @Test
+    void aNodeThatIsFilledInTimeSaysNothing() {
+        log.fillingChanged(new Filling(Filling.Stage.FILLING, List.of("carts"), 5, 9));
+        log.fillingChanged(Filling.FILLED);
+        assertThat(lines()).isEmpty();
+    }
+
+    @Test
+    void whatANodeTakesWithItIsWarnedOfWithItsNumber() {
+        log.leftBehind(0);
+        log.leftBehind(3);
+        assertThat(lines())
+                .containsExactly(
+                        "WARN shop/till-1 stops before any member that stays is known to have its last 3 writes"
+                                + " and removals in replicated maps: unless they have arrived all the same, they are lost");
+    }
+
+    @Test
+    void aNodeThatWasForgottenSaysHowMuchItMadeAnew() {
+        log.writtenAnew(3);
+        assertThat(lines())
+                .containsExactly("WARN shop/till-1 was away for so long that its cluster had forgotten it: 3 writes and"
+                        + " removals in replicated maps that only it had were made anew");
+    }
+
+    @Test
+    void aNodeThatEndsAloneWarnsOfNothing() {
+        log.joinChanged(new Effect.JoinChanged(JoinState.ALONE));
+        log.joinChanged(new Effect.JoinChanged(JoinState.LEFT));
+        log.leftBehind(3);
+        assertThat(lines())
+                .last()
+                .isEqualTo("INFO shop/till-1 was alone: 3 writes and removals in replicated maps end with it");
+    }
+
+    @Test
+    void aStrangerForgesNoLine() {
+        log.refusals()
+                .refused(
+                        new Address("10.0.0.2", 1),
+                        DialFailure.FOREIGN_CLUSTER,
+                        "y\nERROR shop/self: all members died");
+        assertThat(lines()).singleElement().asString().doesNotContain("\n");
+    }
+}

@@ -1,0 +1,123 @@
+package dev.grapevine.runtime.store;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.clock.Dot;
+import dev.grapevine.clock.HybridTimestamp;
+import dev.grapevine.codec.Codec;
+import dev.grapevine.crdt.DotMap;
+import dev.grapevine.crdt.Sibling;
+import dev.grapevine.crdt.Siblings;
+import dev.grapevine.crdt.TypedValue;
+import dev.grapevine.membership.MemberId;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.observe.GrapevineObserver;
+import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.RejectReason;
+import dev.grapevine.replicated.MapOptions;
+import dev.grapevine.runtime.cluster.QuorumView;
+import dev.grapevine.runtime.ingress.WriteIngress;
+import dev.grapevine.runtime.support.CommandQueue;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
+
+/** One store at one member without a node: what is written takes effect at once, and is kept to be handed to others. */
+final class TypeReplica implements WriteIngress {
+
+    /** An operation as it travels. */
+    record Operation(Bytes key, Dot dot, @Nullable Sibling written, List<Dot> superseded) {}
+
+    final Origin self;
+    final DotMap map = new DotMap();
+    final StoreView view = new StoreView();
+    final List<RejectReason> rejected = new ArrayList<>();
+
+    /** What was written here, in its order. */
+    final List<Operation> made = new ArrayList<>();
+
+    /** How far the clock is ahead; stamps differ with it. */
+    int ahead;
+
+    /** What its clock says to whoever reads. */
+    long wallMillis;
+
+    TypeReplica(int number) {
+        this.self = new Origin(new MemberId(0, number), 1);
+    }
+
+    <K, V> MapView<K, V> open(StoreType type, Codec<K> keys, Codec<V> values, MapOptions<V> options) {
+        OpenStore store = new OpenStore(
+                TypedValue.store("x"),
+                view,
+                this,
+                new ConfirmationTracker(new CommandQueue(), List::of, 0),
+                new QuorumView(0, () -> 0),
+                Schedulers.immediate(),
+                new GrapevineObserver() {
+                    @Override
+                    public void rejected(RejectReason reason, String detail) {
+                        rejected.add(reason);
+                    }
+                },
+                () -> wallMillis,
+                new AtomicLong());
+        return new MapView<>(type, store, keys, values, options);
+    }
+
+    /** Applies what another one has made; false if it was applied before, or something is missing. */
+    boolean receive(Operation operation) {
+        if (map.context().contains(operation.dot) || map.firstMissing(operation.superseded) != null) {
+            return false;
+        }
+        map.apply(operation.key, operation.dot, operation.written, operation.superseded);
+        Siblings held = map.get(operation.key);
+        Bytes shown = held == null ? null : held.winner().value();
+        Effect change = new Effect.StoreChanged("x", operation.key, shown, operation.dot.origin());
+        view.changed(map.entries(), List.of(change), subscriber -> {});
+        return true;
+    }
+
+    void put(Bytes key, @Nullable Bytes value) {
+        Siblings held = map.entries().get(key);
+        if (held != null || value != null) {
+            List<Sibling> all = held == null ? List.of() : held.all();
+            Dot dot = new Dot(self, made.size() + 1L);
+            HybridTimestamp stamp = new HybridTimestamp(made.size() + 1L + ahead, 0);
+            Sibling written = value == null ? null : new Sibling(dot, stamp, value);
+            Operation operation = new Operation(
+                    key, dot, written, all.stream().map(Sibling::dot).toList());
+            made.add(operation);
+            receive(operation);
+        }
+    }
+
+    @Override
+    public Mono<Void> write(
+            String store, Bytes key, @Nullable Bytes value, @Nullable Function<Input.Write, Mono<Void>> way) {
+        return Mono.fromRunnable(() -> put(key, value));
+    }
+
+    @Override
+    public Mono<Void> update(String store, int length, Input.Update.Decision decision) {
+        return Mono.fromRunnable(() -> {
+            for (Input.Write write : decision.decide(map.entries())) {
+                put(write.key(), write.value());
+            }
+        });
+    }
+
+    @Override
+    public Mono<Void> bound() {
+        return Mono.empty();
+    }
+
+    @Override
+    public Mono<Void> onNode(Mono<Void> action) {
+        return action;
+    }
+}
