@@ -5,8 +5,8 @@ import dev.grapevine.membership.Member;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who is present at an address: a hash table with linear probing over the members themselves, two references a member.
- * It is never iterated, so that the order of hashes shows nowhere.
+ * An index of the present members by address. It is a linear-probing hash table over the members themselves, which
+ * costs two references per member. It is never iterated, so hash order cannot affect behaviour.
  */
 final class AddressIndex {
 
@@ -17,7 +17,7 @@ final class AddressIndex {
         return slots[slotOf(address)];
     }
 
-    /** Who was at the member's address gives way. */
+    /** Adds the member, replacing any other at its address. */
     void put(Member member) {
         int slot = slotOf(member.address());
         if (slots[slot] == null && ++size > slots.length / 2) {
@@ -27,7 +27,7 @@ final class AddressIndex {
         slots[slot] = member;
     }
 
-    /** Removes whoever is at the address, if it is this life of this member. */
+    /** Removes the entry at the member's address if it has the same origin. */
     void remove(Member member) {
         int slot = slotOf(member.address());
         Member held = slots[slot];
@@ -36,7 +36,7 @@ final class AddressIndex {
         }
         size--;
         slots[slot] = null;
-        // Whoever stood behind and was pushed there by the one that went moves up, or it would not be found again.
+        // Reinsert the rest of the probe sequence, which the emptied slot would otherwise make unreachable.
         for (int next = after(slot); slots[next] != null; next = after(next)) {
             Member moved = slots[next];
             slots[next] = null;
@@ -56,7 +56,7 @@ final class AddressIndex {
         }
     }
 
-    /** Where the address stands, or the free slot where it would. */
+    /** Returns the slot that holds the address, or the free slot where it belongs. */
     private int slotOf(Address address) {
         int slot = mixed(address.hashCode()) & (slots.length - 1);
         for (Member held = slots[slot]; held != null && !held.address().equals(address); held = slots[slot]) {
@@ -69,7 +69,7 @@ final class AddressIndex {
         return (slot + 1) & (slots.length - 1);
     }
 
-    /** Ports in a row would fill slots in a row. */
+    /** Spreads the hash, so that consecutive ports do not fill consecutive slots. */
     private static int mixed(int hash) {
         int product = hash * 0x9e3779b9;
         return product ^ (product >>> 15);

@@ -34,7 +34,7 @@ final class Answers {
         this.sync = sync;
     }
 
-    /** Takes a frame of a peer; {@code leaving} is this member's own leave, if it goes. */
+    /** Dispatches a frame, whose piggybacked rumors have already been applied, by its type. */
     void answer(Origin from, MembershipFrame frame, @Nullable LeaveAnnouncer leaving, Step step) {
         if (frame instanceof MembershipFrame.Ping ping) {
             acknowledge(from, ping, step);

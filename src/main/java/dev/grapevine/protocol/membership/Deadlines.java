@@ -26,7 +26,7 @@ final class Deadlines {
         this.canBePutOff = canBePutOff;
     }
 
-    /** Before anything else is looked at, whatever comes first after a pause: a timer or what waited in the inbox. */
+    /** Starts a step. Checks for a local pause first, because any input may be the first after one, not only a tick. */
     Step begin(Time now, Effects out) {
         Step step = Step.at(now, out);
         putOff(pauseDetector.awake(step.now()), step);

@@ -17,32 +17,41 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is said to whom: frames over open links, each with news on its back, and how news travels: on frames that are sent
- * anyway; as gossip, in which all that is fresh goes to so many random peers that most members hear of it at first hand;
- * and when it is urgent at once, from its source to everybody linked and from whoever hears of it to as many as gossip
- * goes to. Who has passed a piece of news on often enough stops: blind counting (Demers et al. 1987, section 1.4).
+ * Sends membership frames over open links and disseminates rumors in three ways:
+ *
+ * <ul>
+ *   <li>piggybacked on frames that are sent anyway;
+ *   <li>in gossip rounds, which send all new rumors to enough random peers that most members receive them first-hand;
+ *   <li>immediately if they are urgent: the source sends them to its linked peers, and each receiver forwards them at
+ *       the gossip fanout.
+ * </ul>
+ *
+ * <p>A node stops sending a rumor after a fixed number of transmissions (the blind counter of Demers et al., 1987,
+ * section 1.4).
  */
 final class GossipSender {
 
-    /** Most bytes of news on the back of one frame: about what fits one packet. */
+    /** The maximum size of the rumors piggybacked on one frame: about one packet. */
     static final int PIGGYBACK_BYTES = 1400;
 
-    /** Most rumors on the back of one frame. */
+    /** The maximum number of rumors piggybacked on one frame. */
     static final int PIGGYBACK_RUMORS = 32;
 
-    /** Most peers that hear urgent news at once; where more are linked, these are chosen by chance and gossip does the rest. */
+    /**
+     * The maximum fanout of an urgent rumor. With more links, the recipients are random and gossip reaches the rest.
+     */
     static final int URGENT_FANOUT = 8;
 
-    /** Most bytes of news in a frame of gossip. */
+    /** The maximum size of the rumors in a gossip frame. */
     static final int GOSSIP_BYTES = 16 * 1024;
 
-    /** How often news is passed on at the least: few members lose proportionally more with a frame. */
+    /** The minimum number of transmissions per rumor, because a lost frame weighs more in a small cluster. */
     static final int MIN_TRANSMISSIONS = 8;
 
-    /** While more news than this waits, as when thousands start, none is passed on more often than that. */
+    /** The queue length above which rumors are sent only {@link #MIN_TRANSMISSIONS} times, as when thousands start. */
     static final int BURST = 1024;
 
-    /** Most bytes of rumors in a frame of its own. */
+    /** The maximum size of the rumors in a dedicated frame. */
     static final int FRAME_BYTES = 48 * 1024;
 
     private final MembershipSettings settings;
@@ -54,7 +63,7 @@ final class GossipSender {
     private final List<MemberRumor> urgent = new ArrayList<>();
     private final List<MemberRumor> eager = new ArrayList<>();
 
-    /** Urgent news was passed on in this gossip interval already; what comes yet goes in its batch. */
+    /** Whether urgent rumors were already forwarded in this gossip interval. Further ones wait for the next round. */
     private boolean forwarded;
 
     private boolean started;
@@ -62,12 +71,12 @@ final class GossipSender {
     private long nextGossip;
     private long sequence;
 
-    /** How gossip is to go, or null: as set, for so many members. */
+    /** The tuned gossip rate, or null to use the configured one. */
     private @Nullable Pace pace;
 
     private @Nullable Pace configuredPace;
 
-    /** Bytes of gossip since the last round, and what is owed from before. */
+    /** The bytes gossiped since the last round, plus the debt carried over. */
     private long spent;
 
     GossipSender(
@@ -83,18 +92,18 @@ final class GossipSender {
         this.queue = new RumorQueue(settings.maxMembers());
     }
 
-    /** Before this nothing is said. */
+    /** Enables sending. Frames are dropped until then. */
     void start(long now) {
         started = true;
         nextGossip = now + settings.gossipInterval().toNanos();
     }
 
-    /** From now on gossip goes like this. */
+    /** Overrides the configured gossip rate. */
     void pace(Pace changed) {
         pace = changed;
     }
 
-    /** How gossip goes as set, for so many members. */
+    /** Returns the configured gossip rate for the current cluster size. */
     Pace setPace() {
         int fanout = Math.max(settings.gossipFanout(), rounds());
         if (configuredPace == null || configuredPace.fanout() != fanout) {
@@ -127,7 +136,7 @@ final class GossipSender {
         return Collections.unmodifiableSortedSet(linked);
     }
 
-    /** A peer came, went or moved to another zone: only who is linked and present is drawn. */
+    /** Updates the sampler after a peer's link, status or zone changed. Only linked, present members are sampled. */
     void refresh(Origin peer) {
         Member member = linked.contains(peer) ? table.present().get(peer) : null;
         if (member == null) {
@@ -137,18 +146,18 @@ final class GossipSender {
         }
     }
 
-    /** Random linked members that are present. */
+    /** Returns the sampler of linked, present members. */
     PeerSampler peers() {
         return peers;
     }
 
-    /** Random linked members that are present, to ask whether a target lives. */
+    /** Returns random linked members to relay an indirect probe of the target. */
     List<Origin> relaysFor(Origin target) {
         Member member = table.present().get(target);
         return peers.drawRelays(settings.indirectProbes(), target, member == null ? "" : member.zone());
     }
 
-    /** A number for a ping or ping request that no other one under way has. */
+    /** Returns a unique sequence number for a ping or ping request. */
     long nextSequence() {
         return sequence++;
     }
@@ -169,7 +178,7 @@ final class GossipSender {
         }
     }
 
-    /** News for one frame to this peer; first what it has to hear about itself. */
+    /** Takes the rumors to piggyback on one frame, starting with any accusation against the recipient. */
     List<MemberRumor> rumorsFor(Origin peer) {
         return rumorsFor(peer, PIGGYBACK_RUMORS, PIGGYBACK_BYTES);
     }
@@ -188,7 +197,7 @@ final class GossipSender {
         return List.copyOf(rumors);
     }
 
-    /** Spreads by and by, or if it is a matter of deaths and departures at the end of the step. */
+    /** Queues a rumor for gossip. A death, leave or refusal may instead be forwarded at the end of the step. */
     void spread(MemberRumor rumor) {
         if (suppressed) {
             return;
@@ -201,13 +210,13 @@ final class GossipSender {
         }
     }
 
-    /** In a small full mesh whoever began has told everybody already. */
+    /** Returns false in a small full mesh, where the source has already reached every member. */
     private boolean needsForwarding() {
         boolean reachedAll = linked.size() <= URGENT_FANOUT && linked.size() >= table.presentCount() - 1;
         return !reachedAll && refinements.contains(Refinement.URGENCY);
     }
 
-    /** A verdict in the same step has overtaken them. */
+    /** Drops the rumors about the same subject that a verdict in this step has superseded. */
     private void forgetAccusations(MemberRumor verdict) {
         eager.removeIf(rumor -> rumor.subject().equals(verdict.subject()) && !(verdict instanceof MemberRumor.Suspect));
     }
@@ -218,24 +227,24 @@ final class GossipSender {
         return refused || rumor instanceof MemberRumor.Dead || rumor instanceof MemberRumor.Left;
     }
 
-    /** Whether what could wait is not to be spread at all. */
+    /** Sets whether {@link #spread} discards its rumors. */
     void suppress(boolean quiet) {
         suppressed = quiet;
     }
 
-    /** Spreads at once to the linked peers, and then by and by. */
+    /** Sends a rumor to the linked peers at the end of the step, and also queues it for gossip. */
     void spreadUrgently(MemberRumor rumor) {
         forgetAccusations(rumor);
         queue.add(rumor);
         if (!refinements.contains(Refinement.URGENCY)) {
             return;
         }
-        // However often a step makes this member refute, its peers are told the last word only.
+        // If a step causes several refutations, only the last is sent.
         urgent.removeIf(older -> older.subject().equals(rumor.subject()) && RumorQueue.displaces(rumor, older));
         urgent.add(rumor);
     }
 
-    /** Ends a step: what became urgent in it goes out, in as few frames as it fits. */
+    /** Ends a step by sending its urgent rumors in as few frames as possible. */
     void flush(Step step) {
         if (!urgent.isEmpty()) {
             sendUrgent(step);
@@ -268,7 +277,7 @@ final class GossipSender {
         forwarded = true;
     }
 
-    /** Puts to a peer what is held against it, if anything. */
+    /** Sends a peer the accusation against it, if there is one. */
     void sendAccusation(Origin peer, Step step) {
         MemberRumor accusation = accusationAgainst(peer);
         if (accusation != null) {
@@ -281,7 +290,7 @@ final class GossipSender {
         return record == null ? null : record.accusation();
     }
 
-    /** Puts to a peer at once what is held against it, and news. */
+    /** Immediately sends a peer any accusation against it, together with queued rumors. */
     void sendRumors(Origin peer, Step step) {
         List<MemberRumor> rumors = rumorsFor(peer);
         if (!rumors.isEmpty()) {
@@ -289,7 +298,7 @@ final class GossipSender {
         }
     }
 
-    /** Whether there is nothing to tell of. */
+    /** Returns whether no rumor is waiting to be sent. */
     boolean isIdle() {
         return queue.isEmpty() && urgent.isEmpty() && eager.isEmpty();
     }
@@ -319,8 +328,8 @@ final class GossipSender {
     }
 
     /**
-     * In a burst everybody spreads everything, at a cost of the square of the members: whom the epidemic then misses, about
-     * one in e^8, is told by the comparison of tables when it is over.
+     * Returns the transmission limit. In a burst every node spreads every rumor at quadratic total cost, so the minimum
+     * applies. The epidemic then misses about one member in e^8, which {@link TableSync} repairs after the burst.
      */
     private int maxTransmissions() {
         return queue.size() > BURST
@@ -328,12 +337,12 @@ final class GossipSender {
                 : Math.max(MIN_TRANSMISSIONS, settings.retransmitMultiplier() * rounds());
     }
 
-    /** ceil(log2(n + 1)). */
+    /** Returns ceil(log2(n + 1)). */
     private int rounds() {
         return 32 - Integer.numberOfLeadingZeros(table.presentCount());
     }
 
-    /** Cuts rumors into parts that fit a frame each. */
+    /** Splits rumors into lists that each fit a frame. */
     static List<List<MemberRumor>> split(List<MemberRumor> rumors) {
         List<List<MemberRumor>> parts = new ArrayList<>();
         List<MemberRumor> part = new ArrayList<>();

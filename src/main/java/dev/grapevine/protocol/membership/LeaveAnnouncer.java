@@ -7,7 +7,7 @@ import dev.grapevine.protocol.step.Effect;
 import java.util.List;
 import java.util.TreeSet;
 
-/** An announced departure: told to everybody linked, again while it is not confirmed, until all did or time is up. */
+/** Announces a graceful leave to every linked peer, and retransmits until all acknowledge or the timeout expires. */
 final class LeaveAnnouncer {
 
     private final MembershipSettings settings;
@@ -38,12 +38,12 @@ final class LeaveAnnouncer {
         endWhenConfirmed(step);
     }
 
-    /** A link that opened too late: its peer is told, and not waited for. */
+    /** Notifies a peer whose link opened after the leave began, without waiting for its acknowledgement. */
     void linkUp(Origin peer, Step step) {
         sender.send(peer, announcement, step);
     }
 
-    /** Whether it is confirmed, or was waited for long enough. */
+    /** Returns whether the leave was acknowledged or has timed out. */
     boolean isOver() {
         return ended;
     }

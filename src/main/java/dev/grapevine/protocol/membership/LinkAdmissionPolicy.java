@@ -8,8 +8,8 @@ import dev.grapevine.protocol.step.RejectReason;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a peer that shows itself may have a link. Of two processes with one id the one that started later stays; of two
- * that even started at the same time, the one with the lower address.
+ * Decides whether a connecting peer may have a link. Of two processes with the same id, the one with the later epoch
+ * wins. If the epochs are equal, the lower address wins.
  */
 final class LinkAdmissionPolicy {
 
@@ -28,7 +28,7 @@ final class LinkAdmissionPolicy {
         this.rumorHandler = rumorHandler;
     }
 
-    /** Null if it may, or why not. */
+    /** Returns the reason to refuse the peer, or null if it may have a link. */
     @Nullable DialFailure judge(Member peer) {
         Origin origin = peer.origin();
         if (origin.id().equals(self.origin.id())) {
@@ -42,10 +42,10 @@ final class LinkAdmissionPolicy {
     }
 
     /**
-     * Closes a link that is open unless its peer may have one.
+     * Closes an open link unless its peer is admitted.
      *
-     * @param refusal what {@link #judge} said of the peer before the link was known
-     * @return whether it may
+     * @param refusal the result of {@link #judge} from before the link was registered
+     * @return whether the peer is admitted
      */
     boolean admits(Member peer, @Nullable DialFailure refusal, Step step) {
         Origin origin = peer.origin();

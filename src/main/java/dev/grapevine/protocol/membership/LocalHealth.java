@@ -1,18 +1,18 @@
 package dev.grapevine.protocol.membership;
 
 /**
- * Lifeguard's local health multiplier (section IV-A): a member that gets few answers suspects itself first, and gives
- * the others more time.
+ * Lifeguard's local health multiplier (section IV-A). A node that receives few answers assumes that it is the slow one,
+ * and extends its probe interval and timeout.
  */
 final class LocalHealth {
 
-    /** Greatest score: probes take nine times as long. */
+    /** The highest score, at which probes take nine times as long. */
     static final int MAX = 8;
 
     private final int max;
     private int score;
 
-    /** A score from 0 to max. */
+    /** Creates a score that ranges from 0 to {@code max}. */
     LocalHealth(int max) {
         this.max = max;
     }

@@ -13,7 +13,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/** This member in its own table, and what it does about claims made of it: only it raises its incarnation. */
+/**
+ * Owns this node's record in the member table and refutes claims about it. Only a member raises its own incarnation.
+ */
 final class LocalMember {
 
     final Origin origin;
@@ -34,7 +36,7 @@ final class LocalMember {
         record.member = record.relabelled(member.metadata());
     }
 
-    /** Whether this member is in the view: has joined and not left. */
+    /** Returns whether this node has joined and has not left. */
     boolean isPresent() {
         return joined && record.isPresent();
     }
@@ -58,7 +60,7 @@ final class LocalMember {
         sender.spread(claim());
     }
 
-    /** Other labels from now on: with a higher incarnation, so that they override whatever is told of this member. */
+    /** Replaces the metadata and raises the incarnation, so the update overrides every circulating rumor. */
     void relabel(Map<String, String> metadata, Step step) {
         if (metadata.equals(member().metadata()) || (joined && !record.isPresent())) {
             return;
@@ -87,17 +89,17 @@ final class LocalMember {
         return left;
     }
 
-    /** A claim about this very life: what is false is refuted at once (SWIM, section 4.2). */
+    /** Handles a claim about the current epoch, and refutes it immediately if it is false (SWIM, section 4.2). */
     void handle(MemberRumor claim, Origin from, Step step) {
         if (!isPresent()) {
             if (joined && claim instanceof MemberRumor.Left) {
-                // Whoever asks has it from others only, and waits for this member's own word.
+                // The sender knows of the leave only second-hand and is waiting for confirmation.
                 sender.send(
                         from,
                         new MembershipFrame.Leave(List.of(new MemberRumor.Left(origin, record.incarnation))),
                         step);
             }
-            return; // not in the view: nothing to defend
+            return; // not in the view: nothing to refute
         }
         if (RumorPrecedence.isLeap(claim, record.incarnation)
                 || claim.incarnation() >= RumorPrecedence.MAX_INCARNATION) {
@@ -107,7 +109,7 @@ final class LocalMember {
         boolean alive = claim instanceof MemberRumor.Alive;
         long first = alive ? record.incarnation + 1 : record.incarnation;
         if (claim.incarnation() < first) {
-            return; // no news, or refuted already
+            return; // stale, or already refuted
         }
         if (alive) {
             step.reject(RejectReason.INVALID_RUMOR, from, "claims an incarnation never taken: " + claim);
@@ -117,7 +119,9 @@ final class LocalMember {
         refute(claim.incarnation(), step);
     }
 
-    /** A claim about another life of this id: an earlier one is over; a later one cannot be, while this one runs. */
+    /**
+     * Ignores a claim about an earlier epoch of this id. Rejects a later epoch, which cannot exist while this one runs.
+     */
     void handleOtherEpoch(MemberRumor claim, Origin from, Step step) {
         if (claim.subject().epoch() > origin.epoch()) {
             step.reject(RejectReason.INVALID_RUMOR, from, "claims a later life of this running member: " + claim);

@@ -1,9 +1,9 @@
 package dev.grapevine.protocol.membership;
 
 /**
- * For how long this member itself was not there to hear anybody: what it could not hear is no evidence against others.
- * Either its process stood still, which a late timer shows; or its timers ran but nothing came in, which shows when even
- * those who were asked to probe for it did not answer.
+ * Measures periods in which this node could not receive anything, so that silence during them does not count against
+ * other members. A late timer reveals a paused process. If timers ran but even the relays of an indirect probe did not
+ * answer, the node is <em>deaf</em>: its inbound traffic has stalled.
  */
 final class LocalPauseDetector {
 
@@ -22,7 +22,7 @@ final class LocalPauseDetector {
         lastHeard = now;
     }
 
-    /** The clock is looked at, whatever for: how long the process has stood still, or 0. */
+    /** Returns how long the process was paused before this input, or 0. */
     long awake(long now) {
         long gap = gap(now);
         if (gap <= threshold) {
@@ -36,19 +36,19 @@ final class LocalPauseDetector {
         return now - (restingUntil - lastTick > 0 ? restingUntil : lastTick);
     }
 
-    /** The timer went off. */
+    /** Records a tick. */
     void ticked(long now) {
         lastTick = now;
     }
 
-    /** No timer is set for before then. What comes first after a pause may ask for one: the pause shows all the same. */
+    /** Records that no tick is scheduled before {@code until}, unless that would hide a pause that has just ended. */
     void resting(long now, long until) {
         if (gap(now) <= threshold) {
             restingUntil = until;
         }
     }
 
-    /** A frame came in, from whomever: for how long none did although some were due, or 0. */
+    /** Records an inbound frame from any peer. Returns how long the node was deaf, or 0. */
     long heard(long now) {
         long gap = isDeaf() ? now - deafSince : 0;
         lastHeard = now;
@@ -56,19 +56,19 @@ final class LocalPauseDetector {
         return gap;
     }
 
-    /** Whether nobody at all was heard since then. */
+    /** Returns whether no frame has arrived since the given time. */
     boolean receivedNothingSince(long then) {
         return then - lastHeard > 0;
     }
 
-    /** Answers that were due since then did not come, nor did anything else. */
+    /** Records that neither the answers due since the given time nor any other frame arrived. */
     void deaf(long since) {
         if (!isDeaf()) {
             deafSince = since;
         }
     }
 
-    /** Nobody is left who could be heard: silence says nothing about this member any more. */
+    /** Records that no peer is left, so silence is not evidence of deafness. */
     void alone() {
         deafSince = NEVER;
     }

@@ -12,14 +12,14 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** What is held of one origin: a present member or a tombstone. */
+/** The stored state of one origin: a present member or a tombstone. */
 final class MemberRecord {
 
     private static final long NEVER = -1;
 
     final Origin origin;
 
-    /** Null in the tombstone of an origin that was never in the view here. */
+    /** Null in the tombstone of an origin that was never in the local view. */
     @Nullable Member member;
 
     MemberStatus status;
@@ -28,33 +28,33 @@ final class MemberRecord {
     /** Not null while {@link MemberStatus#SUSPECT}. */
     @Nullable Suspicion suspicion;
 
-    /** Who declared it; not null while {@link MemberStatus#DEAD}. */
+    /** The accuser that declared it dead; not null while {@link MemberStatus#DEAD}. */
     @Nullable Origin declaredDeadBy;
 
-    /** When it became a tombstone. */
+    /** The time at which it became a tombstone. */
     long setAt;
 
-    /** Its neighbours in {@link Tombstones}. */
+    /** Links in the table's list of tombstones. */
     @Nullable MemberRecord older;
 
     @Nullable MemberRecord newer;
 
-    /** What {@link ViewHash} holds of it while it is present. */
+    /** Its contribution to the {@link ViewHash} while it is present. */
     long hash;
 
-    /** Whether somebody keeps this record beyond a step, so that it must stay in the table. */
+    /** Whether a reference to this record outlives the step, so the table must not fold it. */
     boolean kept;
 
-    /** Which labels it has, as far as is known; those in {@link #member} may still be others. */
+    /** The digest of its latest known metadata. The metadata in {@link #member} may be older. */
     MetadataDigest metadata = MetadataDigest.NONE;
 
-    /** The hash of the labels in {@link #member}. */
+    /** The hash of the metadata in {@link #member}. */
     private Bytes heldMetadata = Bytes.EMPTY;
 
-    /** Whether it has shown itself here over a link of its own, and was not only told of. */
+    /** Whether it has had a direct link to this node, as opposed to being known only from gossip. */
     boolean met;
 
-    /** Whether it said itself that it left: not to be refuted then. */
+    /** Whether it announced its own leave, which cannot be refuted. */
     boolean leftItself;
 
     private boolean returned;
@@ -72,25 +72,25 @@ final class MemberRecord {
         this.incarnation = incarnation;
     }
 
-    /** Of a member of which nothing is held but that it is alive in its first incarnation. */
+    /** Creates the record of a member that is alive in incarnation 0 and has no other state. */
     static MemberRecord of(Member member) {
         MemberRecord record = new MemberRecord(member.origin(), member, MemberStatus.ALIVE, 0);
         record.hash = ViewHash.hashOf(member);
         return record;
     }
 
-    /** Whether the labels are those that it is known to have. */
+    /** Returns whether the stored metadata matches the latest known digest. */
     boolean hasMetadata() {
         return heldMetadata.equals(metadata.hash());
     }
 
-    /** The member as it is known with the labels that its digest names. */
+    /** Marks the metadata as up to date and returns the member with it. */
     Member relabelled(Map<String, String> labels) {
         heldMetadata = metadata.hash();
         return Objects.requireNonNull(member).withMetadata(labels);
     }
 
-    /** A member as a claim describes it, with the labels that are held. */
+    /** Returns the described member with the stored metadata. */
     Member withHeldMetadata(Member described) {
         return member == null ? described : described.withMetadata(member.metadata());
     }
@@ -99,7 +99,7 @@ final class MemberRecord {
         return status.isPresent();
     }
 
-    /** Whether {@link #of} would make the same again. */
+    /** Returns whether {@link #of} would recreate this record, so that the table can fold it. */
     boolean isPlain() {
         return status == MemberStatus.ALIVE && incarnation == 0 && condemned == NEVER && !hasExtraState();
     }
@@ -112,27 +112,27 @@ final class MemberRecord {
         return !metadata.equals(MetadataDigest.NONE) || !heldMetadata.equals(metadata.hash());
     }
 
-    /** Its address refuses this member, which has no link to it. */
+    /** Records that its address refused a connection while there was no link to it. */
     void refuses() {
         refusedIn = refusedIn == NEVER ? incarnation : refusedIn;
     }
 
-    /** Its address answers this member. */
+    /** Records that its address accepted a connection. */
     void answers() {
         refusedIn = NEVER;
     }
 
-    /** Whether its address refuses this member, as far as is known. */
+    /** Returns whether its address is known to refuse connections from this node. */
     boolean isRefusing() {
         return refusedIn != NEVER;
     }
 
-    /** Whether it has spoken through others since its address refused this member: then it is the way that is barred. */
+    /** Returns whether it has raised its incarnation since the refusal: it is alive, and only the path is blocked. */
     boolean isPathBlocked() {
         return isRefusing() && incarnation > refusedIn;
     }
 
-    /** It was dead here and is present again. */
+    /** Records that it is present again after being declared dead. */
     void returned(long now) {
         returned = true;
         returnedAt = now;
@@ -142,7 +142,7 @@ final class MemberRecord {
         return returned && returnedAt - time >= 0;
     }
 
-    /** Others say that this incarnation is dead, which is not believed while a link to it works. */
+    /** Records a remote verdict that has not been accepted yet, and returns whether it is new. */
     boolean condemn(long claimed, Origin accuser) {
         if (claimed <= condemned) {
             return false;
@@ -153,14 +153,14 @@ final class MemberRecord {
         return true;
     }
 
-    /** The death that others declare, while this member holds another opinion; null if there is none. */
+    /** Returns the remote verdict that has not been accepted yet, or null if there is none. */
     MemberRumor.@Nullable Dead verdict() {
         return isPresent() && condemnedBy != null && isCondemned()
                 ? new MemberRumor.Dead(origin, condemned, condemnedBy)
                 : null;
     }
 
-    /** Whether {@link #verdict} is still to be passed on; from now on it is not. */
+    /** Marks the {@link #verdict} as gossiped, and returns true if it was not already. */
     boolean markVerdictGossiped() {
         boolean first = !verdictGossiped;
         verdictGossiped = true;
@@ -171,12 +171,12 @@ final class MemberRecord {
         return condemned >= incarnation;
     }
 
-    /** Whether two at least accuse it. */
+    /** Returns whether it has at least two accusers. */
     boolean isAgreed() {
         return suspicion != null && suspicion.accuserCount() >= 2;
     }
 
-    /** Others say that this incarnation left, which is not believed while a link to it works; whether that is news. */
+    /** Records a second-hand leave, which is not accepted while its link works, and returns whether it is new. */
     boolean reportLeft(long claimed) {
         boolean news = claimed > reportedLeft;
         reportedLeft = Math.max(reportedLeft, claimed);
@@ -187,12 +187,12 @@ final class MemberRecord {
         return isPresent() && reportedLeft >= incarnation;
     }
 
-    /** Which incarnation is dead, if it is: one that others have condemned has to be refuted too. */
+    /** Returns the incarnation to declare dead. It covers any remote verdict, which the member must refute as well. */
     long deadIncarnation() {
         return Math.max(incarnation, condemned);
     }
 
-    /** The whole of what is held, as claims in an order in which a stranger can accept them. */
+    /** Returns the record as claims, ordered so that a node that does not know the member can apply them. */
     List<MemberRumor> claims() {
         List<MemberRumor> claims = new ArrayList<>();
         if (status == MemberStatus.LEFT) {
@@ -211,7 +211,7 @@ final class MemberRecord {
         return claims;
     }
 
-    /** What the member itself has to hear so that it can refute (Lifeguard's buddy system, section IV-C), or null. */
+    /** Returns the claim that the member has to refute (Lifeguard's buddy system, section IV-C), or null. */
     @Nullable MemberRumor accusation() {
         if (status == MemberStatus.LEFT) {
             return leftItself ? null : new MemberRumor.Left(origin, incarnation);

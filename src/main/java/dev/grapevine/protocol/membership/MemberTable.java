@@ -12,20 +12,20 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All origins that are known, with one present life at most of each id and at each address. Bounded: the oldest
- * tombstone gives way to a new member; without a tombstone to drop, the table is full. Tombstones of lives that were only
- * told of take an eighth of the room at most, so that whoever makes up dead members does not drive out the real ones.
+ * A bounded table of all known origins, with at most one present epoch per id and per address. A new member evicts the
+ * oldest tombstone; if there is none, the table is full. Tombstones of origins that were never in the view use at most
+ * an eighth of the capacity, so forged deaths cannot evict real tombstones.
  *
- * <p>Made for 10,000 members: whoever is simply there costs 20 bytes beside the {@link Member}, a member that was
- * suspected or a tombstone 130 (see {@link Roster}). A record that was given out to be changed is folded up again
- * by {@link #settle} once it says no more than the member does.
+ * <p>Sized for 10,000 members: a plain live member costs 20 bytes in addition to its {@link Member}, and a tombstone or
+ * a member that has been suspected costs 130 (see {@link Roster}). {@link #settle} folds a record back into its member
+ * once it holds no further state.
  */
 final class MemberTable {
 
-    /** Room for tombstones of lives that were never in the view here, however small the table. */
+    /** The minimum capacity for tombstones of origins that were never in the view, however small the table. */
     private static final int MIN_UNSEEN_TOMBSTONES = 16;
 
-    /** So many unsettled records are nothing out of the ordinary. */
+    /** The size up to which the list of unsettled records is reused. */
     private static final int FEW = 64;
 
     private final int capacity;
@@ -41,26 +41,26 @@ final class MemberTable {
 
     private int presentCount;
 
-    /** Tombstones of lives that were never in the view here. */
+    /** The number of tombstones of origins that were never in the view. */
     private int unseenTombstones;
 
     MemberTable(int capacity) {
         this.capacity = capacity;
     }
 
-    /** The record of an origin, to read or to change through {@link #update}; not to be kept beyond the step. */
+    /** Returns an origin's record for reading or for {@link #update}. It must not be kept beyond the step. */
     @Nullable MemberRecord get(Origin origin) {
         int index = roster.find(origin);
         return index < 0 ? null : recordAt(index);
     }
 
-    /** What is held of an origin, to look at only. */
+    /** Returns an origin's record for reading only. */
     @Nullable MemberRecord peek(Origin origin) {
         int index = roster.find(origin);
         return index < 0 ? null : roster.copyAt(index);
     }
 
-    /** Whether a claim is no news, found out without making a record of whoever has none. */
+    /** Returns whether the claim adds nothing to the table, without allocating a record. */
     boolean isKnown(MemberRumor.Alive claim) {
         int index = roster.find(claim.subject());
         if (index < 0) {
@@ -77,7 +77,7 @@ final class MemberTable {
         return index >= 0 && roster.presentAt(index) != null;
     }
 
-    /** The members in the view by origin, as they are at any time; unmodifiable. */
+    /** Returns a live, unmodifiable map of the present members by origin. */
     Map<Origin, Member> present() {
         return present;
     }
@@ -102,7 +102,7 @@ final class MemberTable {
         return digest;
     }
 
-    /** The life that is present of the id of an origin. */
+    /** Returns the present member with the origin's id, in any epoch. */
     @Nullable MemberRecord presentOf(Origin origin) {
         for (int index = lastOf(origin); index >= 0 && isOfSameId(index, origin); index--) {
             if (roster.presentAt(index) != null) {
@@ -112,13 +112,13 @@ final class MemberTable {
         return null;
     }
 
-    /** Who is present at an address. */
+    /** Returns the present member at the address. */
     @Nullable MemberRecord presentAt(Address address) {
         Member member = byAddress.get(address);
         return member == null ? null : get(member.origin());
     }
 
-    /** A life of the same id that began later, and is present or was met here before it ended. */
+    /** Returns a later epoch of the same id that is present, or that had a direct link before it ended. */
     @Nullable MemberRecord laterEpoch(Origin origin) {
         for (int index = lastOf(origin); index >= 0; index--) {
             Origin other = roster.origin(index);
@@ -133,7 +133,7 @@ final class MemberTable {
         return null;
     }
 
-    /** Adds a record whose origin is not known; false if there is no room for it. */
+    /** Adds the record of an unknown origin. Returns false if the table is full. */
     boolean add(MemberRecord record, long now) {
         if (record.member == null && unseenTombstones >= Math.max(MIN_UNSEEN_TOMBSTONES, capacity / 8)) {
             return false;
@@ -147,7 +147,7 @@ final class MemberTable {
         return true;
     }
 
-    /** Changes how a member stands, with every index. */
+    /** Changes a record's status and member, and updates every index. */
     void update(MemberRecord record, MemberStatus status, @Nullable Member member, long now) {
         unindex(record);
         record.status = status;
@@ -156,7 +156,7 @@ final class MemberTable {
         unsettled.add(record);
     }
 
-    /** Folds records that say no more than that their member is there. Between two steps, when nobody holds any. */
+    /** Folds plain records back into their members. Must be called between steps, when no record is referenced. */
     void settle() {
         for (MemberRecord record : unsettled) {
             Member member = record.member;
@@ -168,11 +168,11 @@ final class MemberTable {
         if (unsettled.size() <= FEW) {
             unsettled.clear();
         } else {
-            unsettled = new ArrayList<>(); // a start is over: so much room is not needed again
+            unsettled = new ArrayList<>(); // release the capacity that a startup burst needed
         }
     }
 
-    /** Forgets tombstones older than this. */
+    /** Removes the tombstones that are older than the retention. */
     void expire(long now, long retention) {
         for (MemberRecord oldest = tombstones.oldest(); oldest != null; oldest = tombstones.oldest()) {
             if (now - oldest.setAt < retention) {
@@ -182,7 +182,7 @@ final class MemberTable {
         }
     }
 
-    /** Present members in the order of their origins, to look at only. */
+    /** Returns the records of the present members in origin order, for reading only. */
     List<MemberRecord> presentRecords() {
         List<MemberRecord> records = new ArrayList<>(presentCount);
         for (int index = 0; index < roster.size(); index++) {
@@ -193,7 +193,7 @@ final class MemberTable {
         return records;
     }
 
-    /** Is given each present member and the hash of its record, in the order of the origins. */
+    /** Receives each present member and the hash of its record, in origin order. */
     @FunctionalInterface
     interface HashVisitor {
         void visit(Origin origin, long hash);
@@ -208,9 +208,8 @@ final class MemberTable {
     }
 
     /**
-     * The latest tombstones that still say something: the id has no later life. Latest first. Only of lives that were in
-     * the view here: who passed on what it was only told would keep a tombstone alive beyond its retention, from member
-     * to member for ever.
+     * Returns the latest tombstones whose id has no later epoch, newest first. Origins that were never in the local
+     * view are excluded: forwarding second-hand tombstones would keep them circulating beyond their retention.
      */
     List<MemberRecord> latestTombstones(int max) {
         List<MemberRecord> found = new ArrayList<>();
@@ -223,7 +222,7 @@ final class MemberTable {
         return found;
     }
 
-    /** Where the last life of an origin's id stands, or whoever is the last before it. */
+    /** Returns the index of the latest epoch of the origin's id, or of the preceding entry if the id is unknown. */
     private int lastOf(Origin origin) {
         int index = roster.find(origin);
         int last = index >= 0 ? index : -index - 2;

@@ -3,21 +3,28 @@ package dev.grapevine.protocol.membership;
 import java.time.Duration;
 
 /**
- * How membership watches. The defaults find a killed process at once (its connection is lost and refused), a hung one in
- * about 5 to 10 s in a small cluster, and forgive a process that stands still for 3 s.
+ * Settings of SWIM failure detection and membership gossip. With the defaults, a killed process is detected immediately
+ * (its connection is lost and then refused), a hung process is detected in about 5 to 10 s in a small cluster, and a
+ * pause of 3 s is tolerated.
  *
- * @param probeInterval how often a member probes another; default 1 s (SWIM's protocol period)
- * @param probeTimeout how long a direct probe may take before others are asked; default 400 ms
- * @param indirectProbes how many others are asked to probe (SWIM's k); default 3
- * @param suspicionMultiplier Lifeguard's alpha: least suspicion time is alpha x max(2, log10 n) x interval; default 2
- * @param suspicionMaxMultiplier Lifeguard's beta: greatest suspicion time is beta x the least; default 6
- * @param retransmitMultiplier a rumor travels lambda x ceil(log2(n + 1)) times from each member, 8 at the least; default 2
- * @param gossipInterval how often fresh rumors are sent to peers besides piggybacking; default 200 ms
- * @param gossipFanout to how many peers at the least; ceil(log2(n + 1)) if that is more; default 3
- * @param syncInterval how often the whole table is compared with a random peer; default 30 s
- * @param deadRetention how long the dead and those who left are remembered (tombstones); default 24 h
- * @param leaveTimeout how long a leave waits for confirmation; default 1 s
- * @param maxMembers most members known at a time, tombstones included; further ones are rejected; default 16,384
+ * @param probeInterval the interval between probes (SWIM's protocol period); default 1 s
+ * @param probeTimeout the timeout of a direct probe, after which indirect probes are sent; default 400 ms
+ * @param indirectProbes the number of members that are asked to probe indirectly (SWIM's k); default 3
+ * @param suspicionMultiplier Lifeguard's alpha: the minimum suspicion timeout is alpha x max(2, log10 n) x
+ *     {@code probeInterval}; default 2
+ * @param suspicionMaxMultiplier Lifeguard's beta: the maximum suspicion timeout is beta x the minimum; default 6
+ * @param retransmitMultiplier SWIM's lambda: each member transmits a rumor lambda x ceil(log2(n + 1)) times, and at
+ *     least 8 times; default 2
+ * @param gossipInterval the interval between gossip rounds, which send new rumors in addition to piggybacking; default
+ *     200 ms
+ * @param gossipFanout the minimum number of peers per gossip round, raised to ceil(log2(n + 1)) if that is higher;
+ *     default 3
+ * @param syncInterval the interval between anti-entropy comparisons of the member table with a random peer; default 30
+ *     s
+ * @param deadRetention how long the tombstones of dead and departed members are kept; default 24 h
+ * @param leaveTimeout how long a leave waits for acknowledgements; default 1 s
+ * @param maxMembers the maximum number of known members, including tombstones; further members are rejected; default
+ *     16,384
  */
 public record MembershipSettings(
         Duration probeInterval,
@@ -33,7 +40,7 @@ public record MembershipSettings(
         Duration leaveTimeout,
         int maxMembers) {
 
-    /** The defaults. */
+    /** The default settings. */
     public static final MembershipSettings DEFAULT = new MembershipSettings(
             Duration.ofSeconds(1),
             Duration.ofMillis(400),
@@ -49,9 +56,10 @@ public record MembershipSettings(
             16_384);
 
     /**
-     * Checks the bounds.
+     * Validates the settings.
      *
-     * @throws IllegalArgumentException if a time or count is not positive (nobody asked to probe is fine)
+     * @throws IllegalArgumentException if a duration or count is not positive, except that {@code indirectProbes} may
+     *     be 0
      */
     public MembershipSettings {
         atLeast(1, probeInterval.toNanos(), "probeInterval");
@@ -75,10 +83,10 @@ public record MembershipSettings(
     }
 
     /**
-     * The same settings with another {@link #probeInterval()}.
+     * Returns a copy with the given {@link #probeInterval()}.
      *
-     * @param probeInterval the value to use
-     * @return a changed copy
+     * @param probeInterval the new value
+     * @return the modified copy
      */
     public MembershipSettings withProbeInterval(Duration probeInterval) {
         return new MembershipSettings(
@@ -97,10 +105,10 @@ public record MembershipSettings(
     }
 
     /**
-     * The same settings with another {@link #probeTimeout()}.
+     * Returns a copy with the given {@link #probeTimeout()}.
      *
-     * @param probeTimeout the value to use
-     * @return a changed copy
+     * @param probeTimeout the new value
+     * @return the modified copy
      */
     public MembershipSettings withProbeTimeout(Duration probeTimeout) {
         return new MembershipSettings(
@@ -119,10 +127,10 @@ public record MembershipSettings(
     }
 
     /**
-     * The same settings with another {@link #indirectProbes()}.
+     * Returns a copy with the given {@link #indirectProbes()}.
      *
-     * @param indirectProbes the value to use
-     * @return a changed copy
+     * @param indirectProbes the new value
+     * @return the modified copy
      */
     public MembershipSettings withIndirectProbes(int indirectProbes) {
         return new MembershipSettings(
@@ -141,10 +149,10 @@ public record MembershipSettings(
     }
 
     /**
-     * The same settings with another {@link #suspicionMultiplier()}.
+     * Returns a copy with the given {@link #suspicionMultiplier()}.
      *
-     * @param suspicionMultiplier the value to use
-     * @return a changed copy
+     * @param suspicionMultiplier the new value
+     * @return the modified copy
      */
     public MembershipSettings withSuspicionMultiplier(int suspicionMultiplier) {
         return new MembershipSettings(
@@ -163,10 +171,10 @@ public record MembershipSettings(
     }
 
     /**
-     * The same settings with another {@link #suspicionMaxMultiplier()}.
+     * Returns a copy with the given {@link #suspicionMaxMultiplier()}.
      *
-     * @param suspicionMaxMultiplier the value to use
-     * @return a changed copy
+     * @param suspicionMaxMultiplier the new value
+     * @return the modified copy
      */
     public MembershipSettings withSuspicionMaxMultiplier(int suspicionMaxMultiplier) {
         return new MembershipSettings(
@@ -185,10 +193,10 @@ public record MembershipSettings(
     }
 
     /**
-     * The same settings with another {@link #retransmitMultiplier()}.
+     * Returns a copy with the given {@link #retransmitMultiplier()}.
      *
-     * @param retransmitMultiplier the value to use
-     * @return a changed copy
+     * @param retransmitMultiplier the new value
+     * @return the modified copy
      */
     public MembershipSettings withRetransmitMultiplier(int retransmitMultiplier) {
         return new MembershipSettings(
@@ -207,10 +215,10 @@ public record MembershipSettings(
     }
 
     /**
-     * The same settings with another {@link #gossipInterval()}.
+     * Returns a copy with the given {@link #gossipInterval()}.
      *
-     * @param gossipInterval the value to use
-     * @return a changed copy
+     * @param gossipInterval the new value
+     * @return the modified copy
      */
     public MembershipSettings withGossipInterval(Duration gossipInterval) {
         return new MembershipSettings(
@@ -229,10 +237,10 @@ public record MembershipSettings(
     }
 
     /**
-     * The same settings with another {@link #gossipFanout()}.
+     * Returns a copy with the given {@link #gossipFanout()}.
      *
-     * @param gossipFanout the value to use
-     * @return a changed copy
+     * @param gossipFanout the new value
+     * @return the modified copy
      */
     public MembershipSettings withGossipFanout(int gossipFanout) {
         return new MembershipSettings(
@@ -251,10 +259,10 @@ public record MembershipSettings(
     }
 
     /**
-     * The same settings with another {@link #syncInterval()}.
+     * Returns a copy with the given {@link #syncInterval()}.
      *
-     * @param syncInterval the value to use
-     * @return a changed copy
+     * @param syncInterval the new value
+     * @return the modified copy
      */
     public MembershipSettings withSyncInterval(Duration syncInterval) {
         return new MembershipSettings(
@@ -273,10 +281,10 @@ public record MembershipSettings(
     }
 
     /**
-     * The same settings with another {@link #deadRetention()}.
+     * Returns a copy with the given {@link #deadRetention()}.
      *
-     * @param deadRetention the value to use
-     * @return a changed copy
+     * @param deadRetention the new value
+     * @return the modified copy
      */
     public MembershipSettings withDeadRetention(Duration deadRetention) {
         return new MembershipSettings(
@@ -295,10 +303,10 @@ public record MembershipSettings(
     }
 
     /**
-     * The same settings with another {@link #leaveTimeout()}.
+     * Returns a copy with the given {@link #leaveTimeout()}.
      *
-     * @param leaveTimeout the value to use
-     * @return a changed copy
+     * @param leaveTimeout the new value
+     * @return the modified copy
      */
     public MembershipSettings withLeaveTimeout(Duration leaveTimeout) {
         return new MembershipSettings(
@@ -317,10 +325,10 @@ public record MembershipSettings(
     }
 
     /**
-     * The same settings with another {@link #maxMembers()}.
+     * Returns a copy with the given {@link #maxMembers()}.
      *
-     * @param maxMembers the value to use
-     * @return a changed copy
+     * @param maxMembers the new value
+     * @return the modified copy
      */
     public MembershipSettings withMaxMembers(int maxMembers) {
         return new MembershipSettings(

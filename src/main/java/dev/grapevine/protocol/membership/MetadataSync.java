@@ -16,22 +16,25 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Labels follow their digests: gossip says which labels a member has, and whoever lacks them asks the member itself or
- * whoever told, again and again with growing waits, until what comes has the hash that was told. Bounded: one wish a
- * member, so many requests under way in all and at one peer, so many answers a peer and gossip interval.
+ * Fetches member metadata. Gossip carries only a digest of it. A node that lacks the metadata requests it from the
+ * member itself or from the peer that sent the rumor, and retries with backoff until a response matches the digest.
+ * Bounded: one fetch per member, limits on in-flight requests in total and per peer, and a limit on responses per peer
+ * and gossip interval.
  */
 final class MetadataSync {
 
-    /** Most requests under way; other wishes wait until one is answered or overdue. */
+    /** The maximum number of in-flight requests. Other fetches wait until one is answered or times out. */
     static final int MAX_IN_FLIGHT = 64;
 
-    /** Most requests under way at one peer. */
+    /** The maximum number of in-flight requests per peer. */
     static final int MAX_AT_PEER = 16;
 
-    /** Most answers to one peer in a gossip interval; what it asks for beyond them is counted, and it asks again. */
+    /**
+     * The maximum number of responses per peer and gossip interval. Excess requests are rejected, and the peer retries.
+     */
     static final int MAX_SERVED = 64;
 
-    /** As many are asked in turn before the wait grows. */
+    /** The number of attempts before the backoff doubles. */
     private static final int TURNS = 3;
 
     private static final class Fetch {
@@ -41,10 +44,10 @@ final class MetadataSync {
         long nextTry;
         long overdueAt;
 
-        /** Who is being asked. */
+        /** The peer that has the in-flight request. */
         @Nullable Origin asked;
 
-        /** Who was asked last. */
+        /** The peer that was asked last. */
         @Nullable Origin before;
 
         Fetch(MetadataDigest digest, Origin source, long now) {
@@ -65,7 +68,7 @@ final class MetadataSync {
     private final RandomGenerator random;
     private final TreeMap<Origin, Fetch> fetches = new TreeMap<>();
 
-    /** What linked peers said in their handshakes, until the first claim about them shows whether it still holds. */
+    /** Metadata from the handshakes of linked peers, kept until the first claim shows whether it is still current. */
     private final TreeMap<Origin, Map<String, String>> introduced = new TreeMap<>();
 
     private final TreeMap<Origin, Integer> inFlightByPeer = new TreeMap<>();
@@ -86,7 +89,7 @@ final class MetadataSync {
         this.random = random;
     }
 
-    /** A claim about a member was heard from a peer: its labels are asked for if they are not the ones held. */
+    /** Handles a claim about a member, and fetches its metadata if the stored copy does not match the digest. */
     void heard(Origin subject, Origin from, Step step) {
         take(subject, Map.of(), step);
         Map<String, String> said = introduced.remove(subject);
@@ -111,13 +114,13 @@ final class MetadataSync {
         }
     }
 
-    /** A link is open whose peer said in the handshake which labels it has. */
+    /** Records the metadata from the handshake of a new link. */
     void linkUp(Origin peer, Map<String, String> metadata, Step step) {
         introduced.put(peer, metadata);
         take(peer, metadata, step);
     }
 
-    /** Labels that may be those waited for; others are dropped. */
+    /** Applies the metadata if it matches the pending digest, and ignores it otherwise. */
     private void take(Origin subject, Map<String, String> metadata, Step step) {
         MemberRecord record = table.get(subject);
         if (record != null && record.isPresent() && !record.hasMetadata() && record.metadata.matches(metadata)) {
@@ -141,7 +144,7 @@ final class MetadataSync {
         }
     }
 
-    /** The claim in the answer has been heard already. */
+    /** Handles a response, whose claim has already been applied. */
     void onAnswer(Origin from, MembershipFrame.Metadata answer, Step step) {
         if (!answer.claim().metadata().matches(answer.metadata())) {
             step.reject(RejectReason.INVALID_METADATA, from, "labels that are not those of " + answer.claim());
@@ -165,7 +168,7 @@ final class MetadataSync {
         }
     }
 
-    /** Whether no labels are waited for, and none were given since peers were last served anew. */
+    /** Returns whether no fetch is pending and no response was sent since the last quota reset. */
     boolean isIdle() {
         return fetches.isEmpty() && servedTo.isEmpty();
     }
@@ -180,7 +183,7 @@ final class MetadataSync {
         view.announceWaiting(step);
     }
 
-    /** In turn as long as requests may be under way. */
+    /** Sends the due requests in order, up to the in-flight limit. */
     private void askDue(Step step) {
         for (Map.Entry<Origin, Fetch> entry : fetches.entrySet()) {
             Fetch fetch = entry.getValue();
@@ -190,7 +193,7 @@ final class MetadataSync {
         }
     }
 
-    /** Wishes for members that are gone, and requests whose answer is overdue, do not keep others waiting. */
+    /** Frees the capacity held by timed-out requests and by fetches for members that are gone. */
     private void releaseOverdue(long now) {
         for (Iterator<Map.Entry<Origin, Fetch>> all = fetches.entrySet().iterator(); all.hasNext(); ) {
             Map.Entry<Origin, Fetch> entry = all.next();
@@ -204,7 +207,7 @@ final class MetadataSync {
         }
     }
 
-    /** False if as many requests as may be are under way. */
+    /** Sends a request if a peer is available. Returns false if the in-flight limit is reached. */
     private boolean ask(Origin subject, Fetch fetch, Step step) {
         if (inFlight >= MAX_IN_FLIGHT) {
             return false;
@@ -225,8 +228,8 @@ final class MetadataSync {
     }
 
     /**
-     * In turns: the member itself, whoever told last, anybody. Who has no room or is not linked gives way to the next, and
-     * so does whoever was asked last, as long as there is another.
+     * Rotates between the member itself, the latest source of the rumor and a random peer. Skips peers that are not
+     * linked or are at their limit, and avoids the peer that was asked last if there is another.
      */
     private @Nullable Origin selectPeer(Origin subject, Fetch fetch) {
         List<Origin> turns = new ArrayList<>(List.of(subject, fetch.source));
@@ -243,7 +246,7 @@ final class MetadataSync {
                 .orElse(null);
     }
 
-    /** Doubled each time that all had their turn, up to the interval of table syncs, and jittered by half. */
+    /** Returns a delay that doubles per round up to the sync interval, with up to 50% jitter. */
     private long backoff(int rounds) {
         long longest = settings.syncInterval().toNanos();
         long wait = Math.min(longest, settings.probeTimeout().toNanos() << Math.min(rounds, 20));

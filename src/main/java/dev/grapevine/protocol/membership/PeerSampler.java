@@ -9,20 +9,21 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Random members out of those that can be spoken to: whom news, tables and requests for help go to. Who is to be spoken
- * to once a round is {@link ProbeRing}'s.
+ * Samples random linked members as targets for gossip, table comparisons and indirect probes. {@link ProbeRing} selects
+ * the targets of regular probes.
  *
- * <p>Without zones every draw is uniform. With them, a candidate of the own zone is {@value #OWN_ZONE_WEIGHT} times as
- * likely as another, so that most traffic stays where it is cheap; but a draw of two or more takes at least one from
- * another zone if there is any, so that news crosses zones at once. Whose zone is unknown counts as being in another.
+ * <p>Without zones the sampling is uniform. With zones, a candidate in the local zone is {@value #OWN_ZONE_WEIGHT}
+ * times as likely as any other, so most traffic stays where it is cheap. A sample of two or more includes at least one
+ * candidate from another zone if there is one, so rumors cross zones without delay. An unknown zone counts as another
+ * zone.
  *
- * <p>The candidates stand sorted by zone and origin, so that a zone is a range, a draw copies nobody, and what is drawn
- * depends on who is there and on chance, not on who came first. To come or go takes two binary searches and moves what
- * stands behind.
+ * <p>Candidates are sorted by zone and origin. A zone is therefore a range, sampling copies nothing, and the result
+ * depends only on the set of candidates and the random source, not on insertion order. Adding or removing a candidate
+ * takes two binary searches and shifts the following entries.
  */
 final class PeerSampler {
 
-    /** How many times as likely a candidate of the own zone is as any other. */
+    /** The weight of a candidate in the local zone, relative to any other. */
     static final int OWN_ZONE_WEIGHT = 8;
 
     private static final Comparator<Candidate> ORDER =
@@ -35,7 +36,7 @@ final class PeerSampler {
     private final List<Candidate> sorted = new ArrayList<>();
     private final TreeMap<Origin, String> zones = new TreeMap<>();
 
-    /** Nobody yet; an empty zone means that this member has none. */
+    /** Creates an empty sampler. An empty zone means that this node has none. */
     PeerSampler(String ownZone, RandomGenerator random) {
         this.ownZone = ownZone;
         this.random = random;
@@ -60,7 +61,7 @@ final class PeerSampler {
         return sorted.isEmpty();
     }
 
-    /** Up to so many distinct candidates in random order, without one. */
+    /** Returns up to {@code count} distinct candidates other than {@code except}, in random order. */
     List<Origin> draw(int count, @Nullable Origin except) {
         Draw draw = new Draw(except);
         Range all = new Range(0, sorted.size());
@@ -83,11 +84,10 @@ final class PeerSampler {
     }
 
     /**
-     * Up to so many candidates that are to find out whether a target lives which this member does not reach. With zones
-     * they are taken in turn from a third zone, from the target's and from the own one. So a fault between two zones, or
-     * inside one, does not speak against the target as long as any way around it is left: whoever is in a third zone has
-     * a way of its own to it, whoever is in the target's needs only that zone to work, and one of the own zone tells a
-     * fault of this member from one of its zone.
+     * Returns up to {@code count} relays for an indirect probe. With zones they are taken in turn from a third zone,
+     * the target's zone and the local zone, so a fault within or between zones does not incriminate the target while
+     * any path remains. A relay in a third zone has an independent path, one in the target's zone needs only that zone
+     * to work, and a local one distinguishes a fault of this node from a fault of its zone.
      */
     List<Origin> drawRelays(int count, Origin target, String targetZone) {
         if (ownZone.isEmpty()) {
@@ -125,7 +125,7 @@ final class PeerSampler {
         return new Range(firstNotBefore(zone, false), firstNotBefore(zone, true));
     }
 
-    /** Where the first candidate of a zone stands or would stand, or the first one behind that zone. */
+    /** Returns the index at which the zone starts or, if {@code behind} is set, the index after its end. */
     private int firstNotBefore(String zone, boolean behind) {
         int low = 0;
         int high = sorted.size();
@@ -155,15 +155,15 @@ final class PeerSampler {
         return low;
     }
 
-    /** Places from one, inclusive, to another, exclusive. */
+    /** A half-open range of indexes. */
     private record Range(int from, int to) {}
 
-    /** One draw: places that were taken are stepped over, by which nobody has to be moved or copied. */
+    /** One sample without replacement. It skips the indexes already taken instead of moving or copying entries. */
     private final class Draw {
 
         final List<Origin> taken = new ArrayList<>();
 
-        /** Places that cannot be taken any more, ascending. */
+        /** The indexes that are excluded or already taken, ascending. */
         private final List<Integer> closed = new ArrayList<>();
 
         Draw(@Nullable Origin except) {
@@ -184,7 +184,7 @@ final class PeerSampler {
             return free;
         }
 
-        /** Takes any free place of some ranges, each as likely; there has to be one. */
+        /** Takes a uniformly random free index from the ranges, which must contain one. */
         void take(List<Range> ranges) {
             int rank = random.nextInt(free(ranges));
             for (Range range : ranges) {

@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** The members of a roster that are in the view, as an unmodifiable map in the order of the origins. */
+/** An unmodifiable map view of the present members, in origin order. */
 final class PresentMembers extends AbstractMap<Origin, Member> {
 
     private final Roster roster;

@@ -10,13 +10,14 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Pings on behalf of others (SWIM, section 3.1), answered with a nack when the target has not answered at 80 % of the
- * time-out (Lifeguard, section IV-A). Without a link to the target one is asked for, and the ping goes out when it is
- * there in time. Bounded: beyond the bound, or if the target is no member, the nack comes at once.
+ * Pings a target on behalf of another member (SWIM's indirect probe, section 3.1), and sends a nack if the target has
+ * not answered after 80% of the probe timeout (Lifeguard, section IV-A). If there is no link to the target, it requests
+ * one and pings if the link opens in time. Beyond {@link #MAX}, or if the target is not a member, it sends the nack
+ * immediately.
  */
 final class ProbeRelay {
 
-    /** Most pings for others under way at a time. */
+    /** The maximum number of relayed pings in flight. */
     static final int MAX = 256;
 
     private static final class Relay {
@@ -68,7 +69,7 @@ final class ProbeRelay {
         }
     }
 
-    /** Pings that waited for this link can be sent, as far as they are still of use. */
+    /** Sends the unexpired pings that were waiting for this link. */
     void linkUp(Origin peer, Step step) {
         for (Map.Entry<Long, Relay> entry : inFlight.entrySet()) {
             if (entry.getValue().target.equals(peer) && !entry.getValue().pinged) {
@@ -83,7 +84,7 @@ final class ProbeRelay {
         sender.send(target, new MembershipFrame.Ping(sequence, target, sender.rumorsFor(target)), step);
     }
 
-    /** Whether the ack was for one of these pings. */
+    /** Forwards the ack to the requester. Returns false if it does not belong to a relayed ping. */
     boolean onAck(Origin from, MembershipFrame.Ack ack, Step step) {
         Relay relay = inFlight.get(ack.sequence());
         if (relay == null || !relay.target.equals(from)) {

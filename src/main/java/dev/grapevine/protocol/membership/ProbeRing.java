@@ -9,15 +9,15 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whom to probe next (SWIM, section 4.3): round robin over a shuffled list, shuffled again after each round, so that
- * every failure is found within 2n - 1 periods. A new member gets in at a random place.
+ * Selects the next probe target (SWIM, section 4.3): round robin over a list that is reshuffled after each round, so
+ * every failure is detected within 2n - 1 periods. A new member is inserted at a random position.
  */
 final class ProbeRing {
 
     private final RandomGenerator random;
     private final List<Origin> ring = new ArrayList<>();
 
-    /** Still in the list and skipped: to search for them one by one is slow when many go at once. */
+    /** Removed members that are still in the list and are skipped. Eager removal is slow when many go together. */
     private final TreeSet<Origin> gone = new TreeSet<>();
 
     private int next;
@@ -28,7 +28,7 @@ final class ProbeRing {
 
     void add(Origin member) {
         if (gone.remove(member)) {
-            return; // its place is still there
+            return; // it is still in the list
         }
         int index = random.nextInt(ring.size() + 1);
         ring.add(index, member);
@@ -37,15 +37,15 @@ final class ProbeRing {
         }
     }
 
-    /** Takes out a member that was added. */
+    /** Removes a member that was added. */
     void remove(Origin member) {
         gone.add(member);
         if (2 * gone.size() > ring.size()) {
-            sweep(); // a ring may be kept up for long without anybody being drawn from it
+            sweep(); // a ring may be updated for a long time without next() being called
         }
     }
 
-    /** Places in the list, those of members that are gone included. */
+    /** Returns the length of the list, including removed members. */
     int places() {
         return ring.size();
     }

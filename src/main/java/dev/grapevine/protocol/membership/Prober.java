@@ -14,9 +14,10 @@ import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 
 /**
- * SWIM's failure detector (section 3.1): each period one member is pinged; who does not answer in time is pinged through
- * k others; who has not answered either way when the period ends has failed the probe. Lifeguard's nacks (section IV-A)
- * tell a silent target from a deaf prober. At most one probe of a member is under way at a time.
+ * SWIM's failure detector (section 3.1). Each period it pings one member. If no ack arrives in time, it pings the
+ * member indirectly through k others, and the probe fails if neither path has answered by the end of the period.
+ * Lifeguard's nacks (section IV-A) distinguish a silent target from a prober that cannot receive. At most one probe per
+ * member is in flight.
  */
 final class Prober {
 
@@ -46,13 +47,13 @@ final class Prober {
     private final LocalPauseDetector pauseDetector;
     private final ProbeRing ring;
 
-    /** Whom this member is linked to: whom it watches while there are too many for a full mesh. */
+    /** The linked peers, which are the only regular probe targets in partial-view mode. */
     private final ProbeRing neighbours;
 
     private final TreeSet<Origin> linked = new TreeSet<>();
     private boolean onlyNeighbours;
 
-    /** By sequence, which is the order in which they began. */
+    /** Keyed by sequence number, and so in start order. */
     private final TreeMap<Long, Probe> inFlight = new TreeMap<>();
 
     private final TreeMap<Origin, Long> sequenceOf = new TreeMap<>();
@@ -112,7 +113,7 @@ final class Prober {
         }
     }
 
-    /** The last link is lost: no answer is late that could still come, so no probe takes longer than a healthy member's. */
+    /** Caps in-flight probes at one unscaled interval after the last link is lost, since no late answer can arrive. */
     void alone(long now) {
         long atMost = now + settings.probeInterval().toNanos();
         for (Probe probe : inFlight.values()) {
@@ -131,8 +132,9 @@ final class Prober {
     }
 
     /**
-     * Probes a member out of turn after a little random wait, so that not everybody who heard the same does it at once. False
-     * if a probe of it is under way, whose ping may have gone before what is held against the member was known.
+     * Schedules an extra probe after a short random delay, so nodes that received the same rumor do not all probe
+     * together. Returns false if a probe is already in flight, whose ping may have been sent before the accusation was
+     * known.
      */
     boolean probeSoon(Origin member, long now) {
         if (!started || sequenceOf.containsKey(member)) {
@@ -144,7 +146,7 @@ final class Prober {
         return true;
     }
 
-    /** Probes a member whose link was lost: it cannot answer directly, so others are asked at once. */
+    /** Probes a member whose link was lost. It cannot answer directly, so the indirect probe starts immediately. */
     void linkLost(Origin member, Step step) {
         Long sequence = sequenceOf.get(member);
         Probe probe = sequence == null ? null : inFlight.get(sequence);
@@ -156,9 +158,9 @@ final class Prober {
     }
 
     /**
-     * How long until a probe is to begin or to go on, as things stand; not positive if one is due. While one is under way a tick is due a
-     * quarter of a probe interval after the last, and at once while others are asked to help, since a pause of this member's own has
-     * to show before the probe fails.
+     * Returns the nanoseconds until a probe must start or advance; zero or less if one is due. A local pause must be
+     * detected before a probe fails, so a tick is due every quarter of a probe interval while a probe is in flight, and
+     * immediately during an indirect probe.
      */
     long untilDue(long now) {
         if (!started) {
@@ -177,7 +179,7 @@ final class Prober {
         return wait;
     }
 
-    /** Begins and continues probes; whoever failed one now. */
+    /** Starts and advances probes. Returns the members that have just failed one. */
     List<Origin> tick(Step step) {
         if (!started) {
             return List.of();
@@ -221,7 +223,7 @@ final class Prober {
         health.better();
         if (from.equals(probe.target)) {
             step.note(ProtocolEvent.PROBE_ACKED);
-            if (!probe.isShifted) { // else nobody knows how much of the time was this member's pause
+            if (!probe.isShifted) { // otherwise the time includes an unknown share of a local pause
                 step.emit(new Effect.RoundTrip(from, step.now() - probe.started));
             }
         } else {
@@ -237,22 +239,22 @@ final class Prober {
     }
 
     /**
-     * This member stood still, or heard nobody, for so long: nobody could answer it meanwhile. Each probe has one
-     * time-out more at least, in which what waits in the inbox is read.
+     * Extends the in-flight probes by the length of a local pause. Each gets at least one more probe timeout, in which
+     * queued frames are processed.
      */
     void shift(long gap, long now) {
         long atLeast = now + settings.probeTimeout().toNanos();
         for (Probe probe : inFlight.values()) {
             probe.isShifted = true;
-            probe.started = Math.min(probe.started + gap, now); // it may have begun in the pause
+            probe.started = Math.min(probe.started + gap, now); // it may have started during the pause
             probe.directUntil = Math.max(probe.directUntil + gap, atLeast);
             probe.failsAt = Math.max(probe.failsAt + gap, atLeast);
         }
     }
 
     /**
-     * Whether a probe that failed says nothing about its target, since none of those who were asked to help answered
-     * either, nor was anybody else heard. A link that is lost is evidence all the same.
+     * Returns whether a failed probe is no evidence against its target, because neither the relays nor any other peer
+     * sent anything. A lost link always counts as evidence.
      */
     private boolean isInconclusive(Probe probe) {
         return refinements.contains(Refinement.OWN_PAUSE)
@@ -262,8 +264,8 @@ final class Prober {
     }
 
     /**
-     * Whether others have agreed that a member is dead: then its silence towards this one needs no relays to be believed, and is
-     * no sign of this member's own condition.
+     * Returns whether other members have agreed that the target is dead. Its silence then needs no confirmation by
+     * relays, and does not affect the local health score.
      */
     private boolean isVerdictOfOthers(Origin target) {
         MemberRecord record = table.peek(target);
@@ -284,7 +286,7 @@ final class Prober {
         if (step.now() - nextPeriod < 0) {
             return;
         }
-        // Periods keep their rhythm however late a tick comes, but missed ones are not made up for.
+        // A late tick does not shift the schedule, but missed periods are skipped.
         long period = health.scale(settings.probeInterval().toNanos());
         nextPeriod = step.now() - nextPeriod < period ? nextPeriod + period : step.now() + period;
         Origin target = onlyNeighbours && !linked.isEmpty() ? neighbours.next() : ring.next();

@@ -4,36 +4,36 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * What is added to plain SWIM, each by itself. A node has them all; only an experiment that measures what one of them is
- * worth leaves any out.
+ * The individual extensions to plain SWIM. A node always enables all of them; only experiments that measure their
+ * effect disable any.
  */
 enum Refinement {
 
-    /** LHA-Probe with nacks: whoever gets few answers gives the others more time. (Lifeguard, section IV-A.) */
+    /** LHA-Probe with nacks: a node that receives few answers extends its timeouts (Lifeguard, section IV-A). */
     LOCAL_HEALTH,
 
-    /** Whatever is sent to a suspect tells it first that it is suspected. (Lifeguard, section IV-C.) */
+    /** Every frame to a suspect carries the suspicion as its first rumor (Lifeguard, section IV-C). */
     BUDDY,
 
     /**
-     * A member declares another dead only when a second one accuses it as well, or nobody is left who could; and where
-     * nothing is held against a linked member, hearsay is put to it before it is believed. Whoever hears of a suspicion
-     * may probe out of turn, so that confirmations do not take long.
+     * A member is declared dead only if it has a second accuser, or no member is left to be one. A rumor against a
+     * directly reachable member is verified before it is accepted. A node that learns of a suspicion may send an extra
+     * probe, so confirmations arrive quickly.
      */
     AGREEMENT,
 
-    /** The time for which this member stood still, or heard nobody, does not count against anybody. */
+    /** Time in which this node was paused or received nothing does not count against other members. */
     OWN_PAUSE,
 
-    /** Refutations, deaths and refusals go to every linked member at once. */
+    /** Refutations, deaths and refusals are sent to the linked members immediately. */
     URGENCY;
 
-    /** All of them: how Grapevine watches. */
+    /** Returns all extensions, which is the production configuration. */
     static Set<Refinement> all() {
         return EnumSet.allOf(Refinement.class);
     }
 
-    /** None: SWIM with suspicions (Das, Gupta, Motivala, 2002). */
+    /** Returns no extensions: SWIM with suspicion (Das, Gupta, Motivala, 2002). */
     static Set<Refinement> none() {
         return EnumSet.noneOf(Refinement.class);
     }

@@ -6,23 +6,25 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is held of all origins, in their order, in one sorted array. In a large cluster nearly everybody is simply there,
- * alive in its first incarnation: such a member stands here as itself and costs one reference; only of the others there
- * is a {@link MemberRecord}. Looking up begins where an id drawn at random would stand (interpolation search, Perl, Itai
- * and Avni 1978: log log n looks, each of which may miss the cache) and goes on as a binary search, so that ids which somebody chose cost
- * no more than twice that. Adding moves what comes after, 40 KB at most in a table of 10,000, which is faster than keeping
- * a tree.
+ * The entries of the member table, in one array sorted by origin. In a large cluster nearly every member is alive in
+ * incarnation 0. Such a member is stored as its {@link Member} and costs one reference; only the others have a
+ * {@link MemberRecord}.
+ *
+ * <p>A lookup starts at the expected position of a random id (interpolation search; Perl, Itai and Avni, 1978: log log
+ * n accesses, each a possible cache miss) and continues as a binary search, so chosen ids cost at most twice as much as
+ * that. An insert shifts the following entries, at most 40 KB for 10,000 members, which is faster than maintaining a
+ * tree.
  */
 final class Roster {
 
     private static final int FIRST_CAPACITY = 16;
 
-    /** Each a {@link Member} that is alive in incarnation 0, or a {@link MemberRecord}. */
+    /** Each entry is a {@link Member} that is alive in incarnation 0, or a {@link MemberRecord}. */
     private Object[] entries = new Object[FIRST_CAPACITY];
 
     private int size;
 
-    /** Who was looked for last, and what came of it: a claim's subject is looked up several times in a step. */
+    /** Caches the last lookup, because a claim's subject is looked up several times per step. */
     private @Nullable Origin sought;
 
     private int found;
@@ -31,7 +33,7 @@ final class Roster {
         return size;
     }
 
-    /** Where an origin stands, or {@code -(place where it would stand) - 1}. */
+    /** Returns the index of the origin, or {@code -(insertion point) - 1}. */
     int find(Origin origin) {
         if (!origin.equals(sought)) {
             found = search(origin);
@@ -44,9 +46,8 @@ final class Roster {
         int low = 0;
         int high = size - 1;
         int guess = expected(origin);
-        // From the guess in strides that double (galloping, Bentley and Yao 1976): among ids drawn at random it is
-        // wrong by
-        // half the root of the size as a rule.
+        // Gallop from the guess in doubling strides (Bentley and Yao, 1976). For random ids the guess is typically off
+        // by half the square root of the size.
         int stride = 1 + (int) Math.sqrt(size) / 4;
         while (low <= high) {
             int order = origin(guess).compareTo(origin);
@@ -65,7 +66,7 @@ final class Roster {
         return -low - 1;
     }
 
-    /** Where an origin would stand if all ids were spread evenly; within the entries, or 0 when there are none. */
+    /** Returns the index that the origin would have if ids were evenly distributed, or 0 if there are no entries. */
     private int expected(Origin origin) {
         return (int) (((origin.id().high() >>> 32) * size) >>> 32);
     }
@@ -75,12 +76,12 @@ final class Roster {
         return entry instanceof MemberRecord record ? record.origin : ((Member) entry).origin();
     }
 
-    /** The record that stands at a place, or null where a member stands that has none. */
+    /** Returns the record at the index, or null if the entry is a plain member. */
     @Nullable MemberRecord recordAt(int index) {
         return entries[index] instanceof MemberRecord record ? record : null;
     }
 
-    /** The member at a place if it is in the view, with or without a record. */
+    /** Returns the member at the index if it is present, with or without a record. */
     @Nullable Member presentAt(int index) {
         Object entry = entries[index];
         if (entry instanceof MemberRecord record) {
@@ -89,13 +90,13 @@ final class Roster {
         return (Member) entry;
     }
 
-    /** A record of what stands at a place, which is not kept here if it was not before. */
+    /** Returns the record at the index, or a temporary one if the entry is a plain member. */
     MemberRecord copyAt(int index) {
         Object entry = entries[index];
         return entry instanceof MemberRecord record ? record : MemberRecord.of((Member) entry);
     }
 
-    /** The hash of a present member at a place. */
+    /** Returns the hash of the present member at the index. */
     long hashAt(int index) {
         Object entry = entries[index];
         return entry instanceof MemberRecord record ? record.hash : ViewHash.hashOf((Member) entry);
@@ -104,7 +105,7 @@ final class Roster {
     void insert(int index, MemberRecord record) {
         sought = null;
         if (size == entries.length) {
-            // By a quarter: a table of thousands should not keep half of its array empty.
+            // Grow by a quarter, so a table of thousands does not leave half of its array empty.
             entries = Arrays.copyOf(entries, size + Math.max(FIRST_CAPACITY, size / 4));
         }
         System.arraycopy(entries, index, entries, index + 1, size - index);
@@ -112,12 +113,12 @@ final class Roster {
         size++;
     }
 
-    /** Puts a record where a member without one stands. */
+    /** Replaces a plain member with its record. */
     void unfold(int index, MemberRecord record) {
         entries[index] = record;
     }
 
-    /** Puts a member without a record where its record stands, which must say no more than the member does. */
+    /** Replaces a record, which must hold no further state, with its plain member. */
     void fold(int index, Member member) {
         entries[index] = member;
     }

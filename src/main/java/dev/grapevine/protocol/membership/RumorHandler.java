@@ -8,8 +8,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is done about a claim that arrives, by its kind (SWIM, section 4.2). A claim that is merely late is dropped in
- * silence; one that no honest member can make is counted.
+ * Validates and applies incoming rumors (SWIM, section 4.2). A stale claim is dropped silently; a claim that a correct
+ * member never makes is reported as rejected.
  */
 final class RumorHandler {
 
@@ -66,12 +66,12 @@ final class RumorHandler {
 
     private void alive(MemberRumor.Alive claim, Origin from, Step step) {
         if (table.isKnown(claim)) {
-            return; // by far the most frequent case: heard before
+            return; // by far the most frequent case: a duplicate
         }
         Member member = claim.member();
         MemberRecord known = table.peek(member.origin());
         if (member.address().equals(self.member().address())) {
-            // Ours: an earlier life may have had it, nobody later can.
+            // An earlier epoch may have used this node's address, but a later one cannot.
             if (member.origin().epoch() > self.origin.epoch()) {
                 step.reject(RejectReason.INVALID_RUMOR, from, "claims this member's own address: " + claim);
             }
@@ -88,7 +88,7 @@ final class RumorHandler {
             return;
         }
         if (wasRefusing) {
-            sender.spreadUrgently(claim); // those who are refused wait for a moment only
+            sender.spreadUrgently(claim); // nodes whose connections were refused wait only briefly
         } else {
             sender.spread(claim);
         }
@@ -96,8 +96,8 @@ final class RumorHandler {
     }
 
     /**
-     * A claim may not change how a member describes itself that was met here, since that stays for its life; nor bring
-     * back one that said itself that it left; nor take the place of one whose link works.
+     * Returns whether to accept the claim. It must not change the description of a member that had a direct link, which
+     * is fixed for the epoch, revive a member that announced its own leave, or displace one whose link works.
      */
     private boolean isCredible(MemberRumor.Alive claim, @Nullable MemberRecord known, Origin from, Step step) {
         if (known != null && known.leftItself) {
@@ -111,9 +111,9 @@ final class RumorHandler {
     }
 
     /**
-     * Whether somebody would be over if this member were there, although the link to it works: if it is over, its link
-     * will break, or fail the probe that is made at once. Only a later life that comes itself is believed all the same.
-     * Nobody takes the place of this member while it runs.
+     * Returns whether admitting the member would displace one whose link works, and probes that one: if it has really
+     * ended, its link breaks or the probe fails. The exception is a later epoch of the same id that announces itself
+     * directly. The local member is never displaced.
      */
     boolean displacesLiveMember(Member member, Origin from, Step step) {
         if (member.address().equals(self.member().address())) {
@@ -138,12 +138,12 @@ final class RumorHandler {
     private void suspect(MemberRumor.Suspect claim, Origin from, Step step) {
         MemberRecord record = table.get(claim.subject());
         if (self.has(claim.accuser())) {
-            return; // an echo: what this member accuses it knows itself
+            return; // an echo of this node's own accusation
         }
         if (record == null) {
             step.reject(RejectReason.INVALID_RUMOR, from, "accuses a stranger: " + claim);
         } else if (!record.isPresent()) {
-            return; // late: it is out of the view already
+            return; // stale: it has already been removed from the view
         } else if (!table.isPresent(claim.accuser())) {
             step.reject(RejectReason.INVALID_RUMOR, from, "the accuser is not a member: " + claim);
         } else {
@@ -159,14 +159,14 @@ final class RumorHandler {
             if (record.isPresent()) {
                 suspicions.condemn(record, claim, step);
             } else {
-                // Dead already, but at a later incarnation than was known: it has to refute that one.
+                // Already dead, but at a higher incarnation than recorded. It has to refute that one.
                 record.incarnation = claim.incarnation();
                 record.declaredDeadBy = claim.accuser();
             }
         }
     }
 
-    /** That an unknown life is over matters only where no other life of its id is there; it never ends that one. */
+    /** Records that an unknown origin has ended, unless its id has a present or later epoch, which stays unaffected. */
     private void addTombstone(MemberRumor claim, Origin from, Step step) {
         Origin subject = claim.subject();
         if (view.supersederOf(subject, null) == null && table.presentOf(subject) == null) {
@@ -179,7 +179,7 @@ final class RumorHandler {
         if (record == null) {
             addTombstone(claim, from, step);
         } else if (from.equals(claim.subject())) {
-            // Who speaks for itself is believed whatever incarnation others have made of it.
+            // A member's own leave is accepted whatever incarnation others have claimed for it.
             boolean known = record.leftItself;
             record.leftItself = true;
             if (!known) {
@@ -194,14 +194,14 @@ final class RumorHandler {
         }
     }
 
-    /** It would have said so itself: so it is asked, and refutes, or its link ends. */
+    /** Sends a second-hand leave to its linked subject, which either refutes it or loses its link. */
     private void verifyLeave(MemberRecord record, MemberRumor.Left claim, Step step) {
         if (record.reportLeft(claim.incarnation())) {
             sender.sendRumors(record.origin, step);
         }
     }
 
-    /** A peer shows itself over a link that was just opened: what it says of itself is a claim too. */
+    /** Treats the handshake of a new link as the peer's claim about itself. */
     void meet(Member peer, Step step) {
         Origin origin = peer.origin();
         MemberRecord known = table.get(origin);
@@ -217,7 +217,7 @@ final class RumorHandler {
         }
     }
 
-    /** The link of a member is gone. If it is said to have left, that is what happened. */
+    /** Accepts a pending second-hand leave once the member's link is lost. */
     void linkDown(MemberRecord record, Step step) {
         if (record.isReportedLeft()) {
             depart(record, record.incarnation, step);

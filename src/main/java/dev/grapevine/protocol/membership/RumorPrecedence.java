@@ -4,11 +4,11 @@ import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.protocol.frame.MemberRumor;
 
 /**
- * Which claim overrides which: SWIM's order of preference (section 4.2) as total functions. {@code i} is the incarnation
- * that is held and {@code j} the one that the claim names.
+ * Decides which rumor overrides which: SWIM's order of preference (section 4.2) as total functions. {@code i} is the
+ * stored incarnation and {@code j} the claimed one.
  *
  * <table>
- * <caption>When a claim with incarnation j overrides what is held with incarnation i</caption>
+ * <caption>When a claim with incarnation j overrides a record with incarnation i</caption>
  * <tr><th>claim</th><th>ALIVE</th><th>SUSPECT</th><th>DEAD</th><th>LEFT</th></tr>
  * <tr><td>Alive</td><td>j &gt; i</td><td>j &gt; i</td><td>j &gt; i</td><td>j &gt; i</td></tr>
  * <tr><td>Suspect</td><td>j &ge; i</td><td>j &gt; i</td><td>never</td><td>never</td></tr>
@@ -16,26 +16,26 @@ import dev.grapevine.protocol.frame.MemberRumor;
  * <tr><td>Left</td><td>j &ge; i</td><td>j &ge; i</td><td>j &ge; i</td><td>never</td></tr>
  * </table>
  *
- * <p>It differs from the paper in one row: there a confirmed death overrides everything and is final. Here the dead may
- * refute with a higher incarnation, so that a partition heals; therefore a claim of death about an incarnation that has
- * been refuted already has no force. A claim that somebody left can be refuted in the same way, so that nobody can remove
- * a member by saying so in its name; who did leave never raises its incarnation again.
+ * <p>One row differs from the paper, where a confirmed death overrides everything and is final. Here a member that was
+ * declared dead can refute with a higher incarnation, so that partitions heal, and a {@code Dead} claim about an
+ * already refuted incarnation has no effect. A {@code Left} claim can be refuted in the same way, so a forged one
+ * cannot remove a member. A member that really left never raises its incarnation again.
  */
 final class RumorPrecedence {
 
-    /** Greatest incarnation that is believed. */
+    /** The highest valid incarnation. */
     static final long MAX_INCARNATION = 1L << 62;
 
     /**
-     * How far above the incarnation that is held a claim may reach, unless the subject itself makes it: as much as a
-     * member gets to that refutes five times a second for a month. So it takes 2^38 forged claims to drive a member to
-     * the end of its incarnations, where it could refute no more.
+     * The maximum distance between a claimed incarnation and the stored one, unless the subject itself sends the claim.
+     * It corresponds to five refutations per second for a month. An attacker needs 2^38 forged claims to exhaust a
+     * member's incarnations and so prevent it from refuting.
      */
     static final long MAX_LEAP = 1L << 24;
 
     private RumorPrecedence() {}
 
-    /** Whether the claim changes a member that is held with this status and incarnation. */
+    /** Returns whether the claim changes a record with the given status and incarnation. */
     static boolean overrides(MemberRumor claim, MemberStatus held, long i) {
         long j = claim.incarnation();
         if (claim instanceof MemberRumor.Alive) {
@@ -53,12 +53,12 @@ final class RumorPrecedence {
         return held == MemberStatus.ALIVE ? j >= i : held == MemberStatus.SUSPECT && j > i;
     }
 
-    /** Of two claims about the same member the one that overrides the other; the first if neither does. */
+    /** Returns whichever of two claims about one member overrides the other, or the first if neither does. */
     static MemberRumor stronger(MemberRumor one, MemberRumor other) {
         return overrides(other, status(one), one.incarnation()) ? other : one;
     }
 
-    /** The status that a claim gives its subject. */
+    /** Returns the status that the claim assigns to its subject. */
     static MemberStatus status(MemberRumor claim) {
         if (claim instanceof MemberRumor.Alive) {
             return MemberStatus.ALIVE;
@@ -69,12 +69,12 @@ final class RumorPrecedence {
         return claim instanceof MemberRumor.Dead ? MemberStatus.DEAD : MemberStatus.LEFT;
     }
 
-    /** Whether the claim is further ahead of the incarnation that is held than any honest one can be. */
+    /** Returns whether the claim is more than {@link #MAX_LEAP} ahead of the stored incarnation. */
     static boolean isLeap(MemberRumor claim, long i) {
         return claim.incarnation() - i > MAX_LEAP;
     }
 
-    /** Whether no honest member can make this claim. */
+    /** Returns whether the claim is one that a correct member never makes. */
     static boolean isInvalid(MemberRumor claim) {
         boolean outOfRange = claim.incarnation() < 0
                 || claim.incarnation() > MAX_INCARNATION

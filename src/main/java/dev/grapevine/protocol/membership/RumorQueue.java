@@ -9,13 +9,13 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * News that still travels from this member (SWIM, section 4.1): each rumor a limited number of times, those sent least
- * first and among these the latest first. A rumor about a member displaces what it overrides. Bounded: at the bound the
- * rumor that was sent most gives way; the comparison of tables repairs what it would have told.
+ * A bounded queue of the rumors that this node still has to gossip (SWIM, section 4.1). Each is transmitted a limited
+ * number of times: the least transmitted first, and among those the newest first. A rumor replaces the queued rumors
+ * that it overrides. On overflow the most transmitted rumor is evicted, and {@link TableSync} repairs the loss.
  *
- * <p>Rumors that were sent equally often are chained, so that a burst of thousands costs no sorting, and so are those
- * whose subjects share a slot of a hash table: 40 bytes a rumor, since in a cluster that starts everybody has news of
- * everybody.
+ * <p>Rumors with the same transmission count form a linked list, so a burst of thousands needs no sorting. The same
+ * nodes form the chains of a hash table by subject. That keeps a rumor at 40 bytes, which matters at cluster startup,
+ * when every node has a rumor about every member.
  */
 final class RumorQueue {
 
@@ -29,7 +29,7 @@ final class RumorQueue {
 
         @Nullable Waiting after;
 
-        /** The next in the same slot. */
+        /** The next entry in the same hash slot. */
         @Nullable Waiting beside;
 
         Waiting(MemberRumor rumor, int sent) {
@@ -40,10 +40,10 @@ final class RumorQueue {
 
     private final int capacity;
 
-    /** Of each number of times sent the first in the chain of those that were sent so often. */
+    /** The head of the list for each transmission count. */
     private final TreeMap<Integer, Waiting> bySent = new TreeMap<>();
 
-    /** By the hash of the subject; never iterated, so that the order of hashes shows nowhere. */
+    /** Indexed by the subject's hash. Never iterated, so hash order cannot affect behaviour. */
     private @Nullable Waiting[] slots = new @Nullable Waiting[FIRST_SLOTS];
 
     private int size;
@@ -64,7 +64,7 @@ final class RumorQueue {
         add(rumor, 0);
     }
 
-    /** Adds a rumor that has been sent so often already. */
+    /** Adds a rumor that has already been transmitted {@code sent} times. */
     void add(MemberRumor rumor, int sent) {
         int slot = slotOf(rumor.subject());
         for (Waiting old = slots[slot]; old != null; old = old.beside) {
@@ -83,7 +83,7 @@ final class RumorQueue {
         }
     }
 
-    /** Whether a rumor makes an older one about the same member superfluous. */
+    /** Returns whether a rumor makes an older one about the same member obsolete. */
     static boolean displaces(MemberRumor rumor, MemberRumor old) {
         return !(rumor instanceof MemberRumor.Suspect)
                 || rumor.incarnation() > old.incarnation()
@@ -95,11 +95,11 @@ final class RumorQueue {
     }
 
     /**
-     * Takes news for one frame. The first rumor always fits, so that none is too long to travel.
+     * Takes the rumors for one frame. The first always fits, so an oversized rumor is still sent.
      *
-     * @param mostTimes how often a rumor is sent in all
-     * @param mostRumors most rumors for the frame
-     * @param mostBytes most bytes for the frame
+     * @param maxTransmissions the total number of times that a rumor is sent
+     * @param maxRumors the maximum number of rumors in the frame
+     * @param maxBytes the maximum size of the rumors in the frame
      */
     List<MemberRumor> take(int maxTransmissions, int maxRumors, int maxBytes) {
         List<Waiting> taken = new ArrayList<>();
@@ -116,7 +116,7 @@ final class RumorQueue {
         return count(taken, maxTransmissions);
     }
 
-    /** Counts them as sent once more, the last one first, so that they keep their order. */
+    /** Increments the transmission counts, in reverse so that the rumors keep their order. */
     private List<MemberRumor> count(List<Waiting> taken, int maxTransmissions) {
         List<MemberRumor> rumors = new ArrayList<>(taken.size());
         taken.forEach(waiting -> rumors.add(waiting.rumor));
@@ -131,7 +131,7 @@ final class RumorQueue {
             }
         }
         if (size == 0 && slots.length > FIRST_SLOTS) {
-            slots = new @Nullable Waiting[FIRST_SLOTS]; // a start is over, and nothing like it will come again soon
+            slots = new @Nullable Waiting[FIRST_SLOTS]; // release the capacity that a startup burst needed
         }
         return rumors;
     }

@@ -8,7 +8,7 @@ import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Time;
 import org.jspecify.annotations.Nullable;
 
-/** One input's time, and where its effects go. */
+/** The context of one input: its time and the sink for its effects. */
 record Step(long now, Effects out) {
 
     static Step at(Time time, Effects out) {

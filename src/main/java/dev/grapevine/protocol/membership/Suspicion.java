@@ -7,15 +7,15 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Why a member is suspected, by whom, and for how long: Lifeguard's suspicion (section IV-B), in which each independent
- * accuser shortens the time that is left to refute.
+ * The accusers, evidence and timeout of one suspected member. Implements Lifeguard's suspicion (section IV-B), in which
+ * each independent accuser shortens the time left to refute.
  */
 final class Suspicion {
 
-    /** Independent confirmations that shorten a suspicion to its least time (Lifeguard's K). */
+    /** The number of independent confirmations that reduce the timeout to its minimum (Lifeguard's K). */
     static final int ENOUGH_CONFIRMATIONS = 3;
 
-    /** Most accusers remembered beside the observer itself; further ones change nothing. */
+    /** The maximum number of recorded accusers, apart from the local node. Further ones are ignored. */
     static final int MAX_ACCUSERS = 16;
 
     private final Map<Origin, Evidence> accusers = new LinkedHashMap<>();
@@ -31,7 +31,9 @@ final class Suspicion {
         nextTry = now;
     }
 
-    /** Adds an accuser, or better evidence of one; whether that is news. For the observer's own there is always room. */
+    /**
+     * Adds an accuser or upgrades its evidence, and returns whether anything changed. The local node is always added.
+     */
     boolean accuse(Origin accuser, Evidence evidence, boolean own, long now) {
         Evidence known = accusers.get(accuser);
         boolean noNews = known == Evidence.REFUSED || known == evidence;
@@ -58,7 +60,7 @@ final class Suspicion {
         return accusers.size();
     }
 
-    /** Whether the first refusal was heard of so long ago, so that whoever has a link could have objected. */
+    /** Returns whether the first refusal is at least this old, so a member with a link has had time to object. */
     boolean isRefusedFor(long nanos, long now) {
         return refusals() > 0 && now - refusedSince >= nanos;
     }
@@ -72,27 +74,27 @@ final class Suspicion {
         return Collections.unmodifiableMap(accusers);
     }
 
-    /** The address answered after all: what was refused is not evidence any more, the silence still is. */
+    /** Downgrades refusals to silence, because the address has accepted a connection after all. */
     void forgetRefusals() {
         accusers.replaceAll((accuser, evidence) -> Evidence.SILENCE);
     }
 
-    /** Whether the time to refute is over, in a cluster of n present members. */
+    /** Returns whether the timeout has expired in a cluster of {@code n} present members. */
     boolean isOver(long now, int n, MembershipSettings settings) {
         return now - notBefore >= 0 && now - since >= timeout(settings, n, accusers.size() - 1);
     }
 
-    /** Whether it began so long ago. */
+    /** Returns whether the suspicion is at least this old. */
     boolean hasLasted(long nanos, long now) {
         return now - since >= nanos;
     }
 
-    /** Whether what it waits for beside confirmations has passed. */
+    /** Returns whether the earliest time for a verdict has passed, regardless of confirmations. */
     boolean mayEnd(long now) {
         return now - notBefore >= 0;
     }
 
-    /** Nobody confirmed in time: whether it is time for the next probe of its subject. */
+    /** Returns whether an expired but unconfirmed suspicion is due for another probe, and if so schedules the next. */
     boolean isProbeDue(long now, long interval) {
         if (now - nextTry < 0) {
             return false;
@@ -101,19 +103,19 @@ final class Suspicion {
         return true;
     }
 
-    /** No verdict before so much time has passed. */
+    /** Postpones any verdict until {@code nanos} from now. */
     void extend(long now, long nanos) {
         notBefore = now + nanos;
     }
 
-    /** The observer itself stood still for so long: that time does not count, and there is no verdict before this. */
+    /** Discounts a local pause of length {@code gap}, and postpones any verdict until at least {@code earliest}. */
     void shift(long gap, long earliest) {
         since += gap;
         notBefore = Math.max(notBefore + gap, earliest);
         refusedSince += gap;
     }
 
-    /** Lifeguard's Min: alpha x log10(n) x interval, where a cluster of less than a hundred counts as one of a hundred. */
+    /** Returns Lifeguard's Min: alpha x log10(n) x interval, with n at least 100. */
     static long minTimeout(MembershipSettings settings, int n) {
         double scale = Math.max(2, StrictMath.log10(n));
         return (long) (settings.suspicionMultiplier()
@@ -122,8 +124,8 @@ final class Suspicion {
     }
 
     /**
-     * Max - (Max - Min) x log(C + 1) / log(K + 1), at least Min. K is no more than there are members who could confirm,
-     * so that in a cluster of two or three nobody waits for confirmations that cannot come.
+     * Returns Max - (Max - Min) x log(C + 1) / log(K + 1), and at least Min. K is capped at the number of members that
+     * could confirm, so a cluster of two or three does not wait for confirmations that cannot arrive.
      */
     static long timeout(MembershipSettings settings, int n, int confirmations) {
         long min = minTimeout(settings, n);

@@ -10,21 +10,24 @@ import java.util.Set;
 import java.util.random.RandomGenerator;
 
 /**
- * Who is suspected, and when a suspicion becomes a death: no observer alone removes a member while others live who could
- * have confirmed it.
+ * Tracks suspected members and decides when to declare them dead. A single observer never removes a member while other
+ * live members could confirm the suspicion. A member is declared dead on this evidence:
  *
  * <ul>
- *   <li>Silence: when Lifeguard's time-out is over and at least two accusers agree.
- *   <li>Refusal: when two accusers agree, since a process that is merely slow still accepts connections, and one probe
- *       time-out has passed in which the member could refute over the link of somebody else: a firewall refuses as well.
- *   <li>Where nobody else is left to confirm, the own accusation is enough after the same times.
- *   <li>Never while a link to the member works and its probes are answered: hearsay is then put to the member itself, which
- *       refutes it, or fails the probe and so confirms it. Where two accuse it already, silence for one probe time-out is
- *       enough, and the verdict travels on meanwhile. A healed partition therefore merges without anybody being removed on
- *       the word of the other side. Where there is no link to the member, the word of somebody who is or just was dead
- *       here is passed on until the member hears and refutes it; it takes force only after the least time of a suspicion.
- *       So it is beyond a full mesh with a death that is heard of no later than the accusations.
+ *   <li>Unanswered probes: Lifeguard's suspicion timeout has expired and at least two accusers agree.
+ *   <li>Refused connections: two accusers agree, since a process that is only slow still accepts connections. A
+ *       firewall also refuses, so the member first gets one probe timeout to refute over another member's link.
+ *   <li>If no other member is left to confirm, the local accusation suffices after the same timeouts.
  * </ul>
+ *
+ * <p>A member is never removed while its link works and it answers probes. A rumor of its death is passed to the
+ * member, which either refutes it or confirms it by failing the probe. If it already has two accusers, one probe
+ * timeout of silence suffices, and the verdict is gossiped meanwhile. A healed partition therefore merges without
+ * either side's verdicts removing live members on the other.
+ *
+ * <p>Without a link to the member, a verdict from an accuser that is, or recently was, dead locally is forwarded so
+ * that the member can refute it, and takes effect only after the minimum suspicion timeout. In partial-view mode the
+ * same applies to a verdict that arrives no later than the accusations.
  */
 final class SuspicionTracker {
 
@@ -56,7 +59,7 @@ final class SuspicionTracker {
         this.random = random;
     }
 
-    /** A probe of this member ended without any answer. */
+    /** Accuses a member that failed a local probe. */
     void unanswered(Origin target, Step step) {
         MemberRecord record = table.get(target);
         if (record == null || !record.isPresent()) {
@@ -65,7 +68,7 @@ final class SuspicionTracker {
         accuse(record, new MemberRumor.Suspect(target, record.incarnation, self, Evidence.SILENCE), step);
     }
 
-    /** Nothing listens at this address any more. */
+    /** Handles a refused connection, which suggests that no process listens at the address. */
     void refused(Address address, Step step) {
         MemberRecord record = table.presentAt(address);
         if (record == null || record.origin.equals(self) || sender.isLinked(record.origin)) {
@@ -84,8 +87,8 @@ final class SuspicionTracker {
     }
 
     /**
-     * Nothing answers at this address. Where only neighbours are probed in turn, this is how a member that has none, since
-     * nobody gets a link to it, is found out: whoever would choose it probes it.
+     * Handles a dial that got no answer. When only neighbours are probed, this detects a member that has none because
+     * it is unreachable: every node that tries to make it a neighbour probes it.
      */
     void unreachable(Address address, Step step) {
         MemberRecord record = prober.watchesNeighbours() ? table.presentAt(address) : null;
@@ -94,7 +97,7 @@ final class SuspicionTracker {
         }
     }
 
-    /** An accusation that may be heard, about a present member: of another accuser, or of this member. */
+    /** Records a valid accusation, local or remote, against a present member. */
     void accuse(MemberRecord record, MemberRumor.Suspect claim, Step step) {
         boolean own = claim.accuser().equals(self);
         if (RumorPrecedence.overrides(claim, record.status, record.incarnation)) {
@@ -119,7 +122,8 @@ final class SuspicionTracker {
         }
         boolean refused = claim.evidence() == Evidence.REFUSED;
         if (!own && (refused || suspicion.accuserCount() == 2) && isDirectlyReachable(record)) {
-            sender.sendAccusation(record.origin, step); // others may have no link over which it could refute
+            sender.sendAccusation(
+                    record.origin, step); // the other accusers may have no link over which it could refute
         } else if (!own && refused && record.isRefusing()) {
             accuseOfRefusal(record, step);
         }
@@ -131,8 +135,8 @@ final class SuspicionTracker {
     }
 
     /**
-     * Whether this member probes somebody whom it hears accused: all do in a small cluster; in a large one so many do by
-     * chance that the confirmations which are still wanted come at once, however large it is.
+     * Returns whether to probe a member that another node accuses. In a small cluster every node does. In a large one
+     * the probability is chosen so that the missing confirmations arrive promptly at any cluster size.
      */
     private boolean mayConfirm(Suspicion suspicion) {
         if (!refinements.contains(Refinement.AGREEMENT) || suspicion.isAccusedBy(self)) {
@@ -142,13 +146,13 @@ final class SuspicionTracker {
         return wanted > 0 && random.nextInt(table.presentCount()) < 2 * wanted;
     }
 
-    /** Somebody declared a present member dead: put to the test, doubted or believed. */
+    /** Handles a remote verdict that a present member is dead: verifies, defers or accepts it. */
     void condemn(MemberRecord record, MemberRumor.Dead claim, Step step) {
         boolean doubtful = hadNoTimeToRefute(record, step.now()) || isAcrossPartition(claim.accuser(), step.now());
         if (isDirectlyReachable(record)) {
             if (record.condemn(claim.incarnation(), claim.accuser())) {
                 if (!prober.probeSoon(record.origin, step.now())) {
-                    sender.sendRumors(record.origin, step); // else the ping says it
+                    sender.sendRumors(record.origin, step); // otherwise the ping carries the verdict
                 }
                 if (record.isAgreed() && record.markVerdictGossiped()) {
                     sender.spread(claim);
@@ -163,8 +167,8 @@ final class SuspicionTracker {
     }
 
     /**
-     * Whether nobody accused the member here until just now, so that it had no time to refute. Beyond a full mesh a split ends like
-     * this: few had a link to an accuser on the other side, so that it may not even have been missed.
+     * Returns whether the member was not accused here until just now. In partial-view mode this is how a partition
+     * ends: few nodes had a link to an accuser on the other side, so the partition may have gone unnoticed.
      */
     private boolean hadNoTimeToRefute(MemberRecord record, long now) {
         Suspicion suspicion = record.suspicion;
@@ -175,8 +179,8 @@ final class SuspicionTracker {
     }
 
     /**
-     * Whether the accuser is suspected or dead here, or was dead until just now: then it was a split that kept it from others, and whom it
-     * buried meanwhile may be well on this side.
+     * Returns whether the accuser is suspected or dead here, or was dead until recently. It was then partitioned away,
+     * and the members that it declared dead meanwhile may be alive on this side.
      */
     private boolean isAcrossPartition(Origin accuser, long now) {
         MemberRecord record = table.peek(accuser);
@@ -184,7 +188,7 @@ final class SuspicionTracker {
                 && (record.status != MemberStatus.ALIVE || record.hasReturnedSince(now - 2 * minTimeout()));
     }
 
-    /** Gives the member the least time of a suspicion to refute, and passes on what it has to hear. */
+    /** Gives the member the minimum suspicion timeout to refute, and gossips the verdict so that it learns of it. */
     private void doubt(MemberRecord record, MemberRumor.Dead claim, Step step) {
         if (!record.condemn(claim.incarnation(), claim.accuser()) && record.suspicion != null) {
             return;
@@ -204,7 +208,7 @@ final class SuspicionTracker {
         return Suspicion.minTimeout(settings, table.presentCount());
     }
 
-    /** The link to a member opened: its address answers. */
+    /** Discards the refusals recorded against a member whose link has opened. */
     void linkUp(MemberRecord record) {
         record.answers();
         if (record.suspicion != null) {
@@ -212,7 +216,7 @@ final class SuspicionTracker {
         }
     }
 
-    /** The link to a member was lost: what others accuse it of may be enough now. */
+    /** Re-evaluates a member whose link was lost, because the remote accusations may now suffice. */
     void linkDown(MemberRecord record, Step step) {
         judge(record, step);
     }
@@ -234,16 +238,14 @@ final class SuspicionTracker {
     private void judge(MemberRecord record, Step step) {
         Suspicion suspicion = record.suspicion;
         if (suspicion == null || !table.isPresent(self)) {
-            return; // also after leaving: who has left removes nobody
+            return; // a node that has left declares no member dead
         }
         MemberRumor.Dead verdict = record.verdict();
         if (verdict != null && !isDirectlyReachable(record) && suspicion.mayEnd(step.now())) {
             believe(record, verdict, step);
             return;
         }
-        int heard = isIsolated()
-                ? 2
-                : table.presentCount(); // as where there are but two: nobody waits for what cannot come
+        int heard = isIsolated() ? 2 : table.presentCount(); // an isolated node cannot receive confirmations
         boolean over = suspicion.isOver(step.now(), heard, settings);
         boolean silent = over && isAgreed(suspicion) && !isDirectlyReachable(record);
         if (silent || isRefused(suspicion, record, step.now())) {
@@ -272,7 +274,7 @@ final class SuspicionTracker {
                 : waited && suspicion.isRefusedTo(self) && noMemberCanConfirm();
     }
 
-    /** Whether everybody is refused, or refuses two itself: nobody has a link over which the member could speak. */
+    /** Returns whether every member either was refused or has itself refused two, so no link can carry a refutation. */
     private boolean noMemberCanObject(Suspicion suspicion) {
         return table.present().keySet().stream()
                 .allMatch(member -> suspicion.isRefusedTo(member) || refusesTwo(member));
@@ -287,7 +289,7 @@ final class SuspicionTracker {
         return suspicion.accuserCount() >= 2 || noMemberCanConfirm() || !refinements.contains(Refinement.AGREEMENT);
     }
 
-    /** Whether all links are gone and everybody is suspected: a confirmation could not even arrive. */
+    /** Returns whether all links are down and all other members are suspected, so no confirmation can arrive. */
     private boolean isIsolated() {
         return sender.peers().isEmpty() && noMemberCanConfirm();
     }
@@ -297,7 +299,7 @@ final class SuspicionTracker {
         return others <= 0;
     }
 
-    /** Whether the own link to a member works and no probe of it has failed: stronger than hearsay. */
+    /** Returns whether the link to the member is open and no local probe has failed. This outweighs any rumor. */
     boolean isDirectlyReachable(MemberRecord record) {
         boolean accused = record.suspicion != null && record.suspicion.isAccusedBy(self);
         return refinements.contains(Refinement.AGREEMENT)

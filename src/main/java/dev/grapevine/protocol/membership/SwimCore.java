@@ -18,14 +18,14 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who is there: SWIM (Das, Gupta, Motivala, "SWIM: Scalable Weakly-consistent Infection-style Process Group Membership
- * Protocol", DSN 2002) with Lifeguard (Dadgar, Phillips, Currey, "Lifeguard: Local Health Awareness for More Accurate
- * Failure Detection", 2018), over links that are opened by somebody else. A member is known dead within bounded time and
- * never on the word of one observer while others could have confirmed it; a member that was removed wrongly hears of it
- * and comes back by itself.
+ * Maintains cluster membership with SWIM (Das, Gupta, Motivala, "SWIM: Scalable Weakly-consistent Infection-style
+ * Process Group Membership Protocol", DSN 2002) and Lifeguard (Dadgar, Phillips, Currey, "Lifeguard: Local Health
+ * Awareness for More Accurate Failure Detection", 2018), over links that the overlay opens. A failure is detected in
+ * bounded time. A single observer never removes a member while others could confirm the suspicion, and a member that
+ * was removed wrongly learns of it and rejoins automatically.
  *
- * <p>A pure, single-threaded state machine. Each method is one step: it takes its time, and puts its effects in order.
- * Claims from outside never throw; those that no honest member can make are counted as {@link Effect.Rejected}.
+ * <p>This is a pure, single-threaded state machine. Each method is one step: it receives the current time and emits its
+ * effects in order. Remote input never causes an exception; invalid claims are reported as {@link Effect.Rejected}.
  */
 public final class SwimCore {
 
@@ -47,12 +47,12 @@ public final class SwimCore {
     private @Nullable LeaveAnnouncer leaving;
 
     /**
-     * A member that has not joined yet: it says nothing.
+     * Creates the core of a member that has not joined yet and sends nothing.
      *
-     * @param self this member
-     * @param settings how it watches
-     * @param random source of chance, used by this core only in its steps
-     * @param now the time
+     * @param self the local member
+     * @param settings the failure detection and gossip settings
+     * @param random the source of randomness, used only within steps
+     * @param now the current time
      */
     public SwimCore(Member self, MembershipSettings settings, RandomGenerator random, Time now) {
         this(self, settings, Refinement.all(), random, now);
@@ -80,10 +80,10 @@ public final class SwimCore {
     }
 
     /**
-     * This member becomes {@link MemberStatus#ALIVE} and begins to speak. Further calls do nothing.
+     * Makes the local member {@link MemberStatus#ALIVE} and starts probing and gossip. Further calls have no effect.
      *
-     * @param now the time
-     * @param out takes the effects
+     * @param now the current time
+     * @param out receives the effects
      */
     public void join(Time now, Effects out) {
         if (self.hasJoined()) {
@@ -111,12 +111,12 @@ public final class SwimCore {
     }
 
     /**
-     * Announces that this member goes; ends with {@link Effect.LeaveConfirmed} when all linked peers confirmed it, or
-     * after {@link MembershipSettings#leaveTimeout}. From then on pings are answered, and nobody is probed. Before
-     * joining it is confirmed at once; further calls do nothing.
+     * Announces a graceful leave. Emits {@link Effect.LeaveConfirmed} when all linked peers have acknowledged it, or
+     * after {@link MembershipSettings#leaveTimeout}. The node keeps answering pings but stops probing. Before the join,
+     * the leave is confirmed immediately. Further calls have no effect.
      *
-     * @param now the time
-     * @param out takes the effects
+     * @param now the current time
+     * @param out receives the effects
      */
     public void leave(Time now, Effects out) {
         if (leaving != null) {
@@ -133,41 +133,43 @@ public final class SwimCore {
     }
 
     /**
-     * This member has other labels from now on. Before joining it begins with them; after leaving nothing changes.
+     * Replaces the local member's metadata. Before the join this sets the initial metadata; after a leave it has no
+     * effect.
      *
-     * @param labels the labels, within the limits of {@link Member}
-     * @param now the time
-     * @param out takes the effects
+     * @param labels the metadata, within the limits of {@link Member}
+     * @param now the current time
+     * @param out receives the effects
      */
     public void updateMetadata(Map<String, String> labels, Time now, Effects out) {
         self.relabel(labels, Step.at(now, out));
     }
 
     /**
-     * The pace of gossip as it is set, for so many members as are present.
+     * Returns the configured gossip rate for the current cluster size.
      *
-     * @return the pace until another is given
+     * @return the rate that applies until {@link #pace} overrides it
      */
     public Pace setPace() {
         return sender.setPace();
     }
 
     /**
-     * Gossip goes at another pace from the next round on.
+     * Sets the gossip rate from the next round on.
      *
-     * @param changed fanout, interval and most bytes a frame; its budget is kept by putting rounds off, and what could not
-     *     wait counts too
+     * @param changed the fanout, interval and maximum frame size. Its bandwidth budget includes urgent rumors and is
+     *     enforced by delaying rounds
      */
     public void pace(Pace changed) {
         sender.pace(changed);
     }
 
     /**
-     * Time has passed. A gap of more than half a probe interval since the last tick, or since a tick was to come, at this or any
-     * other input, is this member's own pause: what it waits for is put off by as much before anybody is accused.
+     * Advances the timers. At this or any other input, a gap of more than half a probe interval since the last tick, or
+     * since the next tick was due, counts as a local pause. Probe and suspicion deadlines are extended by that gap
+     * before any member is accused.
      *
-     * @param now the time
-     * @param out takes the effects
+     * @param now the current time
+     * @param out receives the effects
      */
     public void tick(Time now, Effects out) {
         Step step = deadlines.begin(now, out);
@@ -195,12 +197,12 @@ public final class SwimCore {
     }
 
     /**
-     * How long the next tick may take to come, as things stand. While a suspicion, news or a transfer is under way, this
-     * member leaves or hears nobody, it is to come at once; else when a probe begins or goes on. What is done every now and
-     * then (tables compared, tombstones forgotten) needs no tick of its own.
+     * Returns the maximum delay until the next tick. A tick is due immediately while a suspicion, rumor, transfer or
+     * leave is in progress, or the node receives nothing. Otherwise it is due when a probe starts or advances. Periodic
+     * table comparisons and tombstone expiry need no tick of their own.
      *
-     * @param now the time
-     * @return nanoseconds, not positive for at once
+     * @param now the current time
+     * @return the delay in nanoseconds; zero or less means immediately
      */
     public long untilTick(Time now) {
         boolean atRest = (leaving == null || leaving.isOver())
@@ -215,32 +217,33 @@ public final class SwimCore {
     }
 
     /**
-     * The time that ticks are not to come in: that none does shows no pause of this member's own. Holds until the next call.
+     * Declares an idle period without ticks, so that it is not mistaken for a local pause. Applies until the next call.
      *
-     * @param now the time
-     * @param nanos for how long, nanoseconds; 0 if ticks come as they do while something is under way
+     * @param now the current time
+     * @param nanos the length of the period in nanoseconds, or 0 if ticks continue at the regular rate
      */
     public void resting(Time now, long nanos) {
         pauseDetector.resting(now.nanos(), now.nanos() + nanos);
     }
 
     /**
-     * Whom this member probes in turn: everybody, or in a cluster too large for a full mesh those who are linked. Since
-     * everybody is linked to about as many, each is watched by as many observers whatever the size, and each member has
-     * still one probe a period to bear (as in the monitoring overlay of Rapid: Suresh and others, "Stable and Consistent
-     * Membership at Scale with Rapid", USENIX ATC 2018, section 4.1). Who may declare whom dead stays the same.
+     * Sets whether regular probes target all members or, in partial-view mode, only linked ones. Every member has about
+     * the same number of links, so it has a constant number of observers at any cluster size and still receives one
+     * probe per period. This resembles the monitoring overlay of Rapid (Suresh et al., "Stable and Consistent
+     * Membership at Scale with Rapid", USENIX ATC 2018, section 4.1). The rules for declaring a member dead do not
+     * change.
      *
-     * @param only whether only linked members are probed in turn
+     * @param only whether regular probes target only linked members
      */
     public void watchNeighbours(boolean only) {
         prober.watchNeighbours(only);
     }
 
     /**
-     * Probes a member out of turn, within half a probe's time-out: its round trip is wanted.
+     * Schedules an extra probe within half a probe timeout, to measure the round-trip time.
      *
-     * @param member a member; nothing happens if it is not present
-     * @param now the time
+     * @param member the target; ignored if it is not present
+     * @param now the current time
      */
     public void probeSoon(Origin member, Time now) {
         if (table.isPresent(member)) {
@@ -249,24 +252,24 @@ public final class SwimCore {
     }
 
     /**
-     * Whether a peer that shows itself may have a link. Of two processes with one id the one that started later stays; of
-     * two that even started at the same time, the one with the lower address.
+     * Decides whether a connecting peer may have a link. Of two processes with the same id, the one with the later
+     * epoch wins. If the epochs are equal, the lower address wins.
      *
-     * @param peer as it describes itself
-     * @return null if it may, or why not
+     * @param peer the peer's description of itself
+     * @return the reason to refuse the peer, or null if it may have a link
      */
     public @Nullable DialFailure judge(Member peer) {
         return admission.judge(peer);
     }
 
     /**
-     * A link is open. Its peer is admitted, unless a tombstone stands against it: then it is told so and may refute; who
-     * left or was replaced by a later life stays out.
+     * Handles a new link and admits its peer. A peer that has a tombstone is notified and may refute it. A peer that
+     * left or was superseded by a later epoch is not admitted.
      *
-     * @param peer as it described itself in the handshake
-     * @param dialled whether this side opened the connection
-     * @param now the time
-     * @param out takes the effects
+     * @param peer the peer's description from the handshake
+     * @param dialled whether this node opened the connection
+     * @param now the current time
+     * @param out receives the effects
      */
     public void linkUp(Member peer, boolean dialled, Time now, Effects out) {
         Step step = deadlines.begin(now, out);
@@ -288,12 +291,12 @@ public final class SwimCore {
     }
 
     /**
-     * A link is gone. Unless this side closed it, its peer is probed at once through others.
+     * Handles a lost link. Unless this node closed it, an indirect probe of the peer starts immediately.
      *
-     * @param peer whose link
-     * @param cause why
-     * @param now the time
-     * @param out takes the effects
+     * @param peer the peer of the link
+     * @param cause the reason for the loss
+     * @param now the current time
+     * @param out receives the effects
      */
     public void linkDown(Origin peer, LinkLoss cause, Time now, Effects out) {
         Step step = deadlines.begin(now, out);
@@ -321,13 +324,13 @@ public final class SwimCore {
     }
 
     /**
-     * A dial gave no link. That an unlinked member's address refuses connections is strong evidence that it is dead, and
-     * is told to everybody at once. One that does not answer is probed, if only neighbours are probed otherwise.
+     * Handles a failed dial. A refused connection to an unlinked member is strong evidence that it is dead, and is
+     * gossiped immediately. If only neighbours are probed regularly, a member that does not answer gets an extra probe.
      *
-     * @param address what was dialled
-     * @param cause why it failed
-     * @param now the time
-     * @param out takes the effects
+     * @param address the dialled address
+     * @param cause the reason for the failure
+     * @param now the current time
+     * @param out receives the effects
      */
     public void dialFailed(Address address, DialFailure cause, Time now, Effects out) {
         if (!self.isPresent()) {
@@ -343,12 +346,12 @@ public final class SwimCore {
     }
 
     /**
-     * A frame arrived.
+     * Handles an inbound frame.
      *
-     * @param from whose link it came over
+     * @param from the peer that sent it
      * @param frame the frame
-     * @param now the time
-     * @param out takes the effects
+     * @param now the current time
+     * @param out receives the effects
      */
     public void receive(Origin from, MembershipFrame frame, Time now, Effects out) {
         Step step = deadlines.begin(now, out);
@@ -365,20 +368,20 @@ public final class SwimCore {
     }
 
     /**
-     * The members that are in the view: a live, unmodifiable view of it, which includes this member from
-     * {@link #join} to {@link #leave}.
+     * Returns a live, unmodifiable view of the present members. It includes the local member from {@link #join} until
+     * {@link #leave}.
      *
-     * @return members by origin, in the order of the origins
+     * @return the members by origin, in origin order
      */
     public Map<Origin, Member> present() {
         return table.present();
     }
 
     /**
-     * How an origin stands.
+     * Returns the status of an origin.
      *
-     * @param origin a life of a member
-     * @return its status, or null if it is not known
+     * @param origin a member's id and epoch
+     * @return the status, or null if the origin is unknown
      */
     public @Nullable MemberStatus status(Origin origin) {
         MemberRecord record = table.peek(origin);
@@ -386,18 +389,19 @@ public final class SwimCore {
     }
 
     /**
-     * Whether no member is suspected: who has a link takes what comes over it, but for the last few seconds.
+     * Returns whether no member is suspected. Every linked peer has then been processing its frames, except possibly in
+     * the last few seconds.
      *
-     * @return false as long as one is
+     * @return false while any member is suspected
      */
     public boolean isCalm() {
         return view.suspects().isEmpty();
     }
 
     /**
-     * Lifeguard's local health score.
+     * Returns Lifeguard's local health score.
      *
-     * @return 0 when this member is answered in time, up to 8
+     * @return 0 if probes are answered in time, up to 8
      */
     public int healthScore() {
         return self.healthScore();

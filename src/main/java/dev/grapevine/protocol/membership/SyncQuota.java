@@ -4,8 +4,9 @@ import dev.grapevine.membership.Origin;
 import java.util.TreeMap;
 
 /**
- * How many records each peer is given in answer to hashes: a few bytes can ask for the whole table. Whoever compares lacks
- * no more than that, and when both sides begin at once it is asked twice. Holds linked peers only.
+ * Limits the records sent to each linked peer in response to hashes, because a few bytes can request the whole table.
+ * The quota is twice the table: a peer lacks at most all of it, and asks twice if both sides start a comparison
+ * together.
  */
 final class SyncQuota {
 
@@ -16,7 +17,7 @@ final class SyncQuota {
 
     private final TreeMap<Origin, Account> accounts = new TreeMap<>();
 
-    /** Whether a peer may be given so many more, out of a table of this size; if so, they count. */
+    /** Returns whether the peer's quota covers these records, and deducts them if so. */
     boolean grant(Origin peer, int records, int tableSize, long now) {
         Account account = accounts.get(peer);
         if (account == null || now - account.until >= 0) {

@@ -11,14 +11,14 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Where this member's view differs from another's, found from hashes of both. Asks nothing and changes nothing. */
+/** Computes the difference between the local view and a peer's from their hashes. Has no side effects. */
 final class TableDelta {
 
     /**
-     * What two views differ in.
+     * The difference between two views.
      *
-     * @param lackedThere the members whose records the other does not hold as they are here
-     * @param lackedHere hashes of the records that are not held here as they are there
+     * @param lackedThere the members whose local record the peer lacks or holds in another version
+     * @param lackedHere the hashes of the peer's records that have no local match
      */
     record Difference(List<Origin> lackedThere, List<Long> lackedHere) {}
 
@@ -45,8 +45,8 @@ final class TableDelta {
     }
 
     /**
-     * The hashes of everybody in some buckets, cut into frames. Of a bucket beyond what a frame holds, which takes ids
-     * that were made for it, the rest is left out: then more is sent than needed, and nothing is missed.
+     * Returns the record hashes in the given buckets, split into frames. A bucket that exceeds one frame, which takes
+     * crafted ids, is truncated. The peer then sends more records than necessary, but none is missed.
      */
     List<List<Part>> hashes(BitSet buckets) {
         List<List<Part>> frames = new ArrayList<>();
@@ -67,7 +67,7 @@ final class TableDelta {
         return frames;
     }
 
-    /** Neighbouring buckets are one part as long as it fits a frame. */
+    /** Merges adjacent buckets into one part as long as it fits a frame. */
     private List<Part> parts(BitSet buckets) {
         List<List<Long>> hashes = hashesByBucket();
         List<Part> parts = new ArrayList<>();
@@ -113,7 +113,7 @@ final class TableDelta {
         return new Difference(lackedThere, List.copyOf(unknown));
     }
 
-    /** The records that have these hashes, as claims. */
+    /** Returns the records with the given hashes, as claims. */
     List<MemberRumor> withHashes(Collection<Long> hashes) {
         Set<Long> wanted = new LinkedHashSet<>(hashes);
         List<Origin> found = new ArrayList<>();

@@ -21,23 +21,24 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Comparison of whole tables: over each new link, and now and then with a random peer, so that what gossip lost is found
- * again. By digest and delta: first the size and one hash of the view, which ends it if they are equal; then hashes of
- * parts of it, if it is large; then those of the members in the parts that differ; then the records that one side lacks.
- * Whoever gets a record answers with what it knows better; since each answer strictly overrides what it answers, the
- * exchange ends.
+ * Anti-entropy for the member table. Compares it over each new link and periodically with a random peer, to repair what
+ * gossip missed. The exchange narrows down in steps: the size and root hash of the view, which end it if they match;
+ * the bucket hashes, if the view is large; the record hashes in the differing buckets; and finally the missing records.
+ * The receiver of a record replies with any newer version. Each reply strictly overrides what it answers, so the
+ * exchange terminates.
  *
- * <p>Tombstones are not compared. They answer those who still hold the dead for alive, and a newcomer is told the latest.
+ * <p>Tombstones are not compared. They are sent in reply to a claim that a dead member is alive, and a new member
+ * receives the latest ones.
  */
 final class TableSync {
 
-    /** Most tombstones sent to a newcomer, the latest ones. */
+    /** The maximum number of tombstones sent to a new member, newest first. */
     static final int MAX_TOMBSTONES = 128;
 
-    /** For how many gossip intervals nobody has come or gone when tables are compared out of turn. */
+    /** The number of gossip intervals without a membership change after which an extra comparison runs. */
     static final int STABLE_INTERVALS = 5;
 
-    /** Views up to this size are compared member by member at once. */
+    /** The view size up to which the bucket step is skipped. */
     static final int SMALL_VIEW = 64;
 
     private final MembershipSettings settings;
@@ -51,7 +52,7 @@ final class TableSync {
     private long next;
     private long turnover;
 
-    /** When it will have been calm for long enough since somebody came or went. */
+    /** The time at which the last membership change counts as settled. */
     private @Nullable Long stableAt;
 
     /** Null outside the initial sync. */
@@ -102,8 +103,8 @@ final class TableSync {
     }
 
     /**
-     * Once each time that it has been calm for long enough since somebody came or went. Gossip reaches nearly everybody: least
-     * surely who has few links, to peers that have many. Whoever was missed finds out soon in this way.
+     * Returns true once each time membership has been stable for {@link #STABLE_INTERVALS}. Gossip can miss a node,
+     * especially one with few links to peers that have many, and the extra comparison repairs that quickly.
      */
     private boolean hasStabilized(long now) {
         if (turnover != view.turnover()) {
@@ -117,7 +118,7 @@ final class TableSync {
         return again;
     }
 
-    /** A link opened. Whoever dialled begins; the other only says what it holds against its peer. */
+    /** Handles a new link. The dialling side starts the comparison; the other only sends any accusation. */
     void linkUp(Origin peer, boolean dialled, Step step) {
         if (initial != null) {
             initial.linkUp(peer, step.now());
@@ -149,7 +150,7 @@ final class TableSync {
         if (frame instanceof Sync sync) {
             boolean transferred = transfers.isFrom(from);
             int known = table.presentCount();
-            // What everybody else knows is not news.
+            // The rest of the cluster already knows a transferred table, so it is not gossiped.
             sender.suppress(transferred);
             answer(from, sync, step);
             sender.suppress(false);
@@ -188,7 +189,7 @@ final class TableSync {
                 sender.send(from, new SyncRequest(true, List.of()), step);
             }
         } else if (isNewcomer(there, here)) {
-            sender.send(from, digest(List.of()), step); // and it will ask
+            sender.send(from, digest(List.of()), step); // prompts the peer to request the table
         } else if (Math.max(here, there) > SMALL_VIEW) {
             sender.send(from, new SyncBuckets(delta.buckets()), step);
         } else {
@@ -198,7 +199,7 @@ final class TableSync {
         }
     }
 
-    /** Who knows a quarter of what the other knows, or less, is sent everything: to find out what it lacks costs more. */
+    /** Returns whether one view is at most a quarter of the other. A full transfer is then cheaper than a diff. */
     private static boolean isNewcomer(int here, int there) {
         return here <= there / 4;
     }
@@ -247,7 +248,7 @@ final class TableSync {
         }
     }
 
-    /** What a peer was found to lack, or asked for: much of it does not crowd out what is short and urgent. */
+    /** Sends missing or requested records. Large sets use the bulk lane, so they do not delay urgent frames. */
     private void give(Origin peer, List<MemberRumor> claims, Step step) {
         if (quota.grant(peer, claims.size(), table.presentCount(), step.now())) {
             send(peer, claims.size() > SMALL_VIEW ? Lane.BULK : Lane.CONTROL, claims, step);
@@ -256,7 +257,9 @@ final class TableSync {
         }
     }
 
-    /** Who has learnt of so many lets its other peers compare: they may know nobody yet, or somebody else. */
+    /**
+     * Ends a transfer and starts a comparison with the other peers, which may know no members yet, or different ones.
+     */
     private void endTransfer(Step step) {
         Origin source = transfers.end();
         for (Origin peer : sender.linked()) {
@@ -268,8 +271,8 @@ final class TableSync {
 
     private void answer(Origin from, Sync sync, Step step) {
         LinkedHashSet<MemberRumor> better = new LinkedHashSet<>();
-        // A suspect is told as alive and then suspected: only the stronger claim says what the peer holds. Answering
-        // the weaker one as well would go back and forth for as long as both suspect.
+        // A suspect is sent as Alive followed by Suspect, and only the stronger claim reflects the peer's record.
+        // Answering the weaker one too would loop for as long as both sides suspect the member.
         Map<Origin, MemberRumor> held = new LinkedHashMap<>();
         for (MemberRumor claim : sync.rumors()) {
             rumorHandler.handle(claim, from, step);
@@ -303,7 +306,7 @@ final class TableSync {
                 && RumorPrecedence.overrides(strongest, RumorPrecedence.status(claim), claim.incarnation());
     }
 
-    /** Every present member and the latest tombstones; first what the peer has to know of itself. */
+    /** Returns every present member and the latest tombstones, preceded by any accusation against the peer. */
     private List<MemberRumor> wholeTable(Origin peer) {
         LinkedHashSet<MemberRumor> rumors = new LinkedHashSet<>();
         MemberRecord own = table.peek(peer);

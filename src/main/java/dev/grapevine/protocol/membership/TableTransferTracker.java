@@ -6,15 +6,15 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Transfers of whole tables under way: a newcomer that is told by all its new peers at once how much they know takes it
- * from one of them only, and compares with the others afterwards. Holds linked peers only.
+ * Tracks transfers of the whole member table to and from linked peers. A new member receives digests from all its peers
+ * together, but fetches the table from only one and compares with the others afterwards.
  */
 final class TableTransferTracker {
 
-    /** How long a newcomer waits for more, and how soon a peer is sent everything again. */
+    /** The timeout of a transfer that makes no progress, and the minimum interval between transfers to one peer. */
     static final long IDLE_TIMEOUT = Duration.ofSeconds(2).toNanos();
 
-    /** How long a transfer may take, whatever it brings meanwhile: others may know what its source does not tell. */
+    /** The timeout of a transfer regardless of progress, because other peers may know members that its source omits. */
     static final long MAX_DURATION = Duration.ofSeconds(30).toNanos();
 
     private final TreeMap<Origin, Long> served = new TreeMap<>();
@@ -22,7 +22,7 @@ final class TableTransferTracker {
     private long until;
     private long latest;
 
-    /** Whether to ask this peer for everything. */
+    /** Starts a transfer from the peer. Returns false if another is in progress. */
     boolean begin(Origin peer, long now) {
         if (source != null) {
             return false;
@@ -37,7 +37,7 @@ final class TableTransferTracker {
         return peer.equals(source);
     }
 
-    /** The transfer brought something that was not known: it may go on. */
+    /** Resets the idle timeout after the transfer added a member. */
     void progress(long now) {
         until = now + IDLE_TIMEOUT;
     }
@@ -50,20 +50,20 @@ final class TableTransferTracker {
         return source != null && (now - until >= 0 || now - latest >= 0);
     }
 
-    /** Ends the transfer under way; from whom it was. */
+    /** Ends the current transfer and returns its source. */
     @Nullable Origin end() {
         Origin ended = source;
         source = null;
         return ended;
     }
 
-    /** A link was lost; whether a transfer came over it. */
+    /** Removes a peer whose link was lost. Returns whether it is the source of the current transfer. */
     boolean forget(Origin peer) {
         served.remove(peer);
         return isFrom(peer);
     }
 
-    /** Whether a peer that asks may be sent everything now. */
+    /** Returns whether the peer may be sent the whole table now, and records the transfer if so. */
     boolean mayServe(Origin peer, long now) {
         Long last = served.get(peer);
         if (last != null && now - last < IDLE_TIMEOUT) {

@@ -2,7 +2,7 @@ package dev.grapevine.protocol.membership;
 
 import org.jspecify.annotations.Nullable;
 
-/** The records that are tombstones, in the order in which they were set, chained through the records themselves. */
+/** An intrusive linked list of the tombstones, oldest first. */
 final class Tombstones {
 
     private @Nullable MemberRecord oldest;
@@ -27,7 +27,7 @@ final class Tombstones {
         latest = tomb;
     }
 
-    /** Takes a tombstone out of the chain; a record that is not in it is left alone. */
+    /** Unlinks a tombstone. Has no effect if the record is not in the list. */
     void remove(MemberRecord tomb) {
         MemberRecord older = tomb.older;
         MemberRecord newer = tomb.newer;

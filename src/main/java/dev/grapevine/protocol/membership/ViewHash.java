@@ -7,14 +7,14 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.MembershipFrame;
 
 /**
- * A hash over the members in the view, kept as they change: of each record one of 64 bits over its origin, status and
- * incarnation, added up by exclusive or in one of {@value #BUCKETS} buckets by the member's id. Equal views have equal
- * hashes whatever the order in which they came about. Tombstones are left out: each member forgets them in its own time.
- * Not for security.
+ * An incremental hash of the present members. Each record has a 64-bit hash of its origin, status and incarnation,
+ * which is XORed into one of {@value #BUCKETS} buckets, selected by the member's id. Equal views have equal hashes
+ * regardless of update order. Tombstones are excluded, because each node expires them at a different time. The hash is
+ * not cryptographic.
  */
 final class ViewHash {
 
-    /** Parts of the id space. */
+    /** The number of partitions of the id space. */
     static final int BUCKETS = MembershipFrame.SYNC_BUCKETS;
 
     private static final long PRIME = 0x100000001b3L;
@@ -23,7 +23,7 @@ final class ViewHash {
     private final long[] buckets = new long[BUCKETS];
     private long root;
 
-    /** Adds a record's hash, or takes it out again. */
+    /** Adds a record's hash, or removes it if it was added before. */
     void toggle(Origin origin, long hash) {
         buckets[bucketOf(origin.id())] ^= hash;
         root ^= hash;
@@ -41,14 +41,14 @@ final class ViewHash {
         return (int) (finished(mix(mix(BASIS, id.high()), id.low())) >>> 56);
     }
 
-    /** The hash of what is held of a present member. */
+    /** Returns the hash of a present member's record. */
     static long hashOf(Origin origin, MemberStatus status, long incarnation) {
         long hash = mix(mix(BASIS, origin.id().high()), origin.id().low());
         hash = mix(mix(hash, origin.epoch()), incarnation);
         return finished(mix(hash, status == MemberStatus.SUSPECT ? 1 : 0));
     }
 
-    /** The hash of a member of which nothing is held but that it is alive in its first incarnation. */
+    /** Returns the hash of a member that is alive in incarnation 0. */
     static long hashOf(Member plain) {
         return hashOf(plain.origin(), MemberStatus.ALIVE, 0);
     }
@@ -59,7 +59,7 @@ final class ViewHash {
         return mixed ^ (mixed >>> 32);
     }
 
-    /** The finisher of MurmurHash3: sums of records that differ in few bits must not cancel each other out. */
+    /** MurmurHash3's finalizer, so that records that differ in a few bits do not cancel out under XOR. */
     private static long finished(long hash) {
         long mixed = (hash ^ (hash >>> 33)) * 0xff51afd7ed558ccdL;
         mixed = (mixed ^ (mixed >>> 33)) * 0xc4ceb9fe1a85ec53L;

@@ -13,7 +13,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Changes the table and tells of it: admission, burial, departure. What may change when is decided by its callers. */
+/**
+ * Applies admissions, suspicions, deaths and leaves to the member table and emits the resulting events. Callers decide
+ * whether a change is allowed.
+ */
 final class ViewUpdater {
 
     private final MembershipSettings settings;
@@ -21,7 +24,7 @@ final class ViewUpdater {
     private final GossipSender sender;
     private final Prober prober;
 
-    /** Members whose admission has not been told of, and until when that waits for their labels. */
+    /** Admitted members whose event is waiting for their metadata, with the deadline of that wait. */
     private final TreeMap<Origin, Long> unannounced = new TreeMap<>();
 
     private long turnover;
@@ -33,14 +36,14 @@ final class ViewUpdater {
         this.prober = prober;
     }
 
-    /** How many have come and gone so far. */
+    /** Returns the total number of admissions and removals. */
     long turnover() {
         return turnover;
     }
 
     /**
-     * Whether a life is over because a later one of its id is known, or holds its address. A later life that is over too
-     * and was only told of does not count: anybody could make it up and so shut a member out.
+     * Returns the record that supersedes an origin, or null: a later epoch of its id, or a later member at its address.
+     * An ended epoch that is known only from gossip does not count, because forging one would lock the member out.
      */
     @Nullable MemberRecord supersederOf(Origin origin, @Nullable Member member) {
         MemberRecord later = table.laterEpoch(origin);
@@ -51,14 +54,16 @@ final class ViewUpdater {
         return holder != null && isLater(holder.origin, origin) ? holder : null;
     }
 
-    /** Which of two lives that cannot both be is the later one; the id decides between equal epochs. */
+    /**
+     * Returns whether the first of two conflicting origins is the later one. The id breaks ties between equal epochs.
+     */
     private static boolean isLater(Origin one, Origin other) {
         return one.epoch() != other.epoch() ? one.epoch() > other.epoch() : one.compareTo(other) > 0;
     }
 
     /**
-     * Takes a member that is not present into the view; false if there is no room. It is told of with its labels, so
-     * that waits a little for those that are not here yet.
+     * Adds an absent member to the view, or returns false if the table is full. The event includes the metadata, so it
+     * is briefly delayed if that has not arrived yet.
      */
     boolean admit(MemberRumor.Alive claim, Origin from, Step step) {
         Member member = claim.member();
@@ -87,7 +92,7 @@ final class ViewUpdater {
         return true;
     }
 
-    /** A member shows itself over a link of its own: what others said of it gives way to what it says. */
+    /** Applies a peer's handshake, which takes precedence over what gossip said about it. */
     void meet(MemberRecord record, Member peer, Step step) {
         record.met = true;
         Member described = record.withHeldMetadata(peer.withMetadata(Map.of()));
@@ -103,18 +108,18 @@ final class ViewUpdater {
         }
     }
 
-    /** Labels that were waited for are here. */
+    /** Applies fetched metadata. */
     void relabel(MemberRecord record, Map<String, String> metadata, Step step) {
         table.update(record, record.status, record.relabelled(metadata), step.now());
         announce(record, step);
     }
 
-    /** Whether the labels of an admitted member are waited for. */
+    /** Returns whether the event of an admitted member is waiting for its metadata. */
     boolean isAnnouncing() {
         return !unannounced.isEmpty();
     }
 
-    /** Tells of admitted members whose labels did not come in time. */
+    /** Emits the events of admitted members whose metadata did not arrive in time. */
     void announceWaiting(Step step) {
         for (Map.Entry<Origin, Long> waiting : new ArrayList<>(unannounced.entrySet())) {
             MemberRecord record = table.get(waiting.getKey());
@@ -124,7 +129,7 @@ final class ViewUpdater {
         }
     }
 
-    /** Tells how a member stands now. */
+    /** Emits the member's current status. */
     private void announce(MemberRecord record, Step step) {
         unannounced.remove(record.origin);
         if (record.member != null) {
@@ -132,7 +137,7 @@ final class ViewUpdater {
         }
     }
 
-    /** A present member speaks for itself with a higher incarnation: whatever was held against it is refuted. */
+    /** Applies a higher incarnation of a present member, which refutes every accusation against it. */
     void renew(MemberRecord record, MemberRumor.Alive claim, Step step) {
         removePredecessors(claim.member(), step);
         Member member = record.withHeldMetadata(claim.member());
@@ -157,7 +162,7 @@ final class ViewUpdater {
         }
     }
 
-    /** This member declares another dead, and says so at once. */
+    /** Declares a member dead on local authority, and gossips the verdict immediately. */
     void declareDead(MemberRecord record, Origin self, Step step) {
         step.note(ProtocolEvent.DEATH_DECLARED);
         markDead(record, record.deadIncarnation(), self, step);
@@ -173,13 +178,13 @@ final class ViewUpdater {
         }
     }
 
-    /** The member announced it: its link is its own to close, since it may still serve what it has begun. */
+    /** Applies a leave. The member closes the link itself, because it may still be completing work over it. */
     void depart(MemberRecord record, long incarnation, Step step) {
         record.incarnation = incarnation;
         remove(record, MemberStatus.LEFT, step);
     }
 
-    /** Remembers that a life that was never in the view is over. */
+    /** Adds a tombstone for an origin that was never in the view. */
     void addTombstone(MemberRumor claim, Origin from, Step step) {
         Origin origin = claim.subject();
         MemberRecord tomb = new MemberRecord(origin, null, RumorPrecedence.status(claim), claim.incarnation());
@@ -199,7 +204,7 @@ final class ViewUpdater {
 
     private void remove(MemberRecord record, MemberStatus status, Step step) {
         if (record.isPresent()) {
-            prober.forget(record.origin); // who was out of the view already is not watched
+            prober.forget(record.origin); // absent members are not in the probe ring
         }
         record.suspicion = null;
         turnover++;
@@ -208,7 +213,10 @@ final class ViewUpdater {
         announce(record, step);
     }
 
-    /** Who would be over if this member were there: the earlier life of its id, and who holds its address. */
+    /**
+     * Returns the present members that this one would displace: an earlier epoch of its id, and the holder of its
+     * address.
+     */
     List<MemberRecord> predecessorsOf(Member member) {
         List<MemberRecord> predecessors = new ArrayList<>();
         MemberRecord sameId = table.presentOf(member.origin());

@@ -1,5 +1,6 @@
 /**
- * SWIM membership as a pure state machine.
+ * Internal except for {@link dev.grapevine.protocol.membership.MembershipSettings}: SWIM membership with the Lifeguard
+ * extensions, as a pure state machine. The entry point is {@code SwimCore}.
  */
 @NullMarked
 package dev.grapevine.protocol.membership;

@@ -11,17 +11,17 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The neighbours that a member holds (HyParView, DSN 2007, section 4.1), and those that it has asked to become one and whose
- * answer is not there yet. Whom it holds, and only that, is told as neighbours that come and go.
+ * HyParView's active view (DSN 2007, section 4.1): the current neighbours, plus the pending neighbour requests. Only
+ * changes to the neighbours emit effects.
  */
 final class ActiveView {
 
-    /** A request on its way: the peer is being dialled, or has been asked since then. */
+    /** A pending neighbour request. The peer is being dialled, or the request has been sent. */
     static final class Request {
         boolean sent;
         long since;
 
-        /** Whether somebody gives way to it if there is no room any more when it is accepted. */
+        /** Whether a neighbour is evicted if the view is full when the request is accepted. */
         final boolean evicts;
 
         Request(boolean evicts, long now) {
@@ -42,17 +42,17 @@ final class ActiveView {
         return held.contains(peer);
     }
 
-    /** How many are held. */
+    /** Returns the number of neighbours. */
     int size() {
         return held.size();
     }
 
-    /** All that are held, in their order. */
+    /** Returns a copy of the neighbours, in origin order. */
     List<Origin> all() {
         return new ArrayList<>(held);
     }
 
-    /** From now on a neighbour. */
+    /** Adds a neighbour. */
     void hold(Origin peer, Effects out) {
         requests.remove(peer);
         if (held.add(peer)) {
@@ -60,7 +60,7 @@ final class ActiveView {
         }
     }
 
-    /** No longer a neighbour; false if it was none. */
+    /** Removes a neighbour. Returns false if the peer was not one. */
     boolean drop(Origin peer, Effects out) {
         boolean dropped = held.remove(peer);
         if (dropped) {
@@ -69,12 +69,12 @@ final class ActiveView {
         return dropped;
     }
 
-    /** Any neighbour that is not among these, each as likely. */
+    /** Returns a uniformly random neighbour that is not in the list. */
     @Nullable Origin randomBut(List<Origin> these) {
         return RandomSelection.one(held, peer -> !these.contains(peer), random);
     }
 
-    /** Up to so many neighbours, without one. */
+    /** Returns up to {@code count} random neighbours other than {@code except}. */
     List<Origin> sample(int count, Origin except) {
         List<Origin> others = all();
         others.remove(except);
@@ -97,7 +97,7 @@ final class ActiveView {
         return requests.size();
     }
 
-    /** Those whose answer has been awaited, or who have been dialled, for longer than they may be. */
+    /** Returns the peers whose dial or answer has timed out. */
     List<Origin> overdue(long answerNanos, long dialNanos, long now) {
         List<Origin> overdue = new ArrayList<>();
         requests.forEach((peer, request) -> {

@@ -2,7 +2,7 @@ package dev.grapevine.protocol.overlay;
 
 import java.util.random.RandomGenerator;
 
-/** How long to wait before a dial is tried again: doubled each time up to a longest wait, each jittered by half. */
+/** Computes the delays between dials: capped exponential backoff, shortened by up to half by jitter. */
 final class DialBackoff {
 
     private static final int ALIAS_DOUBLINGS = 3;
@@ -20,9 +20,9 @@ final class DialBackoff {
         this.random = random;
     }
 
-    /** The wait after so many failures in a row, from 1. */
+    /** Returns the delay after the given number of consecutive failures, counted from 1. */
     long exponential(int failures) {
-        // Doubled stepwise and not shifted, so that no count of failures overflows it.
+        // Doubles in a loop instead of shifting, so a large count cannot overflow.
         long wait = min;
         for (int i = 1; i < failures && wait < max; i++) {
             wait *= 2;
@@ -31,38 +31,39 @@ final class DialBackoff {
     }
 
     /**
-     * The wait before a seed is dialled again that nobody has reached yet, since it may start at any moment: two seconds at the
-     * most as long as all who do so together dial it no more than {@value #SEED_DIALS_A_SECOND} times a second or so.
+     * Returns the delay for a seed that has not been reached yet and may start at any moment. It is at most two
+     * seconds, unless all members together would then dial the seed more than about {@value #SEED_DIALS_A_SECOND} times
+     * per second.
      */
     long seed(int failures, int members) {
         long cap = Math.max(SEED_NANOS, members * (1_000_000_000L / SEED_DIALS_A_SECOND));
         return Math.min(exponential(failures), jittered(Math.min(cap, max)));
     }
 
-    /** The wait where haste serves nobody. */
+    /** Returns the maximum delay, for dials that are not urgent. */
     long slow() {
         return jittered(max);
     }
 
     /**
-     * The wait before an address is dialled again that led to a member linked anyway, after so many times in a row, from
-     * 1: the longest wait, then doubled each time up to eight times that.
+     * Returns the delay for an address that led to an already linked member {@code times} in a row, counted from 1. It
+     * starts at the maximum delay and doubles up to eight times that.
      */
     long alias(int times) {
         return jittered(max << Math.min(times - 1, ALIAS_DOUBLINGS));
     }
 
-    /** The wait of whoever leaves the first dial to the other side: never less than the shortest. */
+    /** Returns the delay that lets the other side dial first. It is never below the minimum delay. */
     long deferred() {
         return min + random.nextLong(min / 2 + 1);
     }
 
-    /** A wait of at most so long, so that those who begin together do not go on together. */
+    /** Returns a random delay of at most {@code wait}, to desynchronise nodes that start together. */
     long within(long wait) {
         return random.nextLong(wait) + 1;
     }
 
-    /** A wait of about so long. */
+    /** Returns a random delay between half of {@code wait} and {@code wait}. */
     long jittered(long wait) {
         return wait / 2 + random.nextLong(wait / 2 + 1);
     }

@@ -8,10 +8,10 @@ import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.LinkLoss;
 import org.jspecify.annotations.Nullable;
 
-/** How dials and links ended, and what that means for the next dial of the same address. */
+/** Records the outcome of dials and links, and schedules the next dial of the same address accordingly. */
 final class DialOutcomeHandler {
 
-    /** A link that held for so long counts as one that lasts. */
+    /** The lifetime from which a link counts as stable. */
     private final long lasting;
 
     private final DialBackoff backoff;
@@ -38,14 +38,14 @@ final class DialOutcomeHandler {
         this.view = view;
     }
 
-    /** A link is open. */
+    /** Handles a new link. */
     void succeeded(Member peer, @Nullable Address dialled, long now, Effects out) {
         DialTarget target = targets.get(peer.address());
         if (target != null) {
             reached(target, peer, now, out);
             target.superseding = false;
             target.aliasHits = 0;
-            // A new life at the address starts with a clean record.
+            // A new epoch at the address starts with a clean history.
             target.shortLinks = peer.origin().equals(target.lastPeer) ? target.shortLinks : 0;
             target.lastPeer = peer.origin();
         }
@@ -60,11 +60,11 @@ final class DialOutcomeHandler {
         Origin wanted = target.candidate;
         target.reached();
         if (wanted != null && !wanted.equals(peer.origin())) {
-            view.unreachable(wanted, now, out); // somebody else is there
+            view.unreachable(wanted, now, out); // a different member answered
         }
     }
 
-    /** A link is gone, and no longer among those that are open. */
+    /** Handles a lost link, which has already been removed from the open links. */
     void ended(OpenLink link, LinkLoss cause, long now) {
         DialTarget target = view.isActive() ? targets.get(link.address()) : targets.at(link.address(), now);
         if (!link.released) {
@@ -89,7 +89,7 @@ final class DialOutcomeHandler {
         }
     }
 
-    /** A dial gave no link; false if nobody is to be dialled there any more. */
+    /** Handles a failed dial. Returns false if the address is not a target. */
     boolean failed(Address address, DialFailure cause, String detail, long now, Effects out) {
         DialTarget target = targets.get(address);
         if (target == null) {
@@ -115,7 +115,7 @@ final class DialOutcomeHandler {
                 || cause == DialFailure.SUPERSEDED;
     }
 
-    /** The other link is there or about to be; unless this address is another name of it, it ends the dialling. */
+    /** Handles a dial that lost to another link. That link ends the dialling, unless this address is an alias. */
     private void duplicate(DialTarget target, long now) {
         target.asked = false;
         if (target.member != null) {
@@ -139,8 +139,8 @@ final class DialOutcomeHandler {
     }
 
     /**
-     * A seed is another name of a member that is linked. It is not forgotten: a name can stand for several members, and
-     * when they started apart it may be all that ever brings them together. But it is seldom dialled.
+     * Backs off from a seed that is an alias of a linked member. The seed is kept and dialled rarely: a name can
+     * resolve to several members, and may be the only way to merge those that started separately.
      */
     private void recordAlias(DialTarget target, long now) {
         target.aliasHits = links.isEmpty() ? 1 : target.aliasHits + 1;

@@ -6,7 +6,7 @@ import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 
-/** Which of the targets are dialled now: those that would serve, whose wait is over, as many at a time as the bound lets. */
+/** Starts the dials of targets that are needed and whose backoff has expired, up to the concurrency limit. */
 final class DialQueue {
 
     private final int maxDials;
@@ -15,7 +15,7 @@ final class DialQueue {
     private final LostMembers lost;
     private final PartialView view;
 
-    /** Nothing to dial, until something happens: the usual state, in which ticks cost nothing. */
+    /** Whether nothing needs dialling until the next change. This is the steady state, in which ticks cost nothing. */
     private boolean settled;
 
     private long nextDial;
@@ -32,7 +32,7 @@ final class DialQueue {
         return !settled && now - nextDial >= 0;
     }
 
-    /** How long until a dial is due, as things stand. */
+    /** Returns the nanoseconds until the next dial is due. */
     long untilDue(long now) {
         return settled ? Long.MAX_VALUE : nextDial - now;
     }
@@ -43,7 +43,7 @@ final class DialQueue {
             return;
         }
         List<DialTarget> due = targets.select(target -> isWaiting(target) && now - target.notBefore >= 0);
-        // Members before seeds before the lost, and those with the best record first.
+        // Members first, then seeds, then lost members; within each group, the fewest failures first.
         due.sort(Comparator.comparingInt(this::rank).thenComparingInt(target -> target.failures));
         int slots = Math.max(0, maxDials - inFlight);
         for (DialTarget target : due.subList(0, Math.min(slots, due.size()))) {
@@ -53,8 +53,8 @@ final class DialQueue {
     }
 
     /**
-     * Finds out when the next dial is due and forgets the targets that are good for nothing any more, in one go, since every
-     * change of a link or member comes here; how many dials are under way.
+     * Computes the time of the next dial and removes obsolete targets, in one pass because it runs on every link or
+     * membership change. Returns the number of dials in flight.
      */
     private int refresh(long now) {
         int inFlight = 0;
@@ -76,7 +76,7 @@ final class DialQueue {
         return inFlight;
     }
 
-    /** Whether it is remembered only so that it is not dialled again at once. */
+    /** Returns whether the target is kept only to enforce its backoff. */
     private boolean isAvoided(DialTarget target, long now) {
         return view.isActive() && now - target.notBefore < 0;
     }
@@ -89,10 +89,10 @@ final class DialQueue {
         return target.member != null && !links.isLinked(target.member);
     }
 
-    /** Whether a link to whoever is there would serve. */
+    /** Returns whether a link to the target is needed. */
     private boolean isNeeded(DialTarget target) {
         if (view.isActive()) {
-            // A seed that is a member known to all is no better than the others, and all would dial it.
+            // A seed that is already a known member gets no preference, or every node would dial it.
             return target.asked
                     || target.candidate != null
                     || (target.seed && (target.member == null || links.isEmpty()));

@@ -4,25 +4,25 @@ import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Origin;
 import org.jspecify.annotations.Nullable;
 
-/** An address that may be dialled, and how that went so far. */
+/** An address that may be dialled, with its dial history. */
 final class DialTarget {
 
     final Address address;
     boolean seed;
 
-    /** The present member that has this address, if any. */
+    /** The present member at this address, if any. */
     @Nullable Origin member;
 
-    /** To be dialled because this member wants whoever has this address, by name, as a neighbour. */
+    /** The member at this address that is wanted as a neighbour, if any. */
     @Nullable Origin candidate;
 
-    /** To be dialled once, whatever comes of it. */
+    /** Whether to dial it once, regardless of the outcome. */
     boolean asked;
 
-    /** What answers there is this very member: never again. */
+    /** Whether the address leads to this node, so it is never dialled again. */
     boolean self;
 
-    /** What answers there says that this member's place is taken. */
+    /** Whether the peer at this address reported that this node is superseded. */
     boolean superseding;
 
     /** Why the latest dial was refused, if the peer may belong to this node's cluster. */
@@ -32,13 +32,13 @@ final class DialTarget {
     int failures;
     long notBefore;
 
-    /** Links in a row that were lost right after they opened. */
+    /** The number of consecutive short-lived links. */
     int shortLinks;
 
-    /** Who answered there last. */
+    /** The last peer that answered at this address. */
     @Nullable Origin lastPeer;
 
-    /** Times in a row that it led to a member that is linked anyway and gives itself another address. */
+    /** The number of consecutive dials that reached an already linked member that advertises another address. */
     int aliasHits;
 
     DialTarget(Address address, @Nullable Origin member, long now) {
@@ -47,7 +47,7 @@ final class DialTarget {
         this.notBefore = now;
     }
 
-    /** Somebody answered there. */
+    /** Records a successful dial. */
     void reached() {
         dialling = false;
         candidate = null;

@@ -9,7 +9,7 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The addresses that may be dialled, one target each. */
+/** The dial targets, indexed by address. */
 final class DialTargets {
 
     private final TreeMap<Address, DialTarget> byAddress = new TreeMap<>();
@@ -23,17 +23,17 @@ final class DialTargets {
         return byAddress.get(address);
     }
 
-    /** All of them; whoever goes through them may remove some. */
+    /** Returns a live view of all targets, which supports removal. */
     Collection<DialTarget> all() {
         return byAddress.values();
     }
 
-    /** The target of an address that was named from outside. */
+    /** Returns the target for an externally supplied address, creating it if necessary. */
     DialTarget at(Address address, long now) {
         return byAddress.computeIfAbsent(address, added -> new DialTarget(added, present.searchAt(added), now));
     }
 
-    /** The target of a present member. */
+    /** Returns the target for a present member, creating it if necessary. */
     DialTarget of(Member member, long now) {
         DialTarget target =
                 byAddress.computeIfAbsent(member.address(), added -> new DialTarget(added, member.origin(), now));
@@ -41,7 +41,7 @@ final class DialTargets {
         return target;
     }
 
-    /** Whether nothing is known against dialling an address right now, and nobody is about to. */
+    /** Returns whether the address has no backoff in effect and no pending or in-flight dial. */
     boolean isFree(Address address, long now) {
         DialTarget target = byAddress.get(address);
         return target == null
@@ -76,7 +76,8 @@ final class DialTargets {
     }
 
     /**
-     * After the loss of a link: at once if it was the last one. Detours, which may have led there, no longer wait so long.
+     * Reschedules the seeds after a link is lost: immediately if it was the last one. Also shortens the backoff of
+     * aliases, which may have led to that peer.
      */
     void seekSeedsAgain(@Nullable DialTarget lost, boolean wasLast, DialBackoff backoff, long now) {
         for (DialTarget seed : byAddress.values()) {
@@ -84,7 +85,7 @@ final class DialTargets {
                 seed.failures = 0;
                 seed.notBefore = now;
             } else if (seed.aliasHits > 1) {
-                // Never later than it was, or links that come and go would put it off for ever.
+                // Never postpone the dial, or flapping links would delay it indefinitely.
                 long soon = now + backoff.slow();
                 seed.notBefore = soon - seed.notBefore < 0 ? soon : seed.notBefore;
             }

@@ -17,31 +17,34 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * Who a member's neighbours are in a cluster too large for a full mesh: HyParView (Leitão, Pereira, Rodrigues, DSN 2007).
- * Each member holds a small <em>active view</em> of neighbours, who hold it as well, and remembers a larger <em>passive
- * view</em> to replace one that is lost.
+ * Selects a node's neighbours in partial-view mode with HyParView (Leitão, Pereira, Rodrigues, DSN 2007). Each node
+ * keeps a small, symmetric <em>active view</em> of neighbours, and a larger <em>passive view</em> of replacements.
  *
- * <p><em>Joining</em> (section 4.2). A newcomer says {@link Join} to a member, which takes it, and sends a walk through each
- * of its neighbours, at whose end somebody else takes the newcomer; on its way the walk is noted in a passive view. Where an
- * active view is full, any neighbour gives way and is told so by {@link Disconnect}.
+ * <p><em>Joining</em> (section 4.2). A new node sends {@link Join} to a member, which accepts it and starts a random
+ * walk through each of its neighbours. The node at the end of a walk accepts the new node as well, and one along the
+ * way adds it to its passive view. A node whose active view is full evicts a random neighbour and sends it
+ * {@link Disconnect}.
  *
- * <p><em>Repair</em> (section 4.3). For each neighbour that is missing somebody of the passive view is asked, at once, and
- * then more and more slowly while nobody accepts. Who has no neighbour at all asks urgently and is not refused.
+ * <p><em>Repair</em> (section 4.3). For each missing neighbour, a member of the passive view is asked: immediately at
+ * first, then with backoff while none accepts. A node without neighbours sends high-priority requests, which are always
+ * accepted.
  *
- * <p><em>Symmetry.</em> A request and its acceptance are the same frame: each says "I hold you". Whoever is told so and does
- * not hold the sender answers that it does now, or that it does not; whoever is told that the other does not hold it lets go.
- * So, whatever crosses on the way, two members that have heard each other's last word agree. A frame that is lost is made
- * up for by the request's end, or by what all say again with each shuffle.
+ * <p><em>Symmetry.</em> A request and its acceptance are the same frame, which means "you are in my active view". A
+ * receiver that does not have the sender in its view replies by accepting or disconnecting, and the receiver of a
+ * disconnect removes the sender. Two nodes therefore agree once each has received the other's last frame, even if
+ * frames cross. A lost frame is repaired by the request timeout, or by the confirmation that each node sends its
+ * neighbours with every shuffle.
  *
- * <p><em>Renewal</em> is not the paper's. Members who hold only each other, and as many as they may, seek nobody: a split
- * that healed, or a few that were left over, would stay apart for ever though membership knows of both. So now and then each
- * asks somebody drawn from all who are present, and whoever is full lets another go for it.
+ * <p><em>Renewal</em> is an addition to the paper. A group of nodes whose full views contain only each other never
+ * seeks neighbours, so the sides of a healed partition, or a few leftover nodes, would stay disconnected although
+ * membership knows both. Each node therefore periodically asks a random present member, and a full view evicts a
+ * neighbour to accept the request.
  *
- * <p>While there is a full mesh there is no bound on who is held and nobody is asked: that is how those who go over to
- * views first find those who have not yet.
+ * <p>In a full mesh the active view is unbounded and no requests are sent. Nodes that switch to partial-view mode first
+ * can therefore connect to those that have not switched yet.
  *
- * <p>Bounded: the views by {@link ViewSettings}; {@value NeighbourRequester#MAX_REQUESTS} requests under way, beyond which a walk ends in
- * nothing; what a peer may cause by {@link PeerRateLimiter}. What is beyond is counted and dropped.
+ * <p>{@link ViewSettings} bounds the views and {@link PeerRateLimiter} the work per peer. A walk is discarded if
+ * {@value NeighbourRequester#MAX_REQUESTS} requests are in flight. Excess frames are counted and dropped.
  */
 final class HyParView {
 
@@ -75,12 +78,12 @@ final class HyParView {
         return active.holds(peer);
     }
 
-    /** Whether a link to a peer serves the views: it is held, or was asked. */
+    /** Returns whether the peer is a neighbour or has a pending request, so its link is needed. */
     boolean needs(Origin peer) {
         return active.holds(peer) || active.request(peer) != null;
     }
 
-    /** How many neighbours are held. */
+    /** Returns the number of neighbours. */
     int size() {
         return active.size();
     }
@@ -93,7 +96,7 @@ final class HyParView {
         return List.copyOf(passive.all());
     }
 
-    /** There are too many for a mesh: whoever is held already stays, as far as there is room. */
+    /** Enters partial-view mode. Existing neighbours are kept up to the size of the active view. */
     void enter(long now, Effects out) {
         partial = true;
         while (active.size() > settings.activeView()) {
@@ -105,7 +108,7 @@ final class HyParView {
         requests.fill(now, out);
     }
 
-    /** There are few enough for a mesh again; who is held stays so. */
+    /** Returns to the full mesh. Existing neighbours are kept. */
     void leave() {
         partial = false;
         passive.clear();
@@ -117,11 +120,11 @@ final class HyParView {
         if (request != null) {
             requests.send(peer, request, now, out);
         } else if (active.holds(peer)) {
-            send(peer, new Neighbour(false), out); // a link that took the place of another, with what was on its way
+            send(peer, new Neighbour(false), out); // the replaced link may have lost frames in flight
         }
     }
 
-    /** The link of a peer is gone, or about to go. */
+    /** Handles a link that is lost or about to close. */
     void linkDown(Origin peer, long now, Effects out) {
         rateLimiter.forget(peer);
         ActiveView.Request request = active.request(peer);
@@ -134,7 +137,7 @@ final class HyParView {
         requests.fill(now, out);
     }
 
-    /** A member that was to be dialled could not be reached. */
+    /** Handles a failed dial of a candidate. */
     void unreachable(Origin member, long now, Effects out) {
         passive.remove(member);
         if (active.removeRequest(member)) {
@@ -143,7 +146,7 @@ final class HyParView {
         requests.fill(now, out);
     }
 
-    /** A member is present no longer. */
+    /** Handles the removal of a member from the cluster. */
     void gone(Origin member, long now, Effects out) {
         passive.remove(member);
         active.removeRequest(member);
@@ -172,7 +175,7 @@ final class HyParView {
         requests.fill(now, out);
     }
 
-    /** Somebody is drawn from all who are present within a time, and not only when it is due. */
+    /** Brings the next renewal forward to a random time within {@code nanos}. */
     void renewWithin(long nanos, long now) {
         long soon = now + backoff.within(nanos);
         if (nextRenewal - soon > 0) {
@@ -270,7 +273,7 @@ final class HyParView {
         }
     }
 
-    /** The walk of a newcomer, of whom this member need not have heard yet, ends here. */
+    /** Ends a join walk by asking the new node, which membership may not know yet, to become a neighbour. */
     private void takeNewcomer(Origin from, ForwardJoin walk, long now, Effects out) {
         if (needs(walk.newcomer())) {
             return;

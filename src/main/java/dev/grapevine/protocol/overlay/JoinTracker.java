@@ -5,7 +5,7 @@ import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.JoinState;
 import org.jspecify.annotations.Nullable;
 
-/** Whether others have been found, told when it changes. */
+/** Derives the node's {@link JoinState} and emits its changes. */
 final class JoinTracker {
 
     private @Nullable JoinState reported;
@@ -24,7 +24,7 @@ final class JoinTracker {
         }
     }
 
-    /** A later try begins with no failure counted against it; that is no news. */
+    /** Stays in {@code SEEKING} when a retry resets the failure count. */
     private JoinState seeking(boolean seedFailed) {
         return seedFailed || reported == JoinState.SEEKING ? JoinState.SEEKING : JoinState.JOINING;
     }

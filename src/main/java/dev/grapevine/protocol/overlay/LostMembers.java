@@ -10,10 +10,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The dead whose addresses are still dialled, longest lost first, each for a while; bounded. */
+/** A bounded set of dead members, oldest first, whose addresses are still dialled for a retention period. */
 final class LostMembers {
 
-    /** So many lost are dialled as often as if each were the only one; more together no more often than these. */
+    /** The number of lost members dialled at the full rate. With more, the total rate stays the same. */
     private static final int AT_FULL_RATE = 16;
 
     private record Lost(Address address, long since) {}
@@ -49,8 +49,8 @@ final class LostMembers {
     }
 
     /**
-     * A member is there: earlier lives of its id are over, and who was at its address is so no more. Neither will be found
-     * again.
+     * Removes the entries that a present member supersedes: earlier epochs of its id, and earlier members at its
+     * address.
      */
     void replaced(Member member) {
         List<Origin> over = new ArrayList<>();
@@ -64,7 +64,7 @@ final class LostMembers {
         over.forEach(this::remove);
     }
 
-    /** How much longer each is left alone because there are others. */
+    /** Returns the factor by which the dial interval grows with the number of lost members. */
     long stretch() {
         return Math.max(1, lost.size() / AT_FULL_RATE);
     }
@@ -77,7 +77,7 @@ final class LostMembers {
         return countAt.containsKey(address);
     }
 
-    /** The addresses of the lost, longest lost first. */
+    /** Returns the addresses, oldest first. */
     List<Address> addresses() {
         List<Address> addresses = new ArrayList<>();
         lost.values().forEach(each -> addresses.add(each.address()));

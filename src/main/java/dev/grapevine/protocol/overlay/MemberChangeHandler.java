@@ -8,9 +8,9 @@ import dev.grapevine.protocol.step.Effects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who is there and who was lost, what that means for the dials, and whether it is few enough for a full mesh. A mesh gives
- * way to a partial view above {@link OverlaySettings#maxPeers}, and comes back only when there are an eighth fewer, so that
- * a size that hovers around the bound does not open and close links all the time.
+ * Applies membership changes to the dial targets, and switches between full mesh and partial-view mode. Partial-view
+ * mode starts above {@link OverlaySettings#maxPeers} and ends an eighth below it. The hysteresis keeps a cluster near
+ * the threshold from constantly opening and closing links.
  */
 final class MemberChangeHandler {
 
@@ -98,7 +98,7 @@ final class MemberChangeHandler {
         }
     }
 
-    /** No more members change for now: a mesh or views, as many as they are. */
+    /** Ends a batch of membership changes, and switches the mode if the cluster size requires it. */
     void settle(long now, Effects out) {
         view.settle(now, out);
         if (!view.isActive() && present.size() > maxPeers) {
@@ -116,7 +116,7 @@ final class MemberChangeHandler {
         }
     }
 
-    /** A member without a link was heard of: the smaller id dials first. */
+    /** Schedules a dial of an unlinked member. The side with the smaller id dials first. */
     private void found(Member member, long now) {
         DialTarget target = targets.of(member, now);
         target.failures = 0;

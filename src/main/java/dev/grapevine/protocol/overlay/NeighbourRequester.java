@@ -15,23 +15,23 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whom a member asks to become its neighbour (HyParView, DSN 2007, section 4.3): for each that is missing somebody of the
- * passive view, several at a time. The first that are asked after a loss are asked at once; while none accepts, the next wait
- * longer and longer. Who cannot be reached leaves the passive view; who refuses is not asked again before the next shuffle.
- * When nobody is left to ask, the free places of the passive view are drawn from all who are present.
+ * Repairs the active view (HyParView, DSN 2007, section 4.3) by sending one request per missing neighbour to members of
+ * the passive view, concurrently. The first requests after a loss are immediate, and later ones back off while none is
+ * accepted. An unreachable member is removed from the passive view, and one that refuses is not asked again before the
+ * next shuffle. When no candidate is left, the passive view is refilled with random present members.
  */
 final class NeighbourRequester {
 
-    /** Most requests under way; only newcomers in great numbers come near it. */
+    /** The maximum number of requests in flight. Only a mass join comes near it. */
     static final int MAX_REQUESTS = 16;
 
-    /** How long an answer is awaited, which only gets lost where frames are dropped. */
+    /** The timeout of an answer, which is lost only if frames are dropped. */
     private static final long ANSWER_NANOS = 2_000_000_000L;
 
-    /** How long a dial may take, waiting for others included. */
+    /** The timeout of a dial, including its time in the queue. */
     private static final long DIAL_NANOS = 15_000_000_000L;
 
-    /** How long the walks of a join are given until the newcomer asks by itself. */
+    /** The time that a new node gives its join walks before it sends requests of its own. */
     private static final long JOIN_NANOS = 1_000_000_000L;
 
     private final ViewSettings settings;
@@ -40,15 +40,15 @@ final class NeighbourRequester {
     private final ActiveView active;
     private final PassiveView passive;
 
-    /** Who was asked in vain since the last shuffle. */
+    /** The members that refused or timed out since the last shuffle. */
     private final TreeSet<Origin> refused = new TreeSet<>();
 
     private boolean seeking;
 
-    /** Nobody has taken this member since it entered. */
+    /** Whether no member has accepted this node since it entered partial-view mode. */
     private boolean joining;
 
-    /** Requests in a row that came to nothing. */
+    /** The number of consecutive failed requests. */
     private int failures;
 
     private long nextRequest;
@@ -62,7 +62,7 @@ final class NeighbourRequester {
         this.passive = passive;
     }
 
-    /** From now on missing neighbours are sought; who has none enters through the first that it asks. */
+    /** Starts seeking neighbours. A node that has none joins through the first member that it asks. */
     void begin(long now) {
         seeking = true;
         joining = active.size() == 0;
@@ -76,13 +76,13 @@ final class NeighbourRequester {
         active.clearRequests();
     }
 
-    /** A neighbour was lost: the next that are asked do not wait. */
+    /** Lets the next requests go out immediately, as after the loss of a neighbour. */
     void resetBackoff(long now) {
         failures = 0;
         nextRequest = now;
     }
 
-    /** Somebody is a neighbour now. */
+    /** Records a new neighbour. */
     void succeeded(Origin peer, long now) {
         refused.remove(peer);
         failures = 0;
@@ -92,7 +92,7 @@ final class NeighbourRequester {
         }
     }
 
-    /** A member was asked in vain, or let this one go. */
+    /** Records that a member refused a request or evicted this node. */
     void refusedBy(Origin peer) {
         refused.add(peer);
     }
@@ -101,14 +101,14 @@ final class NeighbourRequester {
         refused.clear();
     }
 
-    /** A request came to nothing. */
+    /** Records a failed request, and backs off once there are more than the active view's size in a row. */
     void recordFailure(long now) {
         failures++;
         int beyond = failures - settings.activeView();
         nextRequest = beyond > 0 ? now + backoff.exponential(beyond) : now;
     }
 
-    /** Whoever was asked too long ago will not answer any more. */
+    /** Fails the requests that have timed out. */
     void endOverdue(long now, Effects out) {
         for (Origin peer : active.overdue(ANSWER_NANOS, DIAL_NANOS, now)) {
             ActiveView.Request request = active.request(peer);
@@ -121,14 +121,14 @@ final class NeighbourRequester {
         }
     }
 
-    /** Asks for the neighbours that are missing, if it is time. */
+    /** Requests the missing neighbours, unless a backoff is in effect. */
     void fill(long now, Effects out) {
         if (!seeking || now - nextRequest < 0) {
             return;
         }
         int wanted = joining ? 1 : settings.activeView() - active.size();
-        // Whom it cannot dial just now has refused nothing: when a cluster outgrows its mesh all are being dialled
-        // already.
+        // A member that cannot be dialled right now has not refused. When a cluster outgrows the full mesh, all members
+        // are already being dialled.
         Set<Origin> notNow = new TreeSet<>();
         while (active.requests() < wanted) {
             Origin candidate = candidate(notNow);
@@ -145,7 +145,7 @@ final class NeighbourRequester {
         }
     }
 
-    /** Asks anybody who is present, though nobody may be missing: another gives way on either side. */
+    /** Asks a random present member even if the view is full. Either side evicts a neighbour if necessary. */
     void renew(long now, Effects out) {
         Origin drawn = context.drawPresent();
         if (drawn == null || active.requests() > 0 || active.holds(drawn)) {
@@ -171,7 +171,7 @@ final class NeighbourRequester {
         return !refused.contains(member) && active.request(member) == null;
     }
 
-    /** Nobody is left to ask: membership knows all others. */
+    /** Refills the passive view with random present members. */
     private void drawPassive() {
         for (int draw = 0; draw < 2 * settings.passiveView() && !passive.isFull(); draw++) {
             Origin drawn = context.drawPresent();
@@ -182,7 +182,7 @@ final class NeighbourRequester {
         }
     }
 
-    /** Asks a member, for whom somebody gives way if it accepts too late; false if it cannot be reached now. */
+    /** Sends a request, dialling first if necessary. Returns false if the member cannot be dialled now. */
     boolean ask(Origin peer, Address address, boolean evicts, long now, Effects out) {
         ActiveView.Request request = new ActiveView.Request(evicts, now);
         if (context.isOpen(peer)) {
@@ -197,7 +197,7 @@ final class NeighbourRequester {
         return dialled;
     }
 
-    /** There is a link over which to ask. */
+    /** Sends the request over an open link. */
     void send(Origin peer, ActiveView.Request request, long now, Effects out) {
         request.sent = true;
         request.since = now;

@@ -6,14 +6,14 @@ import dev.grapevine.protocol.step.Effects;
 import java.util.TreeSet;
 
 /**
- * Who counts as a neighbour, told when it changes: in a mesh whoever has a link, else whom the active view holds, and, while
- * a mesh gives way to views, the links of the mesh until they are released.
+ * Tracks the node's neighbours and emits their changes. In a full mesh every linked peer is a neighbour. In
+ * partial-view mode the neighbours are the active view, plus the remaining mesh links until they are released.
  */
 final class NeighbourTracker {
 
     private final TreeSet<Origin> reported = new TreeSet<>();
 
-    /** A link is open; whoever was a neighbour over the link before is told of again. */
+    /** Handles a new link. A peer that was a neighbour over the replaced link is reported again. */
     void linkUp(Origin peer, boolean isNeighbour, Effects out) {
         if (isNeighbour || reported.contains(peer)) {
             reported.add(peer);

@@ -7,7 +7,7 @@ import java.util.Objects;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** What the views see of a node: the members that membership knows, the node's links and its dials. */
+/** The {@link ViewContext} of a running node, backed by its present members, open links and dial targets. */
 final class NodeViewContext implements ViewContext {
 
     private final RemoteMembers present;
@@ -47,7 +47,7 @@ final class NodeViewContext implements ViewContext {
     @Override
     public boolean dial(Origin member, Address address, long now) {
         if (links.isLinkedAt(address)) {
-            return false; // a link that is about to close, or somebody else's
+            return false; // the link is about to close, or belongs to another member
         }
         DialTarget target = targets.get(address);
         boolean inFlight = target != null && (target.dialling || target.asked) && target.candidate == null;

@@ -4,16 +4,16 @@ import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
 
-/** A link that is open. */
+/** The overlay's state of an open link. */
 final class OpenLink {
 
     final Member peer;
     final long since;
 
-    /** When somebody last had a use for it. */
+    /** The time of its last use. */
     long usedAt;
 
-    /** Either side gives it up: it is about to close. */
+    /** Whether either side has released it, so it is about to close. */
     boolean released;
 
     long releasedAt;

@@ -11,16 +11,16 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The links that are open, by peer and by the peer's address. */
+/** The open links, indexed by peer and by the peer's address. */
 final class OpenLinks {
 
     private final TreeMap<Origin, OpenLink> byPeer = new TreeMap<>();
     private final TreeMap<Origin, OpenLink> released = new TreeMap<>();
 
-    /** Asked for every target at every step, and never iterated. */
+    /** Queried for every target in every step, and never iterated. */
     private final Map<Address, Integer> countAt = new HashMap<>();
 
-    /** Adds a link, which takes the place of one of the same peer. */
+    /** Adds a link, replacing any other to the same peer. */
     void add(OpenLink link) {
         remove(link.origin());
         byPeer.put(link.origin(), link);
@@ -56,24 +56,24 @@ final class OpenLinks {
         return byPeer.size();
     }
 
-    /** All links as they are now, in the order of their peers. */
+    /** Returns a copy of all links, in peer order. */
     List<OpenLink> all() {
         return new ArrayList<>(byPeer.values());
     }
 
-    /** A link is about to close by choice of either side. */
+    /** Marks a link as released by either side. */
     void release(OpenLink link, long now) {
         link.released = true;
         link.releasedAt = now;
         released.put(link.origin(), link);
     }
 
-    /** The links that are about to close, in the order of their peers. */
+    /** Returns the released links, in peer order. */
     Collection<OpenLink> released() {
         return released.values();
     }
 
-    /** The links that are not about to close and are of this kind, in the order of their peers. */
+    /** Returns the matching links that are not released, in peer order. */
     List<OpenLink> select(Predicate<OpenLink> kind) {
         List<OpenLink> selected = new ArrayList<>();
         for (OpenLink link : byPeer.values()) {

@@ -18,24 +18,24 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who is dialled when, so that each present member gets a link (full mesh) or, beyond {@link OverlaySettings#maxPeers},
- * each holds a few neighbours ({@link HyParView}), and so that whoever is cut off finds its way back by itself: seeds are tried for
- * ever, and members that died are still dialled now and then.
+ * Decides which addresses to dial and when. In a full mesh every present member gets a link. Above
+ * {@link OverlaySettings#maxPeers}, each node keeps a few neighbours ({@link HyParView}). A partitioned node reconnects
+ * automatically: seeds are retried indefinitely, and dead members are still dialled periodically.
  *
- * <p>A pure, single-threaded state machine over addresses. An address is dialled at most once at a time; two members that
- * dial each other at the same time is left to the handshake, which keeps one link. To make that rare, of two members that
- * learn of each other by gossip the one with the smaller id dials first. Tables are bounded: {@value #MAX_SEEDS} seeds
- * (further ones are not tried) and {@value #MAX_LOST} lost members (the longest lost is forgotten).
+ * <p>This is a pure, single-threaded state machine. Each address has at most one dial in flight. If two members dial
+ * each other simultaneously, the handshake keeps one link. To make that rare, the smaller id dials first when members
+ * learn of each other by gossip. The tables are bounded to {@value #MAX_SEEDS} seeds (further ones are ignored) and
+ * {@value #MAX_LOST} lost members (the oldest is evicted).
  */
 public final class OverlayCore {
 
-    /** Most seeds that are tried. */
+    /** The maximum number of seeds. */
     public static final int MAX_SEEDS = 1024;
 
-    /** Most dead members whose addresses are still dialled. */
+    /** The maximum number of dead members whose addresses are still dialled. */
     public static final int MAX_LOST = 1024;
 
-    /** How often the links are looked over. */
+    /** The interval of periodic link maintenance. */
     private static final long SWEEP_NANOS = 200_000_000L;
 
     /** Longest wait between dials of one address during the grace period. */
@@ -55,13 +55,13 @@ public final class OverlayCore {
     private boolean dialling;
     private long nextSweep;
 
-    /** Members changed, and nothing was made of it yet. */
+    /** Whether membership changes are waiting for {@link #settle}. */
     private boolean unsettled;
 
-    /** Others than those given when joining are to be named, and were not yet. */
+    /** Whether the first result of seed discovery is still pending. */
     private boolean seedsAwaited;
 
-    /** Seeds were asked for, and none is named. */
+    /** Whether seed discovery returned no seeds. */
     private boolean nothingNamed;
 
     private boolean seedsIncomplete;
@@ -70,11 +70,11 @@ public final class OverlayCore {
     private @Nullable PeerSearch abandoned;
 
     /**
-     * Dials nobody before {@link #join}.
+     * Creates a core that dials nothing until {@link #join}.
      *
-     * @param self this member, whose own address is never dialled
-     * @param settings the pace of dialling and its bounds
-     * @param random source of chance, used by this core only in its steps
+     * @param self the local member, whose address is never dialled
+     * @param settings the backoff and limits
+     * @param random the source of randomness, used only within steps
      */
     public OverlayCore(Member self, OverlaySettings settings, RandomGenerator random) {
         this.self = self;
@@ -89,12 +89,12 @@ public final class OverlayCore {
     }
 
     /**
-     * Begins to seek others: the seeds are dialled at once.
+     * Starts the search for peers by dialling the seeds immediately.
      *
-     * @param seeds addresses to try; may be empty
-     * @param more whether others may be named later, so that having none yet does not mean being alone by intent
-     * @param now the time
-     * @param out takes the effects
+     * @param seeds the addresses to dial; may be empty
+     * @param more whether discovery may supply more seeds, so that an empty list does not mean a standalone node
+     * @param now the current time
+     * @param out receives the effects
      */
     public void join(List<Address> seeds, boolean more, Time now, Effects out) {
         dialling = true;
@@ -104,11 +104,11 @@ public final class OverlayCore {
     }
 
     /**
-     * The seeds are now these. New ones are dialled at once, those that are gone no longer.
+     * Replaces the seeds. New ones are dialled immediately, and removed ones are not retried.
      *
-     * @param seeds addresses to try; may be empty
-     * @param now the time
-     * @param out takes the effects
+     * @param seeds the addresses to dial; may be empty
+     * @param now the current time
+     * @param out receives the effects
      */
     public void seeds(Input.Seeds seeds, Time now, Effects out) {
         if (dialling) {
@@ -132,9 +132,9 @@ public final class OverlayCore {
     }
 
     /**
-     * This member goes: nobody is dialled any more.
+     * Stops dialling because the local member is leaving.
      *
-     * @param out takes the effects
+     * @param out receives the effects
      */
     public void leave(Effects out) {
         PeerSearch last = search();
@@ -147,12 +147,13 @@ public final class OverlayCore {
     }
 
     /**
-     * A member stands differently. Present ones are linked, dead ones still tried now and then, those who left not: by
-     * the next step or {@link #settle}, so that whoever hears of thousands at once does not begin to dial the first few.
+     * Records a status change. Present members are linked, dead members are dialled periodically, and members that left
+     * are not dialled. Dials start only in the next step or {@link #settle}, so a node that learns of thousands of
+     * members together does not start building a full mesh.
      *
-     * @param member the member; this one itself is ignored
-     * @param status how it stands now
-     * @param now the time
+     * @param member the member; the local member is ignored
+     * @param status its new status
+     * @param now the current time
      */
     public void memberChanged(Member member, MemberStatus status, Time now) {
         if (!member.origin().equals(self.origin())) {
@@ -162,10 +163,10 @@ public final class OverlayCore {
     }
 
     /**
-     * No more members change for now.
+     * Ends a batch of membership changes and starts the resulting dials.
      *
-     * @param now the time
-     * @param out takes the effects
+     * @param now the current time
+     * @param out receives the effects
      */
     public void settle(Time now, Effects out) {
         if (unsettled) {
@@ -176,22 +177,22 @@ public final class OverlayCore {
     }
 
     /**
-     * Whether another member is present.
+     * Returns whether a remote member is present.
      *
-     * @param member a life of it
-     * @return true if the last that was told of it says so
+     * @param member the member's id and epoch
+     * @return true if its last reported status was a present one
      */
     public boolean sees(Origin member) {
         return present.contains(member);
     }
 
     /**
-     * A link is open.
+     * Handles a new link.
      *
-     * @param peer whose
-     * @param dialled the address that was dialled for it, or null if the peer dialled
-     * @param now the time
-     * @param out takes the effects
+     * @param peer the peer of the link
+     * @param dialled the address that was dialled, or null if the peer dialled
+     * @param now the current time
+     * @param out receives the effects
      */
     public void linkUp(Member peer, @Nullable Address dialled, Time now, Effects out) {
         OpenLink link = new OpenLink(peer, now.nanos());
@@ -202,17 +203,17 @@ public final class OverlayCore {
     }
 
     /**
-     * A peer said something about its link.
+     * Handles an inbound overlay frame.
      *
-     * @param peer who
-     * @param frame what
-     * @param now the time
-     * @param out takes the effects
+     * @param peer the peer that sent it
+     * @param frame the frame
+     * @param now the current time
+     * @param out receives the effects
      */
     public void receive(Origin peer, OverlayFrame frame, Time now, Effects out) {
         OpenLink link = links.get(peer);
         if (link == null || link.released) {
-            return; // about to close: what crossed the release on its way says nothing any more
+            return; // a frame that crossed the release is obsolete
         }
         if (frame instanceof OverlayFrame.Release) {
             released(link, now.nanos(), out);
@@ -226,7 +227,7 @@ public final class OverlayCore {
         links.release(link, now);
         out.add(new Effect.Close(link.origin()));
         if (dialling) {
-            // Who was turned away does not come again at once: nor ever, if it is no member.
+            // Do not redial a peer that released the link immediately, or at all if it is not a member.
             targets.at(link.address(), now).notBefore = now + backoff.slow();
             if (!view.isActive() && !memberChanges.isFewEnoughForMesh()) {
                 view.enter(now, out);
@@ -236,9 +237,9 @@ public final class OverlayCore {
     }
 
     /**
-     * Whether the link to a peer is being given up by choice of either side: its end is no failure.
+     * Returns whether either side has released the link to a peer, so that its closing is not a failure.
      *
-     * @param peer whose link
+     * @param peer the peer of the link
      * @return true from the release until the link is down
      */
     public boolean isReleased(Origin peer) {
@@ -247,17 +248,17 @@ public final class OverlayCore {
     }
 
     /**
-     * Whether this member keeps links to a few others only, since there are too many for a full mesh.
+     * Returns whether the node is in partial-view mode, because the cluster is too large for a full mesh.
      *
-     * @return true while the view is partial
+     * @return true in partial-view mode
      */
     public boolean isPartial() {
         return view.isActive();
     }
 
     /**
-     * Whether somebody may still be found for the first time: a seed, or in a full mesh a member that is present, has neither
-     * answered nor failed to.
+     * Returns whether a first contact is still pending: a seed or, in a full mesh, a present member has neither
+     * answered nor failed.
      *
      * @return false once all have been tried, and after {@link #leave}
      */
@@ -304,12 +305,12 @@ public final class OverlayCore {
     }
 
     /**
-     * A member is to be reached for a moment. In a full mesh everybody is dialled anyway; in a partial view it is dialled
-     * at once, unless {@value PartialView#MAX_ASKED} such dials are under way.
+     * Requests a temporary link to a member. A full mesh dials every member anyway. In partial-view mode the member is
+     * dialled immediately, unless {@value PartialView#MAX_ASKED} such dials are in flight.
      *
-     * @param member whom
-     * @param now the time
-     * @param out takes the effects
+     * @param member the member to connect to
+     * @param now the current time
+     * @param out receives the effects
      */
     public void reach(Member member, Time now, Effects out) {
         if (view.reach(member, now.nanos())) {
@@ -318,14 +319,14 @@ public final class OverlayCore {
     }
 
     /**
-     * A link is gone. A member that is still present is dialled again at once, which also shows whether anything listens
-     * there; if its links never last, with growing waits, or not again in a partial view, where another is chosen. So it is
-     * when the link was released. Who lost the last link tries all seeds at once.
+     * Handles a lost link. A member that is still present is redialled immediately, which also reveals whether it still
+     * listens. If its links are short-lived or this one was released, it is redialled with backoff or, in partial-view
+     * mode, replaced by another neighbour. Losing the last link causes all seeds to be dialled immediately.
      *
-     * @param peer whose
-     * @param cause why
-     * @param now the time
-     * @param out takes the effects
+     * @param peer the peer of the link
+     * @param cause the reason for the loss
+     * @param now the current time
+     * @param out receives the effects
      */
     public void linkDown(Origin peer, LinkLoss cause, Time now, Effects out) {
         OpenLink link = links.remove(peer);
@@ -340,11 +341,11 @@ public final class OverlayCore {
     }
 
     /**
-     * A dial gave no link. It is tried again after a wait, unless it turned out to be this member itself.
+     * Handles a failed dial. The address is retried with backoff, unless it turned out to be this node.
      *
-     * @param dial what was dialled, and why it failed
-     * @param now the time
-     * @param out takes the effects
+     * @param dial the address and the reason for the failure
+     * @param now the current time
+     * @param out receives the effects
      */
     public void dialFailed(Input.DialFailed dial, Time now, Effects out) {
         if (outcomes.failed(dial.address(), dial.cause(), dial.detail(), now.nanos(), out)) {
@@ -353,21 +354,21 @@ public final class OverlayCore {
     }
 
     /**
-     * How long the next tick may take to come, as things stand: until somebody is to be dialled. In a partial view, where
-     * choices and links have times of their own, it is to come at once.
+     * Returns the maximum delay until the next tick, which is the time until the next dial. In partial-view mode a tick
+     * is always due, because requests and links have their own timers.
      *
-     * @param now the time
-     * @return nanoseconds, not positive for at once
+     * @param now the current time
+     * @return the delay in nanoseconds; zero or less means immediately
      */
     public long untilTick(Time now) {
         return view.isActive() ? 0 : queue.untilDue(now.nanos());
     }
 
     /**
-     * Time has passed: whoever is due is dialled.
+     * Advances the timers and starts the dials that are due.
      *
-     * @param now the time
-     * @param out takes the effects
+     * @param now the current time
+     * @param out receives the effects
      */
     public void tick(Time now, Effects out) {
         lost.expire(now.nanos());

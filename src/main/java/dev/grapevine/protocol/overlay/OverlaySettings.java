@@ -4,16 +4,17 @@ import java.time.Duration;
 import java.util.function.UnaryOperator;
 
 /**
- * How links are opened, kept and found again.
+ * Settings for opening, keeping and re-establishing links.
  *
- * @param retryMin first wait before a seed or a lost member is dialled again; default 200 ms, doubled each time
- * @param retryMax longest such wait; default 10 s; each wait is jittered by half
- * @param maxDials most dials under way at a time; default 32
- * @param maxPeers most other members among whom everybody is linked to everybody (full mesh); default 256. Beyond it each
- *     member keeps a partial view of the others, until there are an eighth fewer than this
- * @param lostRetention how long members that died are still dialled, so that a healed partition merges; default 24 h
- * @param linkIdle how long a link that neither side's views need stays open after it was last used; default 10 s
- * @param views the views of a member where there are too many for a mesh
+ * @param retryMin the initial backoff before a seed or lost member is redialled, doubled after each failure; default
+ *     200 ms
+ * @param retryMax the maximum backoff; default 10 s. Jitter shortens each backoff by up to half
+ * @param maxDials the maximum number of concurrent dials; default 32
+ * @param maxPeers the maximum number of other members in a full mesh; default 256. Above it the node switches to
+ *     partial-view mode, until the number is an eighth below this limit
+ * @param lostRetention how long dead members are still dialled, so that a healed partition merges; default 24 h
+ * @param linkIdle the idle timeout of a link that neither side's views need; default 10 s
+ * @param views the HyParView settings for partial-view mode
  */
 public record OverlaySettings(
         Duration retryMin,
@@ -24,7 +25,7 @@ public record OverlaySettings(
         Duration linkIdle,
         ViewSettings views) {
 
-    /** The defaults. */
+    /** The default settings. */
     public static final OverlaySettings DEFAULT = new OverlaySettings(
             Duration.ofMillis(200),
             Duration.ofSeconds(10),
@@ -35,9 +36,9 @@ public record OverlaySettings(
             ViewSettings.DEFAULT);
 
     /**
-     * Checks the bounds.
+     * Validates the settings.
      *
-     * @throws IllegalArgumentException if a time or count is not positive
+     * @throws IllegalArgumentException if a duration or count is not positive
      */
     public OverlaySettings {
         atLeast(1, retryMin.toNanos(), "retryMin");
@@ -55,70 +56,70 @@ public record OverlaySettings(
     }
 
     /**
-     * The same settings with another {@link #retryMin()}.
+     * Returns a copy with the given {@link #retryMin()}.
      *
-     * @param retryMin the value to use
-     * @return a changed copy
+     * @param retryMin the new value
+     * @return the modified copy
      */
     public OverlaySettings withRetryMin(Duration retryMin) {
         return new OverlaySettings(retryMin, retryMax, maxDials, maxPeers, lostRetention, linkIdle, views);
     }
 
     /**
-     * The same settings with another {@link #retryMax()}.
+     * Returns a copy with the given {@link #retryMax()}.
      *
-     * @param retryMax the value to use
-     * @return a changed copy
+     * @param retryMax the new value
+     * @return the modified copy
      */
     public OverlaySettings withRetryMax(Duration retryMax) {
         return new OverlaySettings(retryMin, retryMax, maxDials, maxPeers, lostRetention, linkIdle, views);
     }
 
     /**
-     * The same settings with another {@link #maxDials()}.
+     * Returns a copy with the given {@link #maxDials()}.
      *
-     * @param maxDials the value to use
-     * @return a changed copy
+     * @param maxDials the new value
+     * @return the modified copy
      */
     public OverlaySettings withMaxDials(int maxDials) {
         return new OverlaySettings(retryMin, retryMax, maxDials, maxPeers, lostRetention, linkIdle, views);
     }
 
     /**
-     * The same settings with another {@link #maxPeers()}.
+     * Returns a copy with the given {@link #maxPeers()}.
      *
-     * @param maxPeers the value to use
-     * @return a changed copy
+     * @param maxPeers the new value
+     * @return the modified copy
      */
     public OverlaySettings withMaxPeers(int maxPeers) {
         return new OverlaySettings(retryMin, retryMax, maxDials, maxPeers, lostRetention, linkIdle, views);
     }
 
     /**
-     * The same settings with another {@link #lostRetention()}.
+     * Returns a copy with the given {@link #lostRetention()}.
      *
-     * @param lostRetention the value to use
-     * @return a changed copy
+     * @param lostRetention the new value
+     * @return the modified copy
      */
     public OverlaySettings withLostRetention(Duration lostRetention) {
         return new OverlaySettings(retryMin, retryMax, maxDials, maxPeers, lostRetention, linkIdle, views);
     }
 
     /**
-     * The same settings with another {@link #linkIdle()}.
+     * Returns a copy with the given {@link #linkIdle()}.
      *
-     * @param linkIdle the value to use
-     * @return a changed copy
+     * @param linkIdle the new value
+     * @return the modified copy
      */
     public OverlaySettings withLinkIdle(Duration linkIdle) {
         return new OverlaySettings(retryMin, retryMax, maxDials, maxPeers, lostRetention, linkIdle, views);
     }
 
     /**
-     * The same settings with other {@link #views()}.
+     * Returns a copy with modified {@link #views()}.
      *
-     * @param change is given the settings so far and returns those to use
-     * @return a changed copy
+     * @param change receives the current view settings and returns the new ones
+     * @return the modified copy
      */
     public OverlaySettings withViews(UnaryOperator<ViewSettings> change) {
         return new OverlaySettings(

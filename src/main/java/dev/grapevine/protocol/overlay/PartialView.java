@@ -12,32 +12,32 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * The links of a member in a cluster too large for a full mesh. Whom it holds as neighbours is {@link HyParView}'s; here is
- * what that means for links and dials, and what other links there are: on demand, to the lost, and those of the mesh that
- * there was.
+ * Manages links in partial-view mode. {@link HyParView} selects the neighbours. This class turns its decisions into
+ * links and dials, and manages all other links: those opened on demand, those to lost members, and those left from the
+ * full mesh.
  *
- * <p>A link that serves neither side's views, such as one that a probe needed, is released once it was idle for a while.
- * Bounded: such links go sooner beyond {@link OverlaySettings#maxPeers}; {@value #MAX_ASKED} links are opened on demand at a
- * time, further wishes are not heard.
+ * <p>A link that neither side's views need, such as one opened for a probe, is released after an idle timeout, or
+ * sooner if there are more than {@link OverlaySettings#maxPeers} links. At most {@value #MAX_ASKED} on-demand dials are
+ * in flight; further requests are ignored.
  */
 final class PartialView {
 
-    /** Most dials on demand under way at a time. */
+    /** The maximum number of on-demand dials in flight. */
     static final int MAX_ASKED = 32;
 
-    /** How long a link that serves no view lives even beyond the bound, so that its peer can hear what is told first. */
+    /** The idle timeout when there are too many links. It lets the peer receive the initial frames. */
     private static final long MIN_IDLE_NANOS = 1_000_000_000L;
 
-    /** How long the peer is given to close a link that was released. */
+    /** The time that the peer has to close a released link. */
     private static final long CLOSE_NANOS = 1_000_000_000L;
 
-    /** Many have returned when it is this part of all, */
+    /** A partition counts as healed when the cluster size divided by this many lost members have returned. */
     private static final int MANY_RETURNED = 8;
 
-    /** within this time; */
+    /** The window in which returning members are counted. */
     private static final long RETURN_NANOS = 10_000_000_000L;
 
-    /** then somebody is drawn from all within this one. */
+    /** The maximum delay of the renewal after a healed partition. */
     private static final long RENEWAL_NANOS = 1_000_000_000L;
 
     private final OverlaySettings settings;
@@ -79,7 +79,7 @@ final class PartialView {
         return active;
     }
 
-    /** There are too many for a full mesh. */
+    /** Enters partial-view mode. */
     void enter(long now, Effects out) {
         active = true;
         nextLost = now + backoff.slow();
@@ -87,14 +87,14 @@ final class PartialView {
         views.enter(now, viewEffects(now, out));
     }
 
-    /** There are few enough for a full mesh again, in which everybody linked is a neighbour. */
+    /** Returns to the full mesh, in which every linked peer is a neighbour. */
     void leave(Effects out) {
         active = false;
         end();
         links.select(link -> true).forEach(link -> neighbours.up(link.origin(), out));
     }
 
-    /** Nobody is chosen any more. Who is a neighbour remains one as long as the link is open. */
+    /** Stops seeking neighbours. Existing neighbours remain as long as their links are open. */
     void end() {
         views.leave();
         for (DialTarget target : targets.all()) {
@@ -103,7 +103,9 @@ final class PartialView {
         }
     }
 
-    /** By how much what each member does now and then is stretched, so that one address is not dialled by ever more. */
+    /**
+     * Returns the factor for periodic dial intervals that keeps the load on one address constant as the cluster grows.
+     */
     long stretch() {
         return active && !links.isEmpty() ? Math.max(1, present.size() / settings.maxPeers()) : 1;
     }
@@ -113,13 +115,13 @@ final class PartialView {
         views.linkUp(link.origin(), now, viewEffects(now, out));
     }
 
-    /** A link is gone, or about to close. */
+    /** Handles a link that is lost or about to close. */
     void linkDown(Origin peer, long now, Effects out) {
         views.linkDown(peer, now, viewEffects(now, out));
         neighbours.down(peer, out);
     }
 
-    /** Whoever was to become a neighbour could not be reached. */
+    /** Handles a failed dial of a neighbour candidate. */
     void unreachable(Origin member, long now, Effects out) {
         views.unreachable(member, now, viewEffects(now, out));
     }
@@ -129,14 +131,14 @@ final class PartialView {
         views.receive(link.origin(), frame, now, viewEffects(now, out));
     }
 
-    /** A member is present no longer; the views hear of it when the step's changes are all there. */
+    /** Records the removal of a member. The views are updated in {@link #settle}, once the batch is complete. */
     void gone(Origin member) {
         gone.add(member);
     }
 
     /**
-     * A member that was lost is present again. Where it is so of many, a split has healed, and each side holds only its own
-     * until members are drawn from all.
+     * Counts a lost member that is present again. If many return, a partition has healed, and an early renewal connects
+     * the two sides, whose views contain only their own members.
      */
     void returned(long now) {
         if (now - returnedSince > RETURN_NANOS) {
@@ -158,7 +160,7 @@ final class PartialView {
         gone.clear();
     }
 
-    /** Opens a link to a member for a moment; true if it is to be dialled. */
+    /** Requests a temporary link to a member. Returns true if it needs a dial. */
     boolean reach(Member member, long now) {
         OpenLink link = links.get(member.origin());
         if (link != null) {
@@ -174,7 +176,7 @@ final class PartialView {
         return true;
     }
 
-    /** What is due now and then: a shuffle, a dial of somebody lost, the end of links that serve nobody. */
+    /** Runs the periodic work: shuffles, dials of lost members, and the release of unused links. */
     void sweep(long now, Effects out) {
         for (OpenLink link : links.released()) {
             if (now - link.releasedAt >= CLOSE_NANOS) {
@@ -189,7 +191,7 @@ final class PartialView {
         }
     }
 
-    /** What the views say, with their neighbours as those of this member. */
+    /** Returns a sink for HyParView's effects that routes neighbour changes through the {@link NeighbourTracker}. */
     private Effects viewEffects(long now, Effects out) {
         return effect -> {
             if (effect instanceof Effect.NeighbourUp up) {
@@ -212,7 +214,7 @@ final class PartialView {
         }
     }
 
-    /** One of the lost at a time, any of them: whoever finds one finds its whole side. */
+    /** Dials one random lost member at a time. One is enough to find its whole side of a partition. */
     private void seekLost(long now) {
         List<Address> addresses = now - nextLost >= 0 ? lost.addresses() : List.of();
         if (addresses.isEmpty()) {
@@ -225,7 +227,7 @@ final class PartialView {
         }
     }
 
-    /** But not the only links that there are. */
+    /** Releases idle links, unless the node has no neighbours and they are its only links. */
     private void releaseIdle(long now, Effects out) {
         if (views.size() == 0) {
             return;
@@ -241,7 +243,7 @@ final class PartialView {
         }
     }
 
-    /** Gives a link up; the peer is told, and closes it. */
+    /** Releases a link. The peer is notified and closes it. */
     private void release(OpenLink link, long now, Effects out) {
         links.release(link, now);
         neighbours.down(link.origin(), out);

@@ -9,8 +9,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Members to replace neighbours with (HyParView, DSN 2007, section 4.1): no links, no order, a bound. Never holds the member
- * itself, nor a neighbour.
+ * HyParView's passive view (DSN 2007, section 4.1): a bounded, unordered set of unlinked candidates to replace
+ * neighbours. It never contains the local member or a neighbour.
  */
 final class PassiveView {
 
@@ -27,12 +27,14 @@ final class PassiveView {
         this.random = random;
     }
 
-    /** Adds a member; where there is no room any of the others gives way. */
+    /** Adds a member, evicting a random one if the view is full. */
     void add(Origin member) {
         add(member, new ArrayList<>());
     }
 
-    /** Adds a member; where there is no room, one of the expendable gives way, or any if none of them is left. */
+    /**
+     * Adds a member. If the view is full, evicts one of {@code expendable}, or a random one if none of those is left.
+     */
     void add(Origin member, List<Origin> expendable) {
         if (member.equals(self) || active.holds(member) || members.contains(member)) {
             return;
@@ -66,17 +68,17 @@ final class PassiveView {
         members.clear();
     }
 
-    /** All as they are now, in no order. */
+    /** Returns an unordered copy of the members. */
     Collection<Origin> all() {
         return List.copyOf(members);
     }
 
-    /** Any that fits, each as likely. */
+    /** Returns a uniformly random member that matches, or null if none does. */
     @Nullable Origin random(Predicate<Origin> wanted) {
         return RandomSelection.one(members, wanted, random);
     }
 
-    /** Up to so many of them. */
+    /** Returns up to {@code count} random members. */
     List<Origin> sample(int count) {
         return RandomSelection.some(members, count, random);
     }

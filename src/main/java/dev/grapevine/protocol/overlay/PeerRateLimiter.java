@@ -4,15 +4,15 @@ import dev.grapevine.membership.Origin;
 import java.util.TreeMap;
 
 /**
- * How much work of the overlay a peer may still cause: an allowance for each link that is used up by what it sends and comes
- * back with time, so that no peer makes this member send or dial without end.
+ * Limits the overlay work that a peer can cause with one token bucket per link, so no peer can make this node send or
+ * dial without bound.
  */
 final class PeerRateLimiter {
 
-    /** What a step of a walk costs. */
+    /** The cost of one hop of a random walk. */
     static final int STEP = 1;
 
-    /** What a request costs for which another neighbour may have to go. */
+    /** The cost of a request that may evict a neighbour. */
     static final int REQUEST = 8;
 
     private static final int CAPACITY = 64;
@@ -25,7 +25,7 @@ final class PeerRateLimiter {
 
     private final TreeMap<Origin, Account> accounts = new TreeMap<>();
 
-    /** Takes so much from what a peer has left; false if that is less. */
+    /** Takes {@code cost} tokens from the peer's bucket. Returns false if there are too few. */
     boolean take(Origin peer, int cost, long now) {
         Account account = accounts.computeIfAbsent(peer, added -> {
             Account fresh = new Account();
@@ -42,7 +42,7 @@ final class PeerRateLimiter {
         return true;
     }
 
-    /** The link of a peer is gone, and whoever links anew starts anew: dialling costs it more. */
+    /** Removes the bucket of a lost link. Reconnecting refills it, but costs the peer more than it gains. */
     void forget(Origin peer) {
         accounts.remove(peer);
     }

@@ -8,12 +8,12 @@ import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** Draws out of a few members. */
+/** Selects random members from small collections. */
 final class RandomSelection {
 
     private RandomSelection() {}
 
-    /** Any that fits, each as likely. */
+    /** Returns a uniformly random member that matches, or null if none does. */
     static @Nullable Origin one(Collection<Origin> members, Predicate<Origin> wanted, RandomGenerator random) {
         List<Origin> fitting = new ArrayList<>();
         for (Origin member : members) {
@@ -24,7 +24,7 @@ final class RandomSelection {
         return fitting.isEmpty() ? null : fitting.get(random.nextInt(fitting.size()));
     }
 
-    /** Up to so many, in random order. */
+    /** Returns up to {@code count} members in random order. */
     static List<Origin> some(Collection<Origin> members, int count, RandomGenerator random) {
         List<Origin> left = new ArrayList<>(members);
         List<Origin> drawn = new ArrayList<>();

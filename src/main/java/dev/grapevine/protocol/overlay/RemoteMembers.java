@@ -10,14 +10,14 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members that are present, without this one: one reference each in the order of their origins, so that 10,000 members
- * can know 10,000 each, and any is drawn as easily as any other.
+ * The present members other than the local one, in a list sorted by origin. One reference per member lets each of
+ * 10,000 nodes know all others, and allows uniform sampling.
  */
 final class RemoteMembers {
 
     private final List<Member> sorted = new ArrayList<>();
 
-    /** Adds a member, or replaces what was known of the same origin, which is returned. */
+    /** Adds a member. Returns the replaced entry with the same origin, or null. */
     @Nullable Member put(Member member) {
         int index = find(member.origin());
         if (index >= 0) {
@@ -55,12 +55,12 @@ final class RemoteMembers {
         return Collections.unmodifiableList(sorted);
     }
 
-    /** Any of them, each as likely; there has to be one. */
+    /** Returns a uniformly random member. The list must not be empty. */
     Member random(RandomGenerator random) {
         return sorted.get(random.nextInt(sorted.size()));
     }
 
-    /** Who is at an address, found by looking at everybody: for the few addresses that are named from outside. */
+    /** Finds the member at an address by linear search. Intended for the few externally supplied addresses. */
     @Nullable Origin searchAt(Address address) {
         for (Member member : sorted) {
             if (member.address().equals(address)) {

@@ -13,13 +13,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How two members that are some steps apart exchange parts of their passive views (HyParView, DSN 2007, section 4.4), so
- * that these stay random and forget who is gone. Two things are not as in the paper: a walk goes to nobody twice, and the
- * answer comes back the way that the walk took and not over a connection of its own, which would cost a handshake for every
- * shuffle. Whoever cannot pass an answer on drops it.
+ * Exchanges samples of the passive view with a node a few hops away (HyParView's shuffle, DSN 2007, section 4.4), which
+ * keeps the views random and purges departed members. There are two differences from the paper: a walk never visits a
+ * node twice, and the reply retraces the walk instead of using its own connection, which would cost a handshake per
+ * shuffle. A node that cannot forward a reply drops it.
  *
- * <p>An answer is taken only while one is awaited, and only from the neighbour through which the shuffle went out. Who is
- * named and not present here is left out, and counted once a frame.
+ * <p>A reply is accepted only while one is pending, and only from the neighbour through which the shuffle was sent.
+ * Sampled members that are not present locally are skipped, and reported once per frame.
  */
 final class Shuffler {
 
@@ -29,7 +29,7 @@ final class Shuffler {
     private final ActiveView active;
     private final PassiveView passive;
 
-    /** Through whom the answer to the last shuffle comes, if it is still awaited, and whom that shuffle named. */
+    /** The neighbour from which the reply to the last shuffle is pending, or null. */
     private @Nullable Origin awaited;
 
     private List<Origin> named = List.of();
@@ -42,7 +42,7 @@ final class Shuffler {
         this.passive = passive;
     }
 
-    /** Starts a walk through any neighbour; an answer to the walk before is no longer awaited. */
+    /** Starts a walk through a random neighbour, abandoning any pending reply. */
     void begin(Effects out) {
         awaited = active.randomBut(List.of());
         if (awaited == null) {
@@ -75,7 +75,7 @@ final class Shuffler {
         }
     }
 
-    /** This member is the end of the walk. */
+    /** Ends a walk by replying with a local sample and merging the received one. */
     private void exchange(Origin from, Shuffle shuffle, Effects out) {
         List<Origin> given = passive.sample(shuffle.sample().size());
         List<Origin> way = shuffle.path().subList(0, shuffle.path().size() - 1);

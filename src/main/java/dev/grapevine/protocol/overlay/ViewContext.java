@@ -4,25 +4,25 @@ import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Origin;
 import org.jspecify.annotations.Nullable;
 
-/** What the views of a member ask of what is around them: who is present, and links. */
+/** The access to membership and links that {@link HyParView} needs. */
 interface ViewContext {
 
-    /** Where a present member is dialled; null if nobody of this origin is present. */
+    /** Returns the address of a member, or null if it is not present. */
     @Nullable Address addressOf(Origin member);
 
-    /** Any present member, each as likely; null if there is none. */
+    /** Returns a uniformly random present member, or null if there is none. */
     @Nullable Origin drawPresent();
 
-    /** Whether a link to a member is open and not about to close. */
+    /** Returns whether the link to a member is open and not released. */
     boolean isOpen(Origin member);
 
-    /** Where the peer of an open link says that it is dialled. */
+    /** Returns the advertised address of a linked peer. */
     Address addressOfPeer(Origin peer);
 
     /**
-     * Dials a member without a link, which ends with a link to it or the word that it could not be reached.
+     * Dials an unlinked member. The dial ends in a link or in a report that the member is unreachable.
      *
-     * @return false if it is not dialled now
+     * @return false if it cannot be dialled now
      */
     boolean dial(Origin member, Address address, long now);
 }

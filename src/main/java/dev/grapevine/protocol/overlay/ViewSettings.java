@@ -4,24 +4,25 @@ import dev.grapevine.protocol.frame.OverlayFrame;
 import java.time.Duration;
 
 /**
- * The views of a member in a cluster too large for a full mesh. The defaults are those of HyParView (DSN 2007, section
- * 5.1) but for the size of the views: the paper sizes the active view as log10 n + 1, so 5 for 10,000 members, and the passive one
- * six times that. Here the active view carries the gossip and the failure detection of membership too, which are slower than
- * with neighbours drawn from all where each has fewer than about 10.
+ * HyParView settings for partial-view mode, which applies when the cluster is too large for a full mesh. The defaults
+ * are those of the paper (DSN 2007, section 5.1), except for the view sizes. The paper uses an active view of log10 n +
+ * 1, which is 5 for 10,000 members, and a passive view six times as large. Here the active view also carries membership
+ * gossip and failure detection. With fewer than about 10 neighbours, those are slower than with peers sampled from the
+ * whole cluster.
  *
- * @param activeView how many neighbours a member holds, each of whom holds it; default 10
- * @param passiveView how many others a member remembers to replace a neighbour with; default 60
- * @param activeWalk steps that the join of a newcomer walks until somebody takes it as a neighbour (ARWL), and that a
- *     shuffle walks; default 6
- * @param passiveWalk steps that are left when the join of a newcomer is noted in a passive view (PRWL); default 3
- * @param shuffleActive most neighbours that a shuffle names; default 3
- * @param shufflePassive most members of the passive view that a shuffle names; default 4. With the member itself that
- *     makes 8
- * @param shuffleInterval how often a member shuffles its passive view with another, and tells its neighbours that it holds
- *     them; default 30 s, jittered by half. The paper gives no time
- * @param renewInterval how often a member asks somebody drawn from all who are present to become its neighbour though
- *     nobody is missing, and another gives way; default 5 min, jittered by half. Not the paper's: it brings parts of the
- *     overlay together that hold only each other, such as the two sides of a split that healed
+ * @param activeView the number of neighbours, which is a symmetric relation; default 10
+ * @param passiveView the number of members kept as replacements for neighbours; default 60
+ * @param activeWalk the number of hops of a shuffle, and of a join before a node accepts the new member as a neighbour
+ *     (ARWL); default 6
+ * @param passiveWalk the number of remaining hops at which a join is added to a passive view (PRWL); default 3
+ * @param shuffleActive the maximum number of neighbours in a shuffle; default 3
+ * @param shufflePassive the maximum number of passive members in a shuffle; default 4, which gives a sample of 8
+ *     including the sender
+ * @param shuffleInterval the interval at which a node shuffles its passive view and confirms its neighbours; default 30
+ *     s, shortened by up to half by jitter. The paper specifies no interval
+ * @param renewInterval the interval at which a node asks a random present member to become a neighbour even if its view
+ *     is full, evicting another; default 5 min, shortened by up to half by jitter. This addition to the paper
+ *     reconnects closed components of the overlay, such as the two sides of a healed partition
  */
 public record ViewSettings(
         int activeView,
@@ -33,16 +34,16 @@ public record ViewSettings(
         Duration shuffleInterval,
         Duration renewInterval) {
 
-    /** The defaults. */
+    /** The default settings. */
     public static final ViewSettings DEFAULT =
             new ViewSettings(10, 60, 6, 3, 3, 4, Duration.ofSeconds(30), Duration.ofMinutes(5));
 
     /**
-     * Checks the bounds.
+     * Validates the settings.
      *
-     * @throws IllegalArgumentException if a view holds nobody, a walk takes no step or more than
-     *     {@link OverlayFrame#MAX_STEPS} less one, the passive walk is longer than the active one, a shuffle names more than
-     *     {@link OverlayFrame#MAX_SAMPLE}, or an interval is not positive
+     * @throws IllegalArgumentException if a view size or interval is not positive, a walk length is not between 1 and
+     *     {@link OverlayFrame#MAX_STEPS} - 1, the passive walk is longer than the active walk, or a shuffle sample
+     *     exceeds {@link OverlayFrame#MAX_SAMPLE}
      */
     public ViewSettings {
         between(1, activeView, Integer.MAX_VALUE, "activeView");
@@ -63,11 +64,11 @@ public record ViewSettings(
     }
 
     /**
-     * The same settings with views of other sizes.
+     * Returns a copy with the given view sizes.
      *
-     * @param activeView the {@link #activeView()} to use
-     * @param passiveView the {@link #passiveView()} to use
-     * @return a changed copy
+     * @param activeView the new {@link #activeView()}
+     * @param passiveView the new {@link #passiveView()}
+     * @return the modified copy
      */
     public ViewSettings withViews(int activeView, int passiveView) {
         return new ViewSettings(
@@ -82,11 +83,11 @@ public record ViewSettings(
     }
 
     /**
-     * The same settings with walks of other lengths.
+     * Returns a copy with the given random walk lengths.
      *
-     * @param activeWalk the {@link #activeWalk()} to use
-     * @param passiveWalk the {@link #passiveWalk()} to use
-     * @return a changed copy
+     * @param activeWalk the new {@link #activeWalk()}
+     * @param passiveWalk the new {@link #passiveWalk()}
+     * @return the modified copy
      */
     public ViewSettings withWalks(int activeWalk, int passiveWalk) {
         return new ViewSettings(
@@ -101,11 +102,11 @@ public record ViewSettings(
     }
 
     /**
-     * The same settings with shuffles of another size.
+     * Returns a copy with the given shuffle sample sizes.
      *
-     * @param shuffleActive the {@link #shuffleActive()} to use
-     * @param shufflePassive the {@link #shufflePassive()} to use
-     * @return a changed copy
+     * @param shuffleActive the new {@link #shuffleActive()}
+     * @param shufflePassive the new {@link #shufflePassive()}
+     * @return the modified copy
      */
     public ViewSettings withShuffle(int shuffleActive, int shufflePassive) {
         return new ViewSettings(
@@ -120,10 +121,10 @@ public record ViewSettings(
     }
 
     /**
-     * The same settings with another {@link #shuffleInterval()}.
+     * Returns a copy with the given {@link #shuffleInterval()}.
      *
-     * @param shuffleInterval the value to use
-     * @return a changed copy
+     * @param shuffleInterval the new value
+     * @return the modified copy
      */
     public ViewSettings withShuffleInterval(Duration shuffleInterval) {
         return new ViewSettings(
@@ -138,10 +139,10 @@ public record ViewSettings(
     }
 
     /**
-     * The same settings with another {@link #renewInterval()}.
+     * Returns a copy with the given {@link #renewInterval()}.
      *
-     * @param renewInterval the value to use
-     * @return a changed copy
+     * @param renewInterval the new value
+     * @return the modified copy
      */
     public ViewSettings withRenewInterval(Duration renewInterval) {
         return new ViewSettings(

@@ -1,5 +1,8 @@
 /**
- * Which peers a member keeps links to, and when it dials whom, as a pure state machine.
+ * Internal except for {@link dev.grapevine.protocol.overlay.OverlaySettings} and
+ * {@link dev.grapevine.protocol.overlay.ViewSettings}: the overlay network, as a pure state machine.
+ * {@code OverlayCore} decides which peers to dial and keep links to, in a full mesh or with HyParView in partial-view
+ * mode.
  */
 @NullMarked
 package dev.grapevine.protocol.overlay;
