@@ -5,9 +5,14 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.MemberRumor;
+import java.util.AbstractMap;
+import java.util.AbstractSet;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.NoSuchElementException;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -34,7 +39,7 @@ final class MemberTable {
     private final TreeMap<Origin, MemberRecord> suspects = new TreeMap<>();
     private final Tombstones tombstones = new Tombstones();
     private final ViewHash digest = new ViewHash();
-    private final Map<Origin, Member> present = new PresentMembers(roster, this::presentCount);
+    private final Map<Origin, Member> present = new PresentMembers();
 
     /** Records that may have become plain since the last {@link #settle}. */
     private List<MemberRecord> unsettled = new ArrayList<>();
@@ -283,5 +288,109 @@ final class MemberTable {
         digest.toggle(record.origin, record.hash);
         byAddress.remove(member);
         suspects.remove(record.origin);
+    }
+
+    /** An unmodifiable map view of the present members, in origin order. */
+    private final class PresentMembers extends AbstractMap<Origin, Member> {
+
+        @Override
+        public int size() {
+            return presentCount;
+        }
+
+        @Override
+        public @Nullable Member get(@Nullable Object key) {
+            int index = key instanceof Origin origin ? roster.find(origin) : -1;
+            return index < 0 ? null : roster.presentAt(index);
+        }
+
+        @Override
+        public boolean containsKey(@Nullable Object key) {
+            return get(key) != null;
+        }
+
+        @Override
+        public Set<Entry<Origin, Member>> entrySet() {
+            return new AbstractSet<>() {
+                @Override
+                public int size() {
+                    return presentCount;
+                }
+
+                @Override
+                public Iterator<Entry<Origin, Member>> iterator() {
+                    return new Members();
+                }
+            };
+        }
+
+        private final class Members implements Iterator<Entry<Origin, Member>> {
+
+            private int index;
+
+            @Override
+            public boolean hasNext() {
+                while (index < roster.size() && roster.presentAt(index) == null) {
+                    index++;
+                }
+                return index < roster.size();
+            }
+
+            @Override
+            public Entry<Origin, Member> next() {
+                Member member = hasNext() ? roster.presentAt(index) : null;
+                if (member == null) {
+                    throw new NoSuchElementException();
+                }
+                index++;
+                return Map.entry(member.origin(), member);
+            }
+        }
+    }
+
+    /** An intrusive linked list of the tombstones, oldest first. */
+    private static final class Tombstones {
+
+        private @Nullable MemberRecord oldest;
+        private @Nullable MemberRecord latest;
+
+        @Nullable MemberRecord oldest() {
+            return oldest;
+        }
+
+        @Nullable MemberRecord latest() {
+            return latest;
+        }
+
+        void add(MemberRecord tomb, long now) {
+            tomb.setAt = now;
+            tomb.older = latest;
+            if (latest == null) {
+                oldest = tomb;
+            } else {
+                latest.newer = tomb;
+            }
+            latest = tomb;
+        }
+
+        /** Unlinks a tombstone. Has no effect if the record is not in the list. */
+        void remove(MemberRecord tomb) {
+            MemberRecord older = tomb.older;
+            MemberRecord newer = tomb.newer;
+            if (older != null) {
+                older.newer = newer;
+            } else if (tomb == oldest) {
+                oldest = newer;
+            } else {
+                return;
+            }
+            if (newer != null) {
+                newer.older = older;
+            } else {
+                latest = older;
+            }
+            tomb.older = null;
+            tomb.newer = null;
+        }
     }
 }

@@ -11,6 +11,8 @@ import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.LinkLoss;
 import dev.grapevine.protocol.step.Pace;
+import dev.grapevine.protocol.step.ProtocolEvent;
+import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Time;
 import java.util.Map;
 import java.util.Set;
@@ -38,12 +40,11 @@ public final class SwimCore {
     private final ViewUpdater view;
     private final SuspicionTracker suspicions;
     private final LocalMember self;
-    private final Deadlines deadlines;
+    private final boolean discountsPauses;
     private final MetadataSync metadata;
     private final RumorHandler rumorHandler;
     private final TableSync sync;
     private final LinkAdmissionPolicy admission;
-    private final Answers answers;
     private @Nullable LeaveAnnouncer leaving;
 
     /**
@@ -70,13 +71,11 @@ public final class SwimCore {
         this.suspicions =
                 new SuspicionTracker(self.origin(), settings, refinements, table, sender, prober, view, random);
         this.self = new LocalMember(self, table, sender, health);
-        this.deadlines =
-                new Deadlines(pauseDetector, this.self, prober, suspicions, refinements.contains(Refinement.OWN_PAUSE));
+        this.discountsPauses = refinements.contains(Refinement.OWN_PAUSE);
         this.metadata = new MetadataSync(settings, table, sender, view, random);
         this.rumorHandler = new RumorHandler(this.self, table, sender, view, suspicions, prober, metadata);
         this.sync = new TableSync(settings, table, sender, view, rumorHandler);
         this.admission = new LinkAdmissionPolicy(this.self, table, sender, view, rumorHandler);
-        this.answers = new Answers(this.self, table, sender, prober, relays, metadata, sync);
     }
 
     /**
@@ -172,7 +171,7 @@ public final class SwimCore {
      * @param out receives the effects
      */
     public void tick(Time now, Effects out) {
-        Step step = deadlines.begin(now, out);
+        Step step = beginStep(now, out);
         table.settle();
         pauseDetector.ticked(step.now());
         if (!self.hasJoined()) {
@@ -272,7 +271,7 @@ public final class SwimCore {
      * @param out receives the effects
      */
     public void linkUp(Member peer, boolean dialled, Time now, Effects out) {
-        Step step = deadlines.begin(now, out);
+        Step step = beginStep(now, out);
         Origin origin = peer.origin();
         DialFailure refusal = admission.judge(peer);
         sender.linkUp(origin);
@@ -299,7 +298,7 @@ public final class SwimCore {
      * @param out receives the effects
      */
     public void linkDown(Origin peer, LinkLoss cause, Time now, Effects out) {
-        Step step = deadlines.begin(now, out);
+        Step step = beginStep(now, out);
         sender.linkDown(peer);
         metadata.linkDown(peer);
         sync.linkDown(peer, step);
@@ -336,7 +335,7 @@ public final class SwimCore {
         if (!self.isPresent()) {
             return;
         }
-        Step step = deadlines.begin(now, out);
+        Step step = beginStep(now, out);
         if (cause == DialFailure.CONNECTION_REFUSED || cause == DialFailure.CLOSED) {
             suspicions.refused(address, step);
         } else if (cause == DialFailure.TIMEOUT || cause == DialFailure.UNREACHABLE) {
@@ -354,17 +353,59 @@ public final class SwimCore {
      * @param out receives the effects
      */
     public void receive(Origin from, MembershipFrame frame, Time now, Effects out) {
-        Step step = deadlines.begin(now, out);
-        deadlines.heard(step);
+        Step step = beginStep(now, out);
+        discountPause(pauseDetector.heard(step.now()), step);
         if (frame instanceof MembershipFrame.Sync) {
             sync.receive(from, frame, step);
         } else {
             for (MemberRumor claim : frame.rumors()) {
                 rumorHandler.handle(claim, from, step);
             }
-            answers.answer(from, frame, leaving, step);
+            dispatch(from, frame, step);
         }
         sender.flush(step);
+    }
+
+    /** Dispatches a frame, whose piggybacked rumors have already been applied, by its type. */
+    private void dispatch(Origin from, MembershipFrame frame, Step step) {
+        if (frame instanceof MembershipFrame.Ping ping) {
+            acknowledge(from, ping, step);
+        } else if (frame instanceof MembershipFrame.Ack ack) {
+            if (!relays.onAck(from, ack, step)) {
+                prober.onAck(from, ack, step);
+            }
+        } else if (frame instanceof MembershipFrame.PingRequest request) {
+            relays.onRequest(from, request, step);
+        } else if (frame instanceof MembershipFrame.Nack nack) {
+            prober.onNack(from, nack);
+        } else if (frame instanceof MembershipFrame.MetadataRequest request) {
+            metadata.onRequest(from, request, step);
+        } else if (frame instanceof MembershipFrame.Metadata labels) {
+            metadata.onAnswer(from, labels, step);
+        } else if (frame instanceof MembershipFrame.Leave) {
+            confirmLeave(from, step);
+        } else if (frame instanceof MembershipFrame.LeaveAck && leaving != null) {
+            leaving.onAck(from, step);
+        } else {
+            sync.receive(from, frame, step);
+        }
+    }
+
+    private void acknowledge(Origin from, MembershipFrame.Ping ping, Step step) {
+        if (self.has(ping.target())) {
+            sender.send(from, new MembershipFrame.Ack(ping.sequence(), sender.rumorsFor(from)), step);
+        } else {
+            step.reject(RejectReason.FORGED_ORIGIN, from, "ping for somebody else: " + ping.target());
+        }
+    }
+
+    private void confirmLeave(Origin from, Step step) {
+        MemberRecord record = table.peek(from);
+        if (record != null && record.status == MemberStatus.LEFT) {
+            sender.send(from, new MembershipFrame.LeaveAck(sender.rumorsFor(from)), step);
+        } else {
+            step.reject(RejectReason.INVALID_RUMOR, from, "leaves without saying so of itself");
+        }
     }
 
     /**
@@ -405,5 +446,21 @@ public final class SwimCore {
      */
     public int healthScore() {
         return self.healthScore();
+    }
+
+    /** Starts a step. Checks for a local pause first, because any input may be the first after one, not only a tick. */
+    private Step beginStep(Time now, Effects out) {
+        Step step = Step.at(now, out);
+        discountPause(pauseDetector.awake(step.now()), step);
+        return step;
+    }
+
+    /** Extends the probe and suspicion deadlines by the time in which this node could not receive. */
+    private void discountPause(long gap, Step step) {
+        if (gap > 0 && self.hasJoined() && discountsPauses) {
+            step.note(ProtocolEvent.OWN_PAUSE_NOTICED);
+            prober.shift(gap, step.now());
+            suspicions.shift(gap, step.now());
+        }
     }
 }
