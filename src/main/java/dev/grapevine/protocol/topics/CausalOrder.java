@@ -34,24 +34,26 @@ import org.jspecify.annotations.Nullable;
 final class CausalOrder {
 
     private final Origin self;
+    private final Topology topology;
     private final InboundStreams inbound;
     private final Predicate<Origin> isPresent;
     private final DisseminationSettings settings;
     private final CausalRoom room;
     private final Map<String, CausalTopic> topics = new LinkedHashMap<>();
     private long forgotten;
-    private boolean isPartial;
 
-    CausalOrder(Origin self, InboundStreams inbound, Predicate<Origin> isPresent, DisseminationSettings settings) {
+    CausalOrder(
+            Origin self,
+            Topology topology,
+            InboundStreams inbound,
+            Predicate<Origin> isPresent,
+            DisseminationSettings settings) {
         this.self = self;
+        this.topology = topology;
         this.inbound = inbound;
         this.isPresent = isPresent;
         this.settings = settings;
         this.room = new CausalRoom(settings.reorderBytes());
-    }
-
-    void partial(boolean partial) {
-        isPartial = partial;
     }
 
     /** What this member publishes, as it travels. */
@@ -251,9 +253,9 @@ final class CausalOrder {
         private boolean mayCome(Origin publisher, @Nullable InboundStream stream, long waited) {
             InboundSource source = inbound.table().source(publisher);
             if (source == null) {
-                return isPartial && waited < Limits.UNHEARD_NANOS;
+                return topology.isPartial() && waited < Limits.UNHEARD_NANOS;
             }
-            return stream != null && (isPartial || !source.isGone());
+            return stream != null && (topology.isPartial() || !source.isGone());
         }
     }
 }

@@ -24,19 +24,20 @@ final class CreditIssuer {
     private static final long ACTIVE_NANOS = 2_000_000_000L;
 
     private final Origin self;
+    private final Topology topology;
     private final Neighbours neighbours;
     private final PeerCapabilities capabilities;
     private final ToLongBiFunction<Origin, String> lastReceived;
     private final Map<String, LimitedStream> streams = new LinkedHashMap<>();
-    private boolean isPartial;
 
     CreditIssuer(
             Origin self,
-            Neighbours neighbours,
+            Topology topology,
             PeerCapabilities capabilities,
             ToLongBiFunction<Origin, String> lastReceived) {
         this.self = self;
-        this.neighbours = neighbours;
+        this.topology = topology;
+        this.neighbours = topology.neighbours();
         this.capabilities = capabilities;
         this.lastReceived = lastReceived;
     }
@@ -99,10 +100,10 @@ final class CreditIssuer {
             if (inflow.used >= inflow.granted / 4) {
                 stream.grant(inflow, now, out);
             }
-        } else if (stream.demand.strict() && (isPartial || neighbours.contains(publisher))) {
+        } else if (stream.demand.strict() && (topology.isPartial() || neighbours.contains(publisher))) {
             out.add(new Effect.BackpressureBypassed(
                     name,
-                    isPartial
+                    topology.isPartial()
                             ? "the cluster is in partial-view mode"
                             : "a publisher or its relay runs a release before 0.3.0"));
         }
@@ -129,16 +130,14 @@ final class CreditIssuer {
         streams.values().forEach(stream -> stream.inflows.remove(peer));
     }
 
-    void partial(boolean partial, long now, Effects out) {
-        isPartial = partial;
+    /** Discards all grants after a change of mode, and issues strict ones again if the new mode is a full mesh. */
+    void resetGrants(long now, Effects out) {
         streams.values().forEach(stream -> stream.inflows.clear());
         neighbours.all().forEach(peer -> linkUp(peer.origin(), now, out));
     }
 
     private boolean canLimit(Origin publisher) {
-        return !isPartial
-                && neighbours.contains(publisher)
-                && capabilities.supports(publisher, Capability.FLOW_CONTROL);
+        return topology.isMeshPeer(publisher) && capabilities.supports(publisher, Capability.FLOW_CONTROL);
     }
 
     private final class LimitedStream {

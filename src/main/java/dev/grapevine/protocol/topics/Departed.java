@@ -21,10 +21,8 @@ final class Departed {
     /** The sequences behind what came since that was told, by publisher and stream. */
     private final Map<Origin, Map<String, Long>> late = new LinkedHashMap<>();
 
+    private final Topology topology;
     private final Predicate<Origin> isPresent;
-
-    /** Whether there were ever links to a few only: some members may hand messages on though there is a full mesh here again. */
-    private boolean isHandedOn;
 
     private long nothingLateAt;
 
@@ -33,7 +31,8 @@ final class Departed {
      *
      * @param isPresent whether a member is one of the cluster: whoever left may be back
      */
-    Departed(Predicate<Origin> isPresent) {
+    Departed(Topology topology, Predicate<Origin> isPresent) {
+        this.topology = topology;
         this.isPresent = isPresent;
     }
 
@@ -64,14 +63,10 @@ final class Departed {
         return members.getOrDefault(publisher, false) && !isPresent.test(publisher);
     }
 
-    /** There are links to a few only, and messages are handed on. */
-    void handOn() {
-        isHandedOn = true;
-    }
-
     /** Where what subscribers are given goes. */
     Effects watch(Effects out) {
-        if (!isHandedOn || members.isEmpty()) {
+        // Some members may still forward messages after this one has returned to a full mesh.
+        if (!topology.wasEverPartial() || members.isEmpty()) {
             return out;
         }
         return effect -> {

@@ -50,6 +50,7 @@ public final class DisseminationCore implements PublishRoom {
 
     private final Pacing pacing;
     private final Neighbours neighbours = new Neighbours();
+    private final Topology topology = new Topology(neighbours);
     private final BroadcastTree tree = new BroadcastTree(neighbours);
     private final TreeDigests digests;
     private final LocalStreams local;
@@ -64,7 +65,6 @@ public final class DisseminationCore implements PublishRoom {
     private final CreditIssuer issuer;
     private final CreditLedger ledger;
     private final JoinGuard joinGuard;
-    private boolean isPartial;
     private boolean hasRestDue;
     private long restDue;
 
@@ -88,15 +88,15 @@ public final class DisseminationCore implements PublishRoom {
         this.startOrder = new StartOrder(self, neighbours, capabilities, uptimeNanos);
         this.pacing = new Pacing(settings, random);
         this.digests = new TreeDigests(pacing, neighbours, this::state);
-        this.local = new LocalStreams(self, settings, pacing, tree, digests, startOrder);
-        this.inbound = new InboundStreams(self, settings, pacing, neighbours, tree, digests, isPresent);
-        this.serving = new Serving(self, local, inbound, neighbours);
-        this.treeLinks = new TreeLinks(self, isPresent, neighbours, local, inbound, this::state);
-        this.replays = new Replays(new ReplaySources(self, local, inbound, neighbours, pacing));
-        this.incoming = new Incoming(self, local, inbound, serving, treeLinks, replays);
-        this.order = new CausalOrder(self, inbound, isPresent, settings);
+        this.local = new LocalStreams(self, settings, topology, pacing, tree, digests, startOrder);
+        this.inbound = new InboundStreams(self, settings, pacing, topology, tree, digests, isPresent);
+        this.serving = new Serving(self, local, inbound, topology);
+        this.treeLinks = new TreeLinks(self, isPresent, topology, local, inbound, this::state);
+        this.replays = new Replays(new ReplaySources(self, local, inbound, topology, pacing));
+        this.incoming = new Incoming(self, topology, local, inbound, serving, treeLinks, replays);
+        this.order = new CausalOrder(self, topology, inbound, isPresent, settings);
         this.departed = inbound.table().departed();
-        this.issuer = new CreditIssuer(self, neighbours, capabilities, this::lastReceived);
+        this.issuer = new CreditIssuer(self, topology, capabilities, this::lastReceived);
         this.ledger = new CreditLedger(settings.maxStreams(), local::last);
         this.joinGuard = new JoinGuard(settings.retainedBytes());
     }
@@ -137,18 +137,16 @@ public final class DisseminationCore implements PublishRoom {
      * @param out where effects go
      */
     public void partial(boolean partial, Time now, Effects out) {
-        if (partial != isPartial) {
-            isPartial = partial;
-            digests.clear();
-            local.partial(partial, now.nanos());
-            inbound.partial(partial, now.nanos(), seen(now, out));
-            serving.partial(partial);
-            incoming.partial(partial);
-            treeLinks.partial(partial);
-            replays.partial(partial);
-            order.partial(partial);
-            issuer.partial(partial, now.nanos(), out);
+        if (partial == topology.isPartial()) {
+            return;
         }
+        digests.clear();
+        local.prepareSwitch(partial, now.nanos());
+        // This step can release buffered messages, which must be ordered and credited under the old mode. A full mesh
+        // would not wait for a cause from a departed publisher, even one that this same step is about to release.
+        inbound.prepareSwitch(partial, now.nanos(), seen(now, out));
+        topology.switchTo(partial);
+        issuer.resetGrants(now.nanos(), out);
     }
 
     /**
@@ -255,7 +253,7 @@ public final class DisseminationCore implements PublishRoom {
             joinGuard.linkUp(now.nanos());
         }
         issuer.linkUp(peer, now.nanos(), out);
-        if (isPartial) {
+        if (topology.isPartial()) {
             digests.forget(neighbour.slot());
             DigestBatch batch = new DigestBatch(peer, out);
             inbound.table().forEach(stream -> {
@@ -467,7 +465,7 @@ public final class DisseminationCore implements PublishRoom {
         if (!isCalm || !hasRestDue) {
             hasRestDue = true;
             restDue = now.nanos() + Limits.UNUSED_NANOS;
-        } else if (!isPartial && now.nanos() - restDue >= 0) {
+        } else if (!topology.isPartial() && now.nanos() - restDue >= 0) {
             restDue = now.nanos() + Limits.REST_NANOS;
             local.rest(now.nanos());
             inbound.table().rest(now.nanos());

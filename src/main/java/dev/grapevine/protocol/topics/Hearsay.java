@@ -16,29 +16,25 @@ import org.jspecify.annotations.Nullable;
 final class Hearsay {
 
     private final DisseminationSettings settings;
+    private final Topology topology;
     private final Neighbours neighbours;
     private final BroadcastTree tree;
     private final NeighbourRepair repair;
 
-    Hearsay(DisseminationSettings settings, Neighbours neighbours, BroadcastTree tree, NeighbourRepair repair) {
+    Hearsay(DisseminationSettings settings, Topology topology, BroadcastTree tree, NeighbourRepair repair) {
         this.settings = settings;
-        this.neighbours = neighbours;
+        this.topology = topology;
+        this.neighbours = topology.neighbours();
         this.tree = tree;
         this.repair = repair;
     }
 
     /** Somebody told how far a stream is: its publisher or, where they may, others. */
-    void told(
-            Origin from,
-            @Nullable Neighbour teller,
-            boolean isPartial,
-            InboundStream stream,
-            StreamState state,
-            long now,
-            Effects out) {
+    void told(Origin from, @Nullable Neighbour teller, InboundStream stream, StreamState state, long now, Effects out) {
+
         if (teller != null) {
             learn(stream, state, teller, now, out);
-        } else if (isPartial) { // this member is its neighbour already, and it is not one here yet
+        } else if (topology.isPartial()) { // this member is its neighbour already, and it is not one here yet
             introduced(stream, state, now, out);
         } else if (from.equals(state.origin())) {
             stream.learn(state, now, out);

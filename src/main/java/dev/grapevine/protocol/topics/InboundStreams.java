@@ -30,6 +30,7 @@ final class InboundStreams {
 
     private final Origin self;
     private final DisseminationSettings settings;
+    private final Topology topology;
     private final Neighbours neighbours;
     private final BroadcastTree tree;
     private final TreeDigests digests;
@@ -42,27 +43,27 @@ final class InboundStreams {
     private final Transfers transfers;
     private final RetainedWindow forwarded;
     private final Introductions introductions;
-    private boolean isPartial;
 
     InboundStreams(
             Origin self,
             DisseminationSettings settings,
             Pacing pacing,
-            Neighbours neighbours,
+            Topology topology,
             BroadcastTree tree,
             TreeDigests digests,
             Predicate<Origin> isPresent) {
         this.self = self;
         this.settings = settings;
-        this.neighbours = neighbours;
+        this.topology = topology;
+        this.neighbours = topology.neighbours();
         this.tree = tree;
         this.digests = digests;
         this.isPresent = isPresent;
         this.repair = new NeighbourRepair(pacing, neighbours, tree, allowance, isPresent);
-        this.hearsay = new Hearsay(settings, neighbours, tree, repair);
-        this.incomplete = new IncompleteStreams(neighbours, digests, repair, allowance);
+        this.hearsay = new Hearsay(settings, topology, tree, repair);
+        this.incomplete = new IncompleteStreams(topology, digests, repair, allowance);
         HeldBudget budget = new HeldBudget(settings.reorderBytes());
-        this.table = new InboundTable(settings, pacing, budget, isPresent);
+        this.table = new InboundTable(settings, topology, pacing, budget, isPresent);
         this.transfers = new Transfers(budget, new Owner());
         this.forwarded = new RetainedWindow(settings.retainedBytes());
         this.introductions = new Introductions(settings.maxStreams());
@@ -89,10 +90,9 @@ final class InboundStreams {
         return source == null ? null : source.edges();
     }
 
-    /** There are too many for a full mesh, or few enough again. */
-    void partial(boolean partial, long now, Effects out) {
-        isPartial = partial;
-        incomplete.partial(partial);
+    /** Resets the trees and all requests for a change of mode. Called while the topology still has the old mode. */
+    void prepareSwitch(boolean partial, long now, Effects out) {
+
         for (InboundSource source : table.sources()) {
             source.edges().forgetAll();
         }
@@ -103,7 +103,7 @@ final class InboundStreams {
             stream.requests().askAnew(Long.MAX_VALUE, now);
         });
         if (partial) {
-            introductions.publishers().stream().filter(isPresent).forEach(origin -> memberPresent(origin, now, out));
+            introductions.publishers().stream().filter(isPresent).forEach(origin -> introduce(origin, now, out));
         } else {
             table.endGone(now, out);
         }
@@ -120,7 +120,7 @@ final class InboundStreams {
         }
         InboundStream stream = table.open(from, run.origin(), run.topic(), now, out);
         if (stream != null) {
-            if (run.first() == 1 && isPartial) {
+            if (run.first() == 1 && topology.isPartial()) {
                 hearsay.pushedFromTheFirst(from, stream, now);
             }
             long before = stream.knownLast();
@@ -131,7 +131,7 @@ final class InboundStreams {
     /** After messages, or the announcement of one: what is fresh goes on, and what is missing is asked for; before, this was known. */
     private void arrived(
             Origin from, InboundStream stream, Pushed run, Arrival arrival, long before, long now, Effects out) {
-        Neighbour sender = isPartial ? neighbours.get(from) : null;
+        Neighbour sender = topology.treeNeighbour(from);
         if (sender != null) {
             forward(stream, run, arrival, sender, run.last() > before, now, out);
             if (run.first() > before + 1) {
@@ -223,20 +223,20 @@ final class InboundStreams {
             return;
         }
         Neighbour sender = neighbours.tells(from, now);
-        Neighbour teller = isPartial ? sender : null;
+        Neighbour teller = topology.isPartial() ? sender : null;
         Origin refused = null;
         boolean mayBegin = true;
         for (StreamState state : digest.streams()) {
             if (!maySpeak(from, state.origin())) {
                 boolean isOwn = state.origin().equals(self);
-                boolean mayTell = isPartial || neighbours.meetsFirst(now); // it may be no neighbour here yet
+                boolean mayTell = topology.isPartial() || neighbours.meetsFirst(now); // it may be no neighbour here yet
                 if (!isOwn && mayTell && Limits.isState(state) && Limits.isName(state.topic())) {
                     introductions.add(state);
                     if (isKnown(state.origin())) {
                         memberPresent(state.origin(), now, out);
                     }
                 }
-                refused = isPartial && isOwn ? refused : state.origin();
+                refused = topology.isPartial() && isOwn ? refused : state.origin();
                 continue;
             }
             if (!Limits.isState(state)) {
@@ -254,7 +254,7 @@ final class InboundStreams {
                 mayBegin = false; // it was counted, once for the whole digest
                 continue;
             }
-            hearsay.told(from, teller, isPartial, stream, state, now, out);
+            hearsay.told(from, teller, stream, state, now, out);
             incomplete.follow(stream, now, out);
         }
         if (refused != null) {
@@ -263,7 +263,7 @@ final class InboundStreams {
     }
 
     void unavailable(Origin from, Unavailable answer, long now, Effects out) {
-        if (!isPartial && !from.equals(answer.origin())) {
+        if (!topology.isPartial() && !from.equals(answer.origin())) {
             reject(RejectReason.FORGED_ORIGIN, from, "Speaks for " + answer.origin(), out);
             return;
         }
@@ -273,7 +273,7 @@ final class InboundStreams {
             reject(RejectReason.INVALID_RANGE, from, "Nobody asked for " + answer.from() + " to " + answer.to(), out);
             return;
         }
-        Neighbour by = isPartial ? neighbours.get(from) : null;
+        Neighbour by = topology.treeNeighbour(from);
         transfers.unavailable(from, stream, gone, now, out);
         if (!stream.isOpen()) {
             return; // only large messages are asked for before it is known where a stream begins
@@ -290,26 +290,28 @@ final class InboundStreams {
         if (from.equals(origin)) {
             return true;
         }
-        boolean mayForward = isPartial ? neighbours.contains(from) : !neighbours.contains(origin);
-        return mayForward && !origin.equals(self) && isKnown(origin);
+        return topology.mayForward(from, origin) && !origin.equals(self) && isKnown(origin);
     }
 
     private boolean isKnown(Origin origin) {
         return table.source(origin) != null
                 || isPresent.test(origin)
-                || (isPartial && table.departed().contains(origin));
+                || (topology.isPartial() && table.departed().contains(origin));
     }
 
     /** A publisher is present: what the first neighbours said of it counts. */
     void memberPresent(Origin publisher, long now, Effects out) {
-        if (!isPartial) {
-            return;
+        if (topology.isPartial()) {
+            introduce(publisher, now, out);
         }
+    }
+
+    private void introduce(Origin publisher, long now, Effects out) {
         for (StreamState state : introductions.take(publisher)) {
             InboundStream stream = table.open(publisher, publisher, state.topic(), now, out);
             if (stream != null) {
                 hearsay.introduced(stream, state, now, out);
-                incomplete.follow(stream, now, out);
+                incomplete.followInTree(stream, now, out);
             }
         }
     }
@@ -325,7 +327,7 @@ final class InboundStreams {
             table.returned(source);
             source.streams().forEach(stream -> stream.requests().linkUp(now));
         }
-        if (isPartial) {
+        if (topology.isPartial()) {
             Long arrival = neighbours.presentSince(neighbour.origin());
             long since = (arrival == null ? now : arrival) - Limits.FIRST_MOMENTS_NANOS;
             neighbour.startsAre(table.lastByIndex(forwarded.wentOn(since)), table.everKnown());
@@ -385,7 +387,7 @@ final class InboundStreams {
 
         @Override
         public void interrupted(InboundStream stream, long sequence, Origin by, long goneTo, long now) {
-            Neighbour neighbour = isPartial ? neighbours.get(by) : null;
+            Neighbour neighbour = topology.treeNeighbour(by);
             if (neighbour != null && stream.next() == sequence) {
                 repair.interrupted(stream, neighbour, goneTo, now);
             }

@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 final class InboundTable {
 
     private final DisseminationSettings settings;
+    private final Topology topology;
     private final Pacing pacing;
     private final HeldBudget budget;
     private final Predicate<Origin> isPresent;
@@ -41,12 +42,18 @@ final class InboundTable {
     private long everKnown;
     private long everForgotten;
 
-    InboundTable(DisseminationSettings settings, Pacing pacing, HeldBudget budget, Predicate<Origin> isPresent) {
+    InboundTable(
+            DisseminationSettings settings,
+            Topology topology,
+            Pacing pacing,
+            HeldBudget budget,
+            Predicate<Origin> isPresent) {
         this.settings = settings;
+        this.topology = topology;
         this.pacing = pacing;
         this.budget = budget;
         this.isPresent = isPresent;
-        this.departed = new Departed(isPresent);
+        this.departed = new Departed(topology, isPresent);
     }
 
     @Nullable InboundSource source(Origin origin) {
@@ -70,9 +77,7 @@ final class InboundTable {
     /** From now on what is delivered is retained for others; null for no longer. */
     void retainIn(@Nullable RetainedWindow window) {
         forwarded = window;
-        if (window != null) {
-            departed.handOn();
-        }
+
         forEach(stream -> stream.progress().retainIn(window));
     }
 
@@ -168,7 +173,7 @@ final class InboundTable {
     /** In a full mesh nobody else has what the member had; beyond it the neighbours may. */
     void memberGone(Origin member, long now, Effects out) {
         InboundSource source = source(member);
-        if (source != null && forwarded == null) {
+        if (source != null && !topology.isPartial()) {
             end(source, now, out);
         }
         if (source != null) {

@@ -19,31 +19,28 @@ import dev.grapevine.protocol.step.Time;
 final class Incoming {
 
     private final Origin self;
+    private final Topology topology;
     private final LocalStreams local;
     private final InboundStreams inbound;
     private final Serving serving;
     private final TreeLinks treeLinks;
     private final Replays replays;
-    private boolean isPartial;
 
     Incoming(
             Origin self,
+            Topology topology,
             LocalStreams local,
             InboundStreams inbound,
             Serving serving,
             TreeLinks treeLinks,
             Replays replays) {
         this.self = self;
+        this.topology = topology;
         this.local = local;
         this.inbound = inbound;
         this.serving = serving;
         this.treeLinks = treeLinks;
         this.replays = replays;
-    }
-
-    /** There are too many for a full mesh, or few enough again. */
-    void partial(boolean partial) {
-        isPartial = partial;
     }
 
     /** A frame arrived. */
@@ -78,14 +75,14 @@ final class Incoming {
             Transfer transfer = inbound.chunk(from, chunk, now.nanos(), out);
             if (transfer != null && transfer.isAgain()) {
                 replays.fetched(transfer, now.nanos(), out);
-            } else if (transfer != null && isPartial) {
+            } else if (transfer != null && topology.isPartial()) {
                 local.moved(chunk.bytes().length(), now.nanos(), out);
             }
         }
     }
 
     private void announcement(Origin from, Announcement announcement, Time now, Effects out) {
-        if (isPartial && announcement.origin().equals(self)) {
+        if (topology.isPartial() && announcement.origin().equals(self)) {
             treeLinks.echo(from, announcement, out);
         } else if (replays.expects(from, announcement, now.nanos())) {
             if (!inbound.fetchAgain(from, announcement, now.nanos(), out)) {
@@ -99,7 +96,7 @@ final class Incoming {
     }
 
     private void publications(Origin from, Publications run, Time now, Effects out) {
-        if (isPartial && run.origin().equals(self)) {
+        if (topology.isPartial() && run.origin().equals(self)) {
             treeLinks.echo(from, run, out);
         } else if (!replays.answered(from, run, now.nanos(), out)) {
             inbound.publications(from, run, now.nanos(), out);

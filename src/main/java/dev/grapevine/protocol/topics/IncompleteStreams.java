@@ -9,23 +9,17 @@ import java.util.ArrayDeque;
  */
 final class IncompleteStreams {
 
-    private final Neighbours neighbours;
+    private final Topology topology;
     private final TreeDigests digests;
     private final NeighbourRepair repair;
     private final RequestAllowance allowance;
     private final ArrayDeque<InboundStream> streams = new ArrayDeque<>();
-    private boolean isPartial;
 
-    IncompleteStreams(Neighbours neighbours, TreeDigests digests, NeighbourRepair repair, RequestAllowance allowance) {
-        this.neighbours = neighbours;
+    IncompleteStreams(Topology topology, TreeDigests digests, NeighbourRepair repair, RequestAllowance allowance) {
+        this.topology = topology;
         this.digests = digests;
         this.repair = repair;
         this.allowance = allowance;
-    }
-
-    /** There are too many for a full mesh, or few enough again. */
-    void partial(boolean partial) {
-        isPartial = partial;
     }
 
     boolean isEmpty() {
@@ -34,19 +28,31 @@ final class IncompleteStreams {
 
     /** After each step of a stream: goes on asking, takes care that the ticks do, and tells neighbours how far it came. */
     void follow(InboundStream stream, long now, Effects out) {
-        if (stream.isIncomplete()) {
-            if (!stream.isQueued) {
-                stream.isQueued = true;
-                streams.addLast(stream);
-            }
-            if (isPartial) {
-                repair.ask(stream, now, out);
-            } else if (neighbours.contains(stream.origin())) {
+        if (topology.isPartial()) {
+            followInTree(stream, now, out);
+        } else if (stream.isIncomplete()) {
+            enqueue(stream);
+            if (topology.isMeshPeer(stream.origin())) {
                 stream.requests().ask(stream.origin(), now, allowance, out);
             }
         }
-        if (isPartial && stream.last() > stream.announced) {
+    }
+
+    /** The partial-view branch of {@link #follow}: asks a neighbour, and schedules digests if the stream advanced. */
+    void followInTree(InboundStream stream, long now, Effects out) {
+        if (stream.isIncomplete()) {
+            enqueue(stream);
+            repair.ask(stream, now, out);
+        }
+        if (stream.last() > stream.announced) {
             digests.changed(stream, -1, now);
+        }
+    }
+
+    private void enqueue(InboundStream stream) {
+        if (!stream.isQueued) {
+            stream.isQueued = true;
+            streams.addLast(stream);
         }
     }
 
@@ -64,9 +70,9 @@ final class IncompleteStreams {
                 continue;
             }
             streams.addLast(stream);
-            if (!isPartial && neighbours.contains(stream.origin())) {
+            if (topology.isMeshPeer(stream.origin())) {
                 stream.requests().tick(now, allowance, out);
-            } else if (isPartial && !neighbours.isEmpty()) {
+            } else if (topology.isPartial() && !topology.neighbours().isEmpty()) {
                 repair.tick(stream, now, out);
                 follow(stream, now, out);
             }

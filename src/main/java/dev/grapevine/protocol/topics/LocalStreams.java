@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class LocalStreams {
 
     private final Origin self;
+    private final Topology topology;
     private final RetainedWindow window;
     private final long mostUnfetched;
     private final RepairBudget repairs;
@@ -43,17 +44,16 @@ final class LocalStreams {
     /** A peer has asked for something since the last tick, so that it may be served less until the next. */
     private boolean isAsked;
 
-    /** Whether not everybody is linked to everybody. */
-    private boolean isPartial;
-
     LocalStreams(
             Origin self,
             DisseminationSettings settings,
+            Topology topology,
             Pacing pacing,
             BroadcastTree tree,
             TreeDigests digests,
             StartOrder startOrder) {
         this.self = self;
+        this.topology = topology;
         this.zones = new ZoneRelays(self);
         this.window = new RetainedWindow(settings.retainedBytes());
         this.streams = new OwnStreams(self, settings.maxStreams(), window);
@@ -61,7 +61,7 @@ final class LocalStreams {
                 Math.min(Limits.UNFETCHED_BYTES, Math.max(0, settings.retainedBytes() - settings.longestMessage()));
         this.schedule = new DigestSchedule(pacing);
         this.repairs = pacing.repairs();
-        this.readers = new Readers(streams, window, repairs);
+        this.readers = new Readers(topology, streams, window, repairs);
         this.tree = tree;
         this.startOrder = startOrder;
         this.digests = digests;
@@ -76,10 +76,9 @@ final class LocalStreams {
         return streams.edges();
     }
 
-    /** There are too many for a full mesh, or few enough again: how far the streams are is told in another way. */
-    void partial(boolean partial, long now) {
-        isPartial = partial;
-        readers.partial(partial);
+    /** Resets the tree for a change of mode, and schedules digests of all streams as the new mode sends them. */
+    void prepareSwitch(boolean partial, long now) {
+
         isIdle = false;
         streams.edges().forgetAll();
         for (LocalStream stream : streams.all()) {
@@ -122,7 +121,7 @@ final class LocalStreams {
             }
             from = to;
         }
-        if (isPartial) {
+        if (topology.isPartial()) {
             digests.changed(stream, -1, now);
         } else {
             schedule.published(stream, now);
@@ -167,7 +166,7 @@ final class LocalStreams {
         int length = run.payloads().get(0).length();
         send(stream, new Announcement(self, stream.topic(), run.first(), length, Way.NONE), now, out);
         for (PeerView peer : readers.linked()) {
-            if (!isPartial || tree.isPushed(stream, peer.origin())) {
+            if (!topology.isPartial() || tree.isPushed(stream, peer.origin())) {
                 peer.unfetched().announced(stream, run.first(), length, now);
             }
         }
@@ -205,7 +204,7 @@ final class LocalStreams {
     }
 
     private void send(LocalStream stream, Pushed run, long now, Effects out) {
-        if (isPartial) {
+        if (topology.isPartial()) {
             tree.push(stream, run, -1, out);
             return;
         }
@@ -250,7 +249,7 @@ final class LocalStreams {
 
     /** Users see a member, and may publish for it before there is a link: the streams begin for it here. */
     void memberPresent(Origin member, boolean wasThere) {
-        if (!isPartial) {
+        if (!topology.isPartial()) {
             readers.memberPresent(member, wasThere);
         }
     }
@@ -341,7 +340,7 @@ final class LocalStreams {
 
     /** What is sent to peers gets lost. */
     void lossSeen(long now) {
-        if (!isPartial) {
+        if (!topology.isPartial()) {
             schedule.lossSeen(now);
         }
     }
@@ -351,7 +350,7 @@ final class LocalStreams {
         if (isAsked || isServing()) {
             return 0;
         }
-        return isPartial ? Long.MAX_VALUE : schedule.untilDue(now);
+        return topology.isPartial() ? Long.MAX_VALUE : schedule.untilDue(now);
     }
 
     /** Whether a peer waits for repairs, or has large messages to fetch. */
@@ -367,7 +366,7 @@ final class LocalStreams {
     }
 
     void tick(long now, Effects out) {
-        Collection<LocalStream> due = isPartial
+        Collection<LocalStream> due = topology.isPartial()
                 ? List.of()
                 : schedule.due(streams.all(), readers.linked().size(), now);
         if (isIdle && bytesSinceTick == 0 && due.isEmpty()) {

@@ -13,16 +13,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class Readers {
 
+    private final Topology topology;
     private final OwnStreams streams;
     private final RetainedWindow window;
     private final RepairBudget repairs;
     private final Map<Origin, PeerView> linked = new LinkedHashMap<>();
     private final Map<Origin, PeerView> unlinked = new LinkedHashMap<>();
-
-    private boolean isPartial;
-
-    /** Whether there were ever links to a few only: members that came then were not noted. */
-    private boolean wasPartial;
 
     /** Those who were removed last: should one come back in the same life, the streams go on for it where they were. */
     private final Map<Origin, StreamStarts> removed = new LinkedHashMap<>();
@@ -34,16 +30,11 @@ final class Readers {
      * @param window where it is retained
      * @param repairs what they may be sent again
      */
-    Readers(OwnStreams streams, RetainedWindow window, RepairBudget repairs) {
+    Readers(Topology topology, OwnStreams streams, RetainedWindow window, RepairBudget repairs) {
+        this.topology = topology;
         this.streams = streams;
         this.window = window;
         this.repairs = repairs;
-    }
-
-    /** There are too many for a full mesh, or few enough again. */
-    void partial(boolean partial) {
-        isPartial = partial;
-        wasPartial |= partial;
     }
 
     /** Those to whom there is a link. */
@@ -75,7 +66,7 @@ final class Readers {
         }
         if (view == null) {
             // Who came long ago knows by now of all streams but those that began since, or that it was cut off from.
-            boolean isOwedAll = wasThere || (wasPartial && presentSince == null);
+            boolean isOwedAll = wasThere || (topology.wasEverPartial() && presentSince == null);
             view = met(peer, isOwedAll || presentSince == null ? starts(isOwedAll) : startsOfNeighbour(presentSince));
         }
         linked.put(peer, view);
@@ -100,7 +91,7 @@ final class Readers {
     void memberGone(Origin member) {
         PeerView last = linked.remove(member);
         PeerView view = last == null ? unlinked.remove(member) : last;
-        if (view != null && !isPartial && view.starts().isSmall()) {
+        if (view != null && !topology.isPartial() && view.starts().isSmall()) {
             keep(member, view.starts(), removed, Limits.REMOVED_PEERS);
         }
     }

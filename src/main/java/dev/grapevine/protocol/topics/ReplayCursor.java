@@ -196,7 +196,7 @@ final class ReplayCursor {
         }
         long to = Math.min(answer.to(), pull.to());
         pull.inVain(by, next, to, now);
-        if (!sources.isPartial()) {
+        if (!sources.topology().isPartial()) {
             giveUp(to, out);
         }
     }

@@ -69,7 +69,7 @@ final class ReplayPull {
         Neighbour by = asked;
         finish();
         patience = Math.min(2 * patience, Limits.MAX_PATIENCE_NANOS);
-        if (sources.isPartial() && by != null) {
+        if (sources.topology().isPartial() && by != null) {
             round.frontIs(next, now);
             round.unanswered(by);
         }
@@ -77,11 +77,11 @@ final class ReplayPull {
 
     private long askOthers(Replay replay, KnownStream stream, Range missing, long now, Effects out) {
         round.frontIs(missing.from(), now);
-        Neighbour whom = sources.isPartial()
+        Neighbour whom = sources.topology().isPartial()
                 ? round.whom(sources.neighbours(), stream.edges().parent())
                 : sources.neighbours().get(stream.origin());
         if (whom == null) {
-            return sources.isPartial() ? conclude(missing, now) : missing.to();
+            return sources.topology().isPartial() ? conclude(missing, now) : missing.to();
         }
         if (sources.takeTurn(replay)) {
             asked = whom;

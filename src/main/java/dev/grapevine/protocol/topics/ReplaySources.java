@@ -18,28 +18,25 @@ final class ReplaySources {
     private final Origin self;
     private final LocalStreams local;
     private final InboundStreams inbound;
+    private final Topology topology;
     private final Neighbours neighbours;
     private final Pacing pacing;
     private final HeldBudget tails = new HeldBudget(Limits.REPLAY_TAILS_BYTES);
     private final Set<Replay> waiting = new LinkedHashSet<>();
     private final Set<Replay> ready = new LinkedHashSet<>();
-    private boolean isPartial;
     private int underWay;
 
-    ReplaySources(Origin self, LocalStreams local, InboundStreams inbound, Neighbours neighbours, Pacing pacing) {
+    ReplaySources(Origin self, LocalStreams local, InboundStreams inbound, Topology topology, Pacing pacing) {
         this.self = self;
         this.local = local;
         this.inbound = inbound;
-        this.neighbours = neighbours;
+        this.topology = topology;
+        this.neighbours = topology.neighbours();
         this.pacing = pacing;
     }
 
-    void partial(boolean partial) {
-        isPartial = partial;
-    }
-
-    boolean isPartial() {
-        return isPartial;
+    Topology topology() {
+        return topology;
     }
 
     HeldBudget tails() {
@@ -103,22 +100,13 @@ final class ReplaySources {
 
     /** The slots of all who may retain what is not here. */
     BitSet whoMayRetain(KnownStream stream) {
-        BitSet slots = new BitSet();
-        Neighbour publisher = neighbours.get(stream.origin());
-        if (isOwn(stream.origin())) {
-            return slots;
-        } else if (isPartial) {
-            slots.or(neighbours.slots());
-        } else if (publisher != null) {
-            slots.set(publisher.slot());
-        }
-        return slots;
+        return isOwn(stream.origin()) ? new BitSet() : topology.repairSources(stream.origin());
     }
 
     /** Whether nobody who may retain it has a link, but may have one again. */
     boolean isAway(KnownStream stream) {
-        if (isOwn(stream.origin()) || isPartial) {
-            return isPartial && neighbours.isEmpty();
+        if (isOwn(stream.origin()) || topology.isPartial()) {
+            return topology.isPartial() && neighbours.isEmpty();
         }
         InboundSource source = inbound.table().source(stream.origin());
         return !neighbours.contains(stream.origin()) && source != null && !source.isGone();

@@ -33,10 +33,6 @@ final class Replays {
         this.sources = sources;
     }
 
-    void partial(boolean partial) {
-        sources.partial(partial);
-    }
-
     void begin(long subscription, String topic) {
         Replay replay = new Replay(subscription, topic, sources);
         replays.put(subscription, replay);

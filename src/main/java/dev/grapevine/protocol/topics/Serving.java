@@ -18,23 +18,18 @@ final class Serving {
     private final Origin self;
     private final LocalStreams local;
     private final InboundStreams inbound;
-    private final Neighbours neighbours;
-    private boolean isPartial;
+    private final Topology topology;
 
-    Serving(Origin self, LocalStreams local, InboundStreams inbound, Neighbours neighbours) {
+    Serving(Origin self, LocalStreams local, InboundStreams inbound, Topology topology) {
         this.self = self;
         this.local = local;
         this.inbound = inbound;
-        this.neighbours = neighbours;
-    }
-
-    void partial(boolean partial) {
-        isPartial = partial;
+        this.topology = topology;
     }
 
     void chunkRequest(Origin from, ChunkRequest request, long now, Effects out) {
         PeerView view = local.view(from);
-        if (!isPartial || view == null || request.origin().equals(self)) {
+        if (!topology.isPartial() || view == null || request.origin().equals(self)) {
             local.chunkRequest(from, request, now, out);
             return;
         }
@@ -52,7 +47,7 @@ final class Serving {
 
     void pull(Origin from, Pull pull, long now, Effects out) {
         PeerView view = local.view(from);
-        if (!isPartial || view == null) {
+        if (!topology.isPartial() || view == null) {
             local.pull(from, pull, now, out);
             return;
         }
@@ -96,12 +91,12 @@ final class Serving {
 
     void query(Origin from, StreamQuery query, long now, Effects out) {
         PeerView view = local.view(from);
-        if (!isPartial || view == null || query.origin().equals(self)) {
+        if (!topology.isPartial() || view == null || query.origin().equals(self)) {
             local.query(from, query, now, out);
             return;
         }
         InboundStream stream = inbound.table().find(query.origin(), query.topic());
-        Neighbour neighbour = neighbours.get(from);
+        Neighbour neighbour = topology.treeNeighbour(from);
         if (!view.charge(query.size())) {
             reject(RejectReason.TOO_MANY_REQUESTS, from, "Query while repairs take all there is", out);
         } else if (stream != null && stream.isOpen() && neighbour != null) { // else another neighbour may know

@@ -21,11 +21,10 @@ final class TreeLinks {
 
     private final Origin self;
     private final Predicate<Origin> isPresent;
-    private final Neighbours neighbours;
+    private final Topology topology;
     private final LocalStreams local;
     private final InboundStreams inbound;
     private final BiFunction<KnownStream, Neighbour, StreamState> states;
-    private boolean isPartial;
 
     /**
      * Nobody wants anything yet.
@@ -36,26 +35,21 @@ final class TreeLinks {
     TreeLinks(
             Origin self,
             Predicate<Origin> isPresent,
-            Neighbours neighbours,
+            Topology topology,
             LocalStreams local,
             InboundStreams inbound,
             BiFunction<KnownStream, Neighbour, StreamState> states) {
         this.self = self;
         this.isPresent = isPresent;
-        this.neighbours = neighbours;
+        this.topology = topology;
         this.local = local;
         this.inbound = inbound;
         this.states = states;
     }
 
-    /** There are too many for a full mesh, or few enough again. */
-    void partial(boolean partial) {
-        isPartial = partial;
-    }
-
     /** What this member published has come back to it. */
     void echo(Origin from, Pushed run, Effects out) {
-        Neighbour sender = neighbours.get(from);
+        Neighbour sender = topology.treeNeighbour(from);
         LocalStream stream = local.find(run.topic());
         if (sender == null || stream == null || !isPossible(run) || run.last() > stream.last()) {
             out.add(new Effect.Rejected(RejectReason.FORGED_ORIGIN, from, "Speaks for this member itself"));
@@ -84,12 +78,12 @@ final class TreeLinks {
     }
 
     private void edge(Origin from, Origin publisher, boolean isLazy, Effects out) {
-        Neighbour neighbour = neighbours.get(from);
+        Neighbour neighbour = topology.treeNeighbour(from);
         TreeEdges edges = publisher.equals(self) ? local.edges() : inbound.edges(publisher);
-        if (isPartial && neighbour != null && edges == null && isPresent.test(publisher)) {
+        if (neighbour != null && edges == null && isPresent.test(publisher)) {
             return; // nothing of it was heard here, and until then all its links are eager
         }
-        if (!isPartial || neighbour == null || edges == null) {
+        if (neighbour == null || edges == null) {
             out.add(new Effect.Rejected(RejectReason.INVALID_RANGE, from, "No tree of " + publisher));
         } else if (isLazy) {
             edges.lazy(neighbour.slot());

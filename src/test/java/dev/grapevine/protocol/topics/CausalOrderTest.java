@@ -424,7 +424,8 @@ class CausalOrderTest {
     void whereNotAllFindsRoomWhatCameLastIsNamedFirst() {
         List<Cause> named = new ArrayList<>();
         InboundStreams nobody = inboundOfNobody(DisseminationSettings.DEFAULT);
-        CausalOrder order = new CausalOrder(SELF, nobody, origin -> true, DisseminationSettings.DEFAULT);
+        CausalOrder order = new CausalOrder(
+                SELF, new Topology(new Neighbours()), nobody, origin -> true, DisseminationSettings.DEFAULT);
         Effects into = order.watch(0, effect -> {});
         for (int number = 0; number < 2 * Limits.CAUSES; number++) {
             into.add(new Effect.Deliver(CHAT, Fixture.origin(100 + number), 1, List.of(sealed("m1"))));
@@ -444,7 +445,7 @@ class CausalOrderTest {
                 SELF,
                 settings,
                 new Pacing(settings, new SplittableRandom(1)),
-                new Neighbours(),
+                new Topology(new Neighbours()),
                 null,
                 null,
                 origin -> true);
@@ -453,7 +454,8 @@ class CausalOrderTest {
     @Test
     void aMessageIsNoLongerThanOthersTakeWithWhatItDependsOnHoweverLongItIs() {
         DisseminationSettings settings = DisseminationSettings.DEFAULT.withMaxPayloadBytes(100_000);
-        CausalOrder order = new CausalOrder(SELF, inboundOfNobody(settings), origin -> true, settings);
+        CausalOrder order = new CausalOrder(
+                SELF, new Topology(new Neighbours()), inboundOfNobody(settings), origin -> true, settings);
         List<Effect> effects = new ArrayList<>();
         for (int number = 100; number < 200; number++) {
             Effect message = new Effect.Deliver(CHAT, Fixture.origin(number), 1, List.of(sealed("m1")));
