@@ -5,10 +5,19 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.dissemination.DisseminationSettings;
 import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.DisseminationFrame;
+import dev.grapevine.protocol.frame.DisseminationFrame.Announcement;
+import dev.grapevine.protocol.frame.DisseminationFrame.Chunk;
+import dev.grapevine.protocol.frame.DisseminationFrame.ChunkRequest;
 import dev.grapevine.protocol.frame.DisseminationFrame.Credit;
 import dev.grapevine.protocol.frame.DisseminationFrame.CreditRequest;
+import dev.grapevine.protocol.frame.DisseminationFrame.Graft;
+import dev.grapevine.protocol.frame.DisseminationFrame.Prune;
+import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
+import dev.grapevine.protocol.frame.DisseminationFrame.Pull;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
+import dev.grapevine.protocol.frame.DisseminationFrame.StreamQuery;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
+import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
 import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
@@ -48,6 +57,7 @@ import java.util.stream.Stream;
  */
 public final class DisseminationCore implements PublishRoom {
 
+    private final Origin self;
     private final Pacing pacing;
     private final Neighbours neighbours = new Neighbours();
     private final Topology topology = new Topology(neighbours);
@@ -58,7 +68,6 @@ public final class DisseminationCore implements PublishRoom {
     private final Serving serving;
     private final TreeLinks treeLinks;
     private final Replays replays;
-    private final Incoming incoming;
     private final CausalOrder order;
     private final Departed departed;
     private final StartOrder startOrder;
@@ -85,6 +94,7 @@ public final class DisseminationCore implements PublishRoom {
             Predicate<Origin> isPresent,
             PeerCapabilities capabilities,
             LongSupplier uptimeNanos) {
+        this.self = self;
         this.startOrder = new StartOrder(self, neighbours, capabilities, uptimeNanos);
         this.pacing = new Pacing(settings, random);
         this.digests = new TreeDigests(pacing, neighbours, this::state);
@@ -93,7 +103,6 @@ public final class DisseminationCore implements PublishRoom {
         this.serving = new Serving(self, local, inbound, topology);
         this.treeLinks = new TreeLinks(self, isPresent, topology, local, inbound, this::state);
         this.replays = new Replays(new ReplaySources(self, local, inbound, topology, pacing));
-        this.incoming = new Incoming(self, topology, local, inbound, serving, treeLinks, replays);
         this.order = new CausalOrder(self, topology, inbound, isPresent, settings);
         this.departed = inbound.table().departed();
         this.issuer = new CreditIssuer(self, topology, capabilities, this::lastReceived);
@@ -193,8 +202,8 @@ public final class DisseminationCore implements PublishRoom {
         if (flow.feedback()
                 && streamsOfTopic(flow.stream())
                         .anyMatch(stream -> issuer.demand(stream).isPaused())) {
-            return Long
-                    .MAX_VALUE; // a subscriber that holds publishers back never waits for credit, so no cycle can form
+            // A subscriber that holds publishers back never waits for credit, so no cycle can form.
+            return Long.MAX_VALUE;
         }
         if (joinGuard.parkIfFull(flow.stream())) {
             return 0;
@@ -389,16 +398,71 @@ public final class DisseminationCore implements PublishRoom {
         } else if (frame instanceof CreditRequest request) {
             issuer.requested(from, request.topic(), now.nanos(), out);
         } else {
-            if (frame instanceof DisseminationFrame.Pull || frame instanceof DisseminationFrame.ChunkRequest) {
-                joinGuard.repairing(now.nanos());
-            }
-            incoming.take(
-                    from,
-                    frame instanceof StreamDigest digest ? startOrder.resolve(from, digest) : frame,
-                    now,
-                    seen(now, out));
+            dispatch(from, frame, now.nanos(), seen(now, out));
         }
         replays.proceed(now.nanos(), out);
+    }
+
+    private void dispatch(Origin from, DisseminationFrame frame, long now, Effects out) {
+        if (frame instanceof Publications publications) {
+            receivePublications(from, publications, now, out);
+        } else if (frame instanceof StreamDigest received) {
+            StreamDigest digest = startOrder.resolve(from, received);
+            inbound.digest(from, digest, now, out);
+            replays.told(from, digest, now);
+        } else if (frame instanceof Unavailable unavailable) {
+            inbound.unavailable(from, unavailable, now, out);
+            replays.unavailable(from, unavailable, now, out);
+        } else if (frame instanceof Pull pull) {
+            joinGuard.repairing(now);
+            serving.pull(from, pull, now, out);
+        } else if (frame instanceof StreamQuery query) {
+            serving.query(from, query, now, out);
+        } else if (frame instanceof Graft graft) {
+            treeLinks.graft(from, graft.origin(), out);
+        } else if (frame instanceof Prune prune) {
+            treeLinks.prune(from, prune.origin(), out);
+        } else {
+            dispatchLarge(from, frame, now, out);
+        }
+    }
+
+    private void dispatchLarge(Origin from, DisseminationFrame frame, long now, Effects out) {
+        if (frame instanceof Announcement announcement) {
+            receiveAnnouncement(from, announcement, now, out);
+        } else if (frame instanceof ChunkRequest request) {
+            joinGuard.repairing(now);
+            serving.chunkRequest(from, request, now, out);
+        } else if (frame instanceof Chunk chunk) {
+            Transfer transfer = inbound.chunk(from, chunk, now, out);
+            if (transfer != null && transfer.isAgain()) {
+                replays.fetched(transfer, now, out);
+            } else if (transfer != null && topology.isPartial()) {
+                local.moved(chunk.bytes().length(), now, out);
+            }
+        }
+    }
+
+    private void receiveAnnouncement(Origin from, Announcement announcement, long now, Effects out) {
+        if (topology.isPartial() && announcement.origin().equals(self)) {
+            treeLinks.echo(from, announcement, out);
+        } else if (replays.expects(from, announcement, now)) {
+            if (!inbound.fetchAgain(from, announcement, now, out)) {
+                long sequence = announcement.sequence();
+                Unavailable none = new Unavailable(announcement.origin(), announcement.topic(), sequence, sequence);
+                replays.unavailable(from, none, now, out);
+            }
+        } else {
+            inbound.announcement(from, announcement, now, out);
+        }
+    }
+
+    private void receivePublications(Origin from, Publications run, long now, Effects out) {
+        if (topology.isPartial() && run.origin().equals(self)) {
+            treeLinks.echo(from, run, out);
+        } else if (!replays.answered(from, run, now, out)) {
+            inbound.publications(from, run, now, out);
+        }
     }
 
     /** What subscribers are given of a step's effects: in causal order where that is wanted, and to who caught up too. */
