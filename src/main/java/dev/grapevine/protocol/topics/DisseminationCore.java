@@ -117,7 +117,7 @@ public final class DisseminationCore implements PublishRoom {
      * @return the pace until another is given
      */
     public static TopicPace setPace(DisseminationSettings settings) {
-        return TopicPace.of(settings.digestInterval(), settings.pullRetry());
+        return Pacing.configured(settings);
     }
 
     /**
@@ -126,7 +126,9 @@ public final class DisseminationCore implements PublishRoom {
      * @param changed the pace
      */
     public void pace(TopicPace changed) {
-        pacing.pace(changed);
+        if (pacing.pace(changed)) {
+            local.limitRepairs(changed.repairBytesPerSecond(), changed.repairBytesAtOnce());
+        }
     }
 
     /**

@@ -85,7 +85,7 @@ final class Hearsay {
             repair.refused(stream, teller, 0, now, out);
         }
         if (state.last() >= stream.last()) {
-            stream.untold.clear(teller.slot());
+            stream.markUpToDate(teller.slot());
             tree.offered(stream, teller, state.way(), now, out);
         }
     }

@@ -29,8 +29,6 @@ final class InboundStream extends KnownStream {
     /** Whether it waits in the queue of those with large messages to fetch. */
     boolean awaitsTransfers;
 
-    private final int index;
-    private final long number;
     private final DisseminationSettings settings;
     private final ReorderBuffer held;
     private final Holes holes;
@@ -56,9 +54,7 @@ final class InboundStream extends KnownStream {
             Pacing pacing,
             HeldBudget budget,
             long now) {
-        super(place.origin(), place.topic(), edges);
-        this.index = place.index();
-        this.number = place.number();
+        super(place, edges);
         this.settings = settings;
         this.held = new ReorderBuffer(settings.reorderMessages(), budget);
         this.holes = new Holes(pacing);
@@ -76,14 +72,6 @@ final class InboundStream extends KnownStream {
     /** The large messages that were announced and are not settled. */
     LargeMessages large() {
         return large;
-    }
-
-    int index() {
-        return index;
-    }
-
-    long number() {
-        return number;
     }
 
     /** What of it was given to subscribers. */

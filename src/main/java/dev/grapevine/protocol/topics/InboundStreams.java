@@ -98,7 +98,7 @@ final class InboundStreams {
         }
         table.retainIn(partial ? forwarded : null);
         table.forEach(stream -> {
-            stream.announced = stream.last();
+            stream.resetAdvance();
             transfers.askAnew(stream, now);
             stream.requests().askAnew(Long.MAX_VALUE, now);
         });
@@ -206,10 +206,10 @@ final class InboundStreams {
         } else if (arrival == Arrival.DUPLICATE) {
             tree.duplicate(stream, sender, run, now, out);
         }
-        if (stream.last() > stream.announced) {
+        if (stream.hasAdvanced()) {
             digests.changed(stream, run.last() >= stream.last() ? sender.slot() : -1, now);
         } else if (run.last() >= stream.last()) {
-            stream.untold.clear(sender.slot());
+            stream.markUpToDate(sender.slot());
         }
     }
 

@@ -44,7 +44,7 @@ final class IncompleteStreams {
             enqueue(stream);
             repair.ask(stream, now, out);
         }
-        if (stream.last() > stream.announced) {
+        if (stream.hasAdvanced()) {
             digests.changed(stream, -1, now);
         }
     }

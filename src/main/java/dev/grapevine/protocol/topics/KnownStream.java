@@ -13,6 +13,8 @@ abstract class KnownStream {
 
     private final Origin origin;
     private final String topic;
+    private final int index;
+    private final long number;
     private final TreeEdges edges;
     private final RetainedRuns runs = new RetainedRuns();
 
@@ -34,13 +36,14 @@ abstract class KnownStream {
     /**
      * A stream of which nothing is known.
      *
-     * @param origin who publishes it
-     * @param topic the topic
+     * @param place its identity
      * @param edges of its publisher's tree
      */
-    KnownStream(Origin origin, String topic, TreeEdges edges) {
-        this.origin = origin;
-        this.topic = topic;
+    KnownStream(StreamPlace place, TreeEdges edges) {
+        this.origin = place.origin();
+        this.topic = place.topic();
+        this.index = place.index();
+        this.number = place.number();
         this.edges = edges;
     }
 
@@ -50,6 +53,14 @@ abstract class KnownStream {
 
     final String topic() {
         return topic;
+    }
+
+    final int index() {
+        return index;
+    }
+
+    final long number() {
+        return number;
     }
 
     /** Where publications and digests travel: together, so that no digest tells of a message that is still behind it. */
@@ -77,6 +88,25 @@ abstract class KnownStream {
 
     final RetainedRuns runs() {
         return runs;
+    }
+
+    /** Records that the neighbour in a slot knows the stream's position and needs no digest of it. */
+    final void markUpToDate(int slot) {
+        untold.clear(slot);
+    }
+
+    /** Returns whether the stream has advanced since digests were last scheduled for it. */
+    final boolean hasAdvanced() {
+        return last() > announced;
+    }
+
+    /** Takes the current position as the baseline for {@link #hasAdvanced}. */
+    final void resetAdvance() {
+        announced = last();
+    }
+
+    final boolean hasPendingDigest() {
+        return isToBeTold;
     }
 
     /** Length of a large message that is here, or of which parts are coming just now; 0 if neither. */

@@ -1,14 +1,11 @@
 package dev.grapevine.protocol.topics;
 
-import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.frame.StreamName;
 
 /** What this member published to one topic: how far it is, and the runs that are still retained. */
 final class LocalStream extends KnownStream {
 
-    private final int index;
-    private final long number;
     private final long begin;
     private long start;
     private long last;
@@ -18,28 +15,15 @@ final class LocalStream extends KnownStream {
     /**
      * A stream to which nothing was published yet, or not since it rested.
      *
-     * @param origin this member
-     * @param topic the topic
+     * @param place its identity
      * @param edges of this member's tree
-     * @param index a small number that no other stream has at the same time
-     * @param number how many streams began before it
      * @param last the sequence after which it begins
      */
-    LocalStream(Origin origin, String topic, TreeEdges edges, int index, long number, long last) {
-        super(origin, topic, edges);
-        this.index = index;
-        this.number = number;
+    LocalStream(StreamPlace place, TreeEdges edges, long last) {
+        super(place, edges);
         this.last = last;
         this.begin = last + 1;
         this.start = begin;
-    }
-
-    int index() {
-        return index;
-    }
-
-    long number() {
-        return number;
     }
 
     @Override

@@ -26,7 +26,7 @@ final class LocalStreams {
     private final Topology topology;
     private final RetainedWindow window;
     private final long mostUnfetched;
-    private final RepairBudget repairs;
+    private final RepairBudget repairs = new RepairBudget();
     private final DigestSchedule schedule;
     private final BroadcastTree tree;
     private final TreeDigests digests;
@@ -60,11 +60,15 @@ final class LocalStreams {
         this.mostUnfetched =
                 Math.min(Limits.UNFETCHED_BYTES, Math.max(0, settings.retainedBytes() - settings.longestMessage()));
         this.schedule = new DigestSchedule(pacing);
-        this.repairs = pacing.repairs();
         this.readers = new Readers(topology, streams, window, repairs);
         this.tree = tree;
         this.startOrder = startOrder;
         this.digests = digests;
+    }
+
+    /** Limits retransmissions to all peers together, to a rate and a burst size. A rate of 0 means unlimited. */
+    void limitRepairs(long bytesPerSecond, long burstBytes) {
+        repairs.limit(bytesPerSecond, burstBytes);
     }
 
     Collection<LocalStream> streams() {

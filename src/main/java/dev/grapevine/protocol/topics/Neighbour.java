@@ -92,7 +92,7 @@ final class Neighbour {
     }
 
     /** Sequence with which a stream begins for the peer if it is new: streams that came up later, where they did here. */
-    long start(InboundStream stream) {
+    long start(KnownStream stream) {
         return stream.number() < startsBefore ? starts[stream.index()] + 1 : stream.begin();
     }
 }

@@ -75,7 +75,8 @@ final class OwnStreams {
             int index = indexes.nextClearBit(0);
             indexes.set(index);
             // Who remembers a stream that is forgotten here would take lower sequences for old messages.
-            stream = new LocalStream(self, topic, edges, index, begun++, last > 0 ? last : resting.forgotten());
+            stream = new LocalStream(
+                    new StreamPlace(self, topic, index, begun++), edges, last > 0 ? last : resting.forgotten());
             awake.put(topic, stream);
         }
         return stream;

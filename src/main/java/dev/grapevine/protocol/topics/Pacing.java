@@ -14,7 +14,6 @@ final class Pacing {
     private final long setInterval;
     private final long idleInterval;
     private final long setRetry;
-    private final RepairBudget repairs = new RepairBudget();
     private TopicPace pace;
     private long interval;
     private long retry;
@@ -36,23 +35,25 @@ final class Pacing {
         this.setInterval = settings.digestInterval().toNanos();
         this.idleInterval = settings.idleDigestInterval().toNanos();
         this.setRetry = settings.pullRetry().toNanos();
-        this.pace = DisseminationCore.setPace(settings);
+        this.pace = configured(settings);
         this.interval = setInterval;
         this.retry = setRetry;
     }
 
-    void pace(TopicPace changed) {
-        if (!changed.equals(pace)) {
-            pace = changed;
-            interval = changed.digestInterval().toNanos();
-            retry = changed.pullRetry().toNanos();
-            repairs.limit(changed.repairBytesPerSecond(), changed.repairBytesAtOnce());
-        }
+    /** Returns the rates that the settings define, which apply until others are set. */
+    static TopicPace configured(DisseminationSettings settings) {
+        return TopicPace.of(settings.digestInterval(), settings.pullRetry());
     }
 
-    /** What messages that are sent again may take. */
-    RepairBudget repairs() {
-        return repairs;
+    /** Sets the rates, and returns whether they differ from the current ones. */
+    boolean pace(TopicPace changed) {
+        if (changed.equals(pace)) {
+            return false;
+        }
+        pace = changed;
+        interval = changed.digestInterval().toNanos();
+        retry = changed.pullRetry().toNanos();
+        return true;
     }
 
     /** How long an answer may take until the same is asked for again. */

@@ -106,8 +106,8 @@ final class TreeLinks {
         PeerView view = local.view(by.origin());
         DigestBatch batch = new DigestBatch(by.origin(), out);
         for (KnownStream stream : publisher.equals(self) ? local.streams() : inbound.streams(publisher)) {
-            if (stream.isToBeTold && view != null && view.charge(DigestBatch.bytes(stream.topic()))) {
-                stream.untold.clear(by.slot());
+            if (stream.hasPendingDigest() && view != null && view.charge(DigestBatch.bytes(stream.topic()))) {
+                stream.markUpToDate(by.slot());
                 batch.add(stream.lane(), states.apply(stream, by));
             }
         }
