@@ -9,6 +9,15 @@ import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.RejectReason;
+import dev.grapevine.protocol.topics.inbound.InboundStream;
+import dev.grapevine.protocol.topics.inbound.InboundStreams;
+import dev.grapevine.protocol.topics.outbound.LocalStream;
+import dev.grapevine.protocol.topics.outbound.LocalStreams;
+import dev.grapevine.protocol.topics.outbound.PeerView;
+import dev.grapevine.protocol.topics.stream.KnownStream;
+import dev.grapevine.protocol.topics.stream.Limits;
+import dev.grapevine.protocol.topics.stream.Neighbour;
+import dev.grapevine.protocol.topics.stream.Topology;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

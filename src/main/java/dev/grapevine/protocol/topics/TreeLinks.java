@@ -10,6 +10,16 @@ import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
+import dev.grapevine.protocol.topics.inbound.InboundStreams;
+import dev.grapevine.protocol.topics.outbound.LocalStream;
+import dev.grapevine.protocol.topics.outbound.LocalStreams;
+import dev.grapevine.protocol.topics.outbound.PeerView;
+import dev.grapevine.protocol.topics.stream.DigestBatch;
+import dev.grapevine.protocol.topics.stream.KnownStream;
+import dev.grapevine.protocol.topics.stream.Limits;
+import dev.grapevine.protocol.topics.stream.Neighbour;
+import dev.grapevine.protocol.topics.stream.Topology;
+import dev.grapevine.protocol.topics.stream.TreeEdges;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
 

@@ -1,5 +1,12 @@
 /**
- * Topics as pure state machines: sequences, retained windows, repair and gaps.
+ * Internal: the pure state machine behind topics. {@link dev.grapevine.protocol.topics.DisseminationCore} is the entry
+ * point and composes the subpackages, none of which depends on this package.
+ *
+ * <ul>
+ *   <li>{@code stream}: the shared model of streams, neighbours and broadcast trees
+ *   <li>{@code outbound} and {@code inbound}: the publishing and receiving sides, which do not depend on each other
+ *   <li>{@code causal}, {@code replay} and {@code backpressure}: features that observe the resulting deliveries
+ * </ul>
  */
 @NullMarked
 package dev.grapevine.protocol.topics;

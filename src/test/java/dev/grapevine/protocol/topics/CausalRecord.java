@@ -3,6 +3,7 @@ package dev.grapevine.protocol.topics;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.ProtocolEvent;
+import dev.grapevine.protocol.topics.stream.Limits;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +20,7 @@ import java.util.TreeSet;
  * <p>It does not count where two of the three took each other for gone, nor behind a message that was lost on the way until
  * its publisher has named all causes once more.
  */
-final class CausalRecord {
+public final class CausalRecord {
 
     private record Message(Origin publisher, long sequence) implements Comparable<Message> {
         @Override
@@ -167,17 +168,17 @@ final class CausalRecord {
         }
     }
 
-    List<String> violations() {
+    public List<String> violations() {
         return violations;
     }
 
     /** How many pairs of cause and effect were looked at. */
-    long checked() {
+    public long checked() {
         return checked;
     }
 
     /** How many of them were not in order, and allowed not to be. */
-    long excused() {
+    public long excused() {
         return excused;
     }
 }

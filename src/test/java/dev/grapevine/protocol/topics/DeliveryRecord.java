@@ -7,6 +7,7 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
+import dev.grapevine.protocol.topics.stream.Limits;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashSet;
@@ -20,7 +21,7 @@ import java.util.TreeMap;
  * What was published, and what every member was given of it. For each reader and stream deliveries and gaps have to
  * follow each other without hole or overlap: that is order, at most once, and nothing lost in silence, all in one.
  */
-final class DeliveryRecord {
+public final class DeliveryRecord {
 
     private record Stream(Origin publisher, String topic) implements Comparable<Stream> {
         @Override
@@ -239,7 +240,7 @@ final class DeliveryRecord {
     }
 
     /** Whether every reader was given, or told of the loss of, everything from its start to the newest. */
-    List<String> unsettled() {
+    public List<String> unsettled() {
         List<String> unsettled = new ArrayList<>();
         costBefore.forEach((stream, messages) -> {
             for (Origin reader : left.contains(stream.publisher) ? List.<Origin>of() : members) {

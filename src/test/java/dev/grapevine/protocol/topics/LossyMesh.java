@@ -12,6 +12,7 @@ import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.step.TopicPace;
+import dev.grapevine.protocol.topics.stream.Limits;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -27,7 +28,7 @@ import java.util.random.RandomGenerator;
  * then one of them goes at another pace.
  * Every effect of every step goes to the {@link DeliveryRecord}, which knows what is allowed.
  */
-final class LossyMesh {
+public final class LossyMesh {
 
     private static final List<String> PLAIN = List.of("topic-0", "topic-1", StreamName.critical("topic-1"));
 
@@ -68,7 +69,7 @@ final class LossyMesh {
      * @param retainsAll whether nothing is given up for want of room, and so all of it has to arrive
      * @param isRoomy whether there is much room for what is held back
      */
-    static LossyMesh of(long seed, int size, String topic, boolean retainsAll, boolean isRoomy) {
+    public static LossyMesh of(long seed, int size, String topic, boolean retainsAll, boolean isRoomy) {
         return new LossyMesh(new SplittableRandom(seed), size, size, retainsAll, false, List.of(topic), isRoomy);
     }
 
@@ -87,7 +88,7 @@ final class LossyMesh {
     }
 
     /** The same, where all publish to one topic, and there is much room for what is held back or little. */
-    static LossyMesh sparse(
+    public static LossyMesh sparse(
             long seed, int size, int degree, String topic, boolean retainsAll, boolean withLarge, boolean isRoomy) {
         return new LossyMesh(new SplittableRandom(seed), size, degree, retainsAll, withLarge, List.of(topic), isRoomy)
                 .forwarding();
@@ -167,7 +168,7 @@ final class LossyMesh {
                 64);
     }
 
-    DeliveryRecord record() {
+    public DeliveryRecord record() {
         return record;
     }
 
@@ -175,7 +176,7 @@ final class LossyMesh {
         return replays;
     }
 
-    CausalRecord causes() {
+    public CausalRecord causes() {
         return causes;
     }
 
@@ -184,7 +185,7 @@ final class LossyMesh {
     }
 
     /** Publications and faults for a while. */
-    void chaos(long millis) {
+    public void chaos(long millis) {
         long end = time.now() + millis * MILLI;
         while (time.now() < end) {
             run(random.nextLong(20 * MILLI));
@@ -209,7 +210,7 @@ final class LossyMesh {
      * A member that is new: some know it at once, the others hear of it after a while, and it is one that publishes right away.
      * Where links are few.
      */
-    void join() {
+    public void join() {
         Node newcomer = new Node(Fixture.origin(nodes.size() + 1), nodes.size());
         List<Node> peers = new ArrayList<>(nodes);
         peers.removeIf(peer -> peer.isOver);
@@ -233,7 +234,7 @@ final class LossyMesh {
     }
 
     /** A member is gone for good, which the others notice after a while. Where links are few. */
-    void leave() {
+    public void leave() {
         Node leaver = nodes.get(random.nextInt(nodes.size()));
         leaver.isOver = true;
         record.leaves(leaver.origin);
@@ -245,7 +246,7 @@ final class LossyMesh {
     }
 
     /** No more faults, and all links up. */
-    void heal() {
+    public void heal() {
         healed = true;
         links.values().forEach(Link::restore);
     }
@@ -254,7 +255,7 @@ final class LossyMesh {
         time.run(Duration.ofNanos(nanos));
     }
 
-    void runMillis(long millis) {
+    public void runMillis(long millis) {
         run(millis * MILLI);
     }
 

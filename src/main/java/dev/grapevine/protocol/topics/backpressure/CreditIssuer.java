@@ -1,0 +1,196 @@
+package dev.grapevine.protocol.topics.backpressure;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.Demand;
+import dev.grapevine.protocol.frame.DisseminationFrame.Credit;
+import dev.grapevine.protocol.frame.Lane;
+import dev.grapevine.protocol.step.Capability;
+import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.Effects;
+import dev.grapevine.protocol.step.PeerCapabilities;
+import dev.grapevine.protocol.topics.stream.Neighbours;
+import dev.grapevine.protocol.topics.stream.Topology;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.ToLongBiFunction;
+
+/** The receiving side of flow control: divides the demand of local subscribers into credit for each remote publisher. */
+public final class CreditIssuer {
+
+    /** Credit must overtake bulk data, and must not displace probes from the control lane. */
+    static final Lane LANE = Lane.CRITICAL;
+
+    /** A publisher shares the window for this long after its last message. */
+    private static final long ACTIVE_NANOS = 2_000_000_000L;
+
+    private final Origin self;
+    private final Topology topology;
+    private final Neighbours neighbours;
+    private final PeerCapabilities capabilities;
+    private final ToLongBiFunction<Origin, String> lastReceived;
+    private final Map<String, LimitedStream> streams = new LinkedHashMap<>();
+
+    public CreditIssuer(
+            Origin self,
+            Topology topology,
+            PeerCapabilities capabilities,
+            ToLongBiFunction<Origin, String> lastReceived) {
+        this.self = self;
+        this.topology = topology;
+        this.neighbours = topology.neighbours();
+        this.capabilities = capabilities;
+        this.lastReceived = lastReceived;
+    }
+
+    public Demand demand(String name) {
+        LimitedStream stream = streams.get(name);
+        return stream == null ? Demand.UNLIMITED : stream.demand;
+    }
+
+    public void demandChanged(String name, Demand demand, long now, Effects out) {
+        LimitedStream stream = streams.computeIfAbsent(name, LimitedStream::new);
+        Demand before = stream.demand;
+        stream.demand = demand;
+        boolean termsChanged = demand.strict() != before.strict() || demand.leaseMillis() != before.leaseMillis();
+        if (termsChanged && demand.strict()) {
+            neighbours.all().forEach(peer -> stream.inflow(peer.origin(), now));
+        }
+        boolean resumed = before.isPaused() && !demand.isPaused();
+        for (Inflow inflow : stream.inflows.values()) {
+            if (termsChanged || (resumed && inflow.granted == 0)) {
+                stream.grant(inflow, now, out);
+            }
+        }
+        if (demand.isUnlimited()) {
+            streams.remove(name);
+        }
+    }
+
+    /** Passes effects on, and renews a publisher's credit as its messages are delivered. */
+    public Effects watch(long now, Effects out) {
+        if (streams.isEmpty()) {
+            return out;
+        }
+        return effect -> {
+            out.add(effect);
+            if (effect instanceof Effect.Deliver batch) {
+                received(
+                        batch.topic(),
+                        batch.origin(),
+                        batch.first() + batch.payloads().size() - 1,
+                        batch.payloads(),
+                        now,
+                        out);
+            } else if (effect instanceof Effect.Gap gap) {
+                received(gap.topic(), gap.origin(), gap.to(), List.of(), now, out);
+            }
+        };
+    }
+
+    private void received(String name, Origin publisher, long last, List<Bytes> payloads, long now, Effects out) {
+        LimitedStream stream = streams.get(name);
+        if (stream == null || publisher.equals(self)) {
+            return;
+        }
+        if (canLimit(publisher)) {
+            Inflow inflow = stream.inflow(publisher, now);
+            inflow.received = last;
+            inflow.activeUntil = now + ACTIVE_NANOS;
+            inflow.used += Demand.cost(payloads);
+            if (inflow.used >= inflow.granted / 4) {
+                stream.grant(inflow, now, out);
+            }
+        } else if (stream.demand.strict() && (topology.isPartial() || neighbours.contains(publisher))) {
+            out.add(new Effect.BackpressureBypassed(
+                    name,
+                    topology.isPartial()
+                            ? "the cluster is in partial-view mode"
+                            : "a publisher or its relay runs a release before 0.3.0"));
+        }
+    }
+
+    public void requested(Origin publisher, String name, long now, Effects out) {
+        LimitedStream stream = streams.get(name);
+        if (stream != null && canLimit(publisher)) {
+            stream.grant(stream.inflow(publisher, now), now, out);
+        } else {
+            out.add(new Effect.Send(publisher, LANE, new Credit(name, 0, Demand.UNLIMITED)));
+        }
+    }
+
+    public void linkUp(Origin peer, long now, Effects out) {
+        for (LimitedStream stream : streams.values()) {
+            if (stream.demand.strict()) {
+                stream.grant(stream.inflow(peer, now), now, out);
+            }
+        }
+    }
+
+    public void linkDown(Origin peer) {
+        streams.values().forEach(stream -> stream.inflows.remove(peer));
+    }
+
+    /** Discards all grants after a change of mode, and issues strict ones again if the new mode is a full mesh. */
+    public void resetGrants(long now, Effects out) {
+        streams.values().forEach(stream -> stream.inflows.clear());
+        neighbours.all().forEach(peer -> linkUp(peer.origin(), now, out));
+    }
+
+    private boolean canLimit(Origin publisher) {
+        return topology.isMeshPeer(publisher) && capabilities.supports(publisher, Capability.FLOW_CONTROL);
+    }
+
+    private final class LimitedStream {
+        private final String name;
+        private final Map<Origin, Inflow> inflows = new LinkedHashMap<>();
+        private Demand demand = Demand.UNLIMITED;
+
+        LimitedStream(String name) {
+            this.name = name;
+        }
+
+        Inflow inflow(Origin publisher, long now) {
+            return inflows.computeIfAbsent(publisher, key -> new Inflow(key, lastReceived.applyAsLong(key, name), now));
+        }
+
+        void grant(Inflow inflow, long now, Effects out) {
+            if (canLimit(inflow.publisher)) {
+                inflow.granted = share(inflow, now);
+                inflow.used = 0;
+                Demand share = new Demand(inflow.granted, demand.leaseMillis(), demand.strict());
+                out.add(new Effect.Send(inflow.publisher, LANE, new Credit(name, inflow.received, share)));
+            }
+        }
+
+        private long share(Inflow inflow, long now) {
+            if (demand.window() <= Demand.MIN_WINDOW || !inflow.isActive(now)) {
+                return Math.min(demand.window(), Demand.MIN_WINDOW);
+            }
+            long active = inflows.values().stream()
+                    .filter(other -> other.isActive(now))
+                    .count();
+            return Math.max(Demand.MIN_WINDOW, demand.window() / active);
+        }
+    }
+
+    /** One publisher of a limited stream. */
+    private static final class Inflow {
+        private final Origin publisher;
+        private long received;
+        private long activeUntil;
+        private long granted;
+        private long used;
+
+        Inflow(Origin publisher, long received, long now) {
+            this.publisher = publisher;
+            this.received = received;
+            this.activeUntil = now;
+        }
+
+        boolean isActive(long now) {
+            return activeUntil - now > 0;
+        }
+    }
+}

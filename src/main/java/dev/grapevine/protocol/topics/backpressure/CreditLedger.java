@@ -1,0 +1,222 @@
+package dev.grapevine.protocol.topics.backpressure;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.Demand;
+import dev.grapevine.protocol.frame.DisseminationFrame.Credit;
+import dev.grapevine.protocol.frame.DisseminationFrame.CreditRequest;
+import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.Effects;
+import dev.grapevine.protocol.step.PublishFlow;
+import dev.grapevine.protocol.step.RejectReason;
+import dev.grapevine.protocol.topics.stream.Limits;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.ToLongFunction;
+
+/**
+ * The publishing side of flow control: the credit that peers have granted for this member's streams. A stream without a grant is
+ * unlimited. An exhausted grant is probed, which repairs lost credit, and expires if the peer neither pauses nor advances.
+ */
+public final class CreditLedger {
+
+    static final long PROBE_NANOS = 250_000_000L;
+
+    /** Two priorities for each topic with backpressure, and some streams that default subscribers pause. */
+    static final int MAX_GRANTS_PER_PEER = 2 * Demand.MAX_TOPICS + 1_024;
+
+    /** More batches than fit into a window; only flows that are exempt from a grant get this far ahead. */
+    private static final long MAX_BATCHES = Demand.MAX_WINDOW / Demand.BATCH_OVERHEAD;
+
+    private final int maxStreams;
+    private final ToLongFunction<String> lastPublished;
+    private final Map<String, Account> accounts = new HashMap<>();
+    private final Map<Origin, Set<Grant>> byPeer = new LinkedHashMap<>();
+    private final Set<Grant> exhausted = new LinkedHashSet<>();
+
+    public CreditLedger(int maxStreams, ToLongFunction<String> lastPublished) {
+        this.maxStreams = maxStreams;
+        this.lastPublished = lastPublished;
+    }
+
+    /** The smallest remaining credit among the grants that apply to a flow. */
+    public long credit(PublishFlow flow) {
+        long credit = Long.MAX_VALUE;
+        Account account = accounts.get(flow.stream());
+        if (account != null) {
+            for (Grant grant : account.grants.values()) {
+                if (grant.demand.strict() || flow.bulk()) {
+                    credit = Math.min(credit, grant.remaining());
+                }
+            }
+        }
+        return credit;
+    }
+
+    public void published(String stream, List<Bytes> payloads, long now) {
+        Account account = accounts.get(stream);
+        if (account != null) {
+            account.spent += Demand.cost(payloads);
+            account.spentBySequence.put(lastPublished.applyAsLong(stream), account.spent);
+            if (account.spentBySequence.size() > MAX_BATCHES) {
+                account.spentBySequence.pollFirstEntry();
+            }
+            account.grants.values().forEach(grant -> watchIfExhausted(grant, now));
+        }
+    }
+
+    public void granted(Origin peer, Credit credit, long now, Effects out) {
+        String stream = credit.topic();
+        if (!Limits.isName(stream)
+                || !credit.demand().isValid()
+                || credit.received() < 0
+                || credit.received() > lastPublished.applyAsLong(stream)) {
+            out.add(new Effect.Rejected(
+                    RejectReason.INVALID_RANGE,
+                    peer,
+                    "Credit out of bounds, or for messages that were never published"));
+            return;
+        }
+        Account account = accounts.get(stream);
+        Grant grant = account == null ? null : account.grants.get(peer);
+        if (credit.demand().isUnlimited()) {
+            if (grant != null) {
+                revoke(grant, out);
+            }
+        } else if (grant != null) {
+            update(grant, credit, now, out);
+        } else if (grantsOf(peer).size() >= MAX_GRANTS_PER_PEER || (account == null && accounts.size() >= maxStreams)) {
+            out.add(new Effect.Rejected(RejectReason.TOO_MANY_STREAMS, peer, "Credit for too many topics"));
+        } else {
+            update(open(peer, stream), credit, now, out);
+        }
+    }
+
+    private Set<Grant> grantsOf(Origin peer) {
+        return byPeer.computeIfAbsent(peer, key -> new LinkedHashSet<>());
+    }
+
+    private Grant open(Origin peer, String stream) {
+        Grant grant = new Grant(peer, accounts.computeIfAbsent(stream, Account::new));
+        grant.account.grants.put(peer, grant);
+        grantsOf(peer).add(grant);
+        return grant;
+    }
+
+    private void update(Grant grant, Credit credit, long now, Effects out) {
+        boolean relaxed = grant.demand.strict() && !credit.demand().strict();
+        grant.demand = credit.demand();
+        if (credit.received() > grant.received || grant.demand.isPaused()) {
+            grant.renewedAt = now;
+        }
+        grant.acknowledge(credit.received());
+        watchIfExhausted(grant, now);
+        if ((grant.remaining() > 0 && exhausted.remove(grant)) || relaxed) {
+            out.add(new Effect.CreditAvailable(grant.account.stream));
+        }
+    }
+
+    private void watchIfExhausted(Grant grant, long now) {
+        if (grant.remaining() <= 0 && exhausted.add(grant)) {
+            grant.renewedAt = now;
+            grant.probedAt = now;
+        }
+    }
+
+    private void revoke(Grant grant, Effects out) {
+        Account account = grant.account;
+        account.grants.remove(grant.peer);
+        grantsOf(grant.peer).remove(grant);
+        if (account.grants.isEmpty()) {
+            accounts.remove(account.stream);
+        }
+        if (exhausted.remove(grant)) {
+            out.add(new Effect.CreditAvailable(account.stream));
+        }
+    }
+
+    public void memberGone(Origin peer, Effects out) {
+        List.copyOf(grantsOf(peer)).forEach(grant -> revoke(grant, out));
+        byPeer.remove(peer);
+    }
+
+    public boolean isIdle() {
+        return exhausted.isEmpty();
+    }
+
+    public void tick(long now, Effects out) {
+        for (Grant grant : List.copyOf(exhausted)) {
+            long sinceProbe = now - grant.probedAt;
+            if (sinceProbe < PROBE_NANOS) {
+                continue;
+            }
+            // A pause of this process is not the peer's silence.
+            grant.renewedAt += Math.max(0, Math.min(now - grant.renewedAt, sinceProbe - 2 * PROBE_NANOS));
+            if (now - grant.renewedAt >= grant.demand.leaseMillis() * 1_000_000) {
+                revoke(grant, out);
+            } else {
+                grant.probedAt = now;
+                out.add(new Effect.Send(grant.peer, CreditIssuer.LANE, new CreditRequest(grant.account.stream)));
+            }
+        }
+    }
+
+    /** The bytes published to one stream since it was first limited. */
+    private static final class Account {
+        private final String stream;
+        private final Map<Origin, Grant> grants = new LinkedHashMap<>();
+
+        /** The running total at the last sequence of each batch that some peer has yet to acknowledge. */
+        private final TreeMap<Long, Long> spentBySequence = new TreeMap<>();
+
+        private long spent;
+
+        Account(String stream) {
+            this.stream = stream;
+        }
+
+        void trim() {
+            long acknowledged = spent;
+            for (Grant grant : grants.values()) {
+                acknowledged = Math.min(acknowledged, grant.acknowledged);
+            }
+            while (!spentBySequence.isEmpty() && spentBySequence.firstEntry().getValue() <= acknowledged) {
+                spentBySequence.pollFirstEntry();
+            }
+        }
+    }
+
+    private static final class Grant {
+        private final Origin peer;
+        private final Account account;
+        private Demand demand = Demand.UNLIMITED;
+        private long received;
+        private long acknowledged;
+        private long renewedAt;
+        private long probedAt;
+
+        Grant(Origin peer, Account account) {
+            this.peer = peer;
+            this.account = account;
+            this.acknowledged = account.spent;
+        }
+
+        long remaining() {
+            return acknowledged + demand.window() - account.spent;
+        }
+
+        void acknowledge(long sequence) {
+            received = Math.max(received, sequence);
+            Map.Entry<Long, Long> batch = account.spentBySequence.floorEntry(received);
+            if (batch != null && batch.getValue() > acknowledged) {
+                acknowledged = batch.getValue();
+                account.trim();
+            }
+        }
+    }
+}

@@ -1,0 +1,94 @@
+package dev.grapevine.protocol.topics.backpressure;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.protocol.frame.Demand;
+import dev.grapevine.protocol.frame.StreamName;
+import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.Effects;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Protects what a member publishes before it has links to its first peers. They can only fetch those messages from the retained window, so
+ * until they have, the member neither leaves nor publishes enough to evict them.
+ *
+ * <p>Peers do not acknowledge messages. They count as caught up when they have asked for nothing for a second.
+ */
+public final class JoinGuard {
+
+    private static final long QUIET_NANOS = 1_000_000_000L;
+
+    /** Bounds the wait for a seed that does not answer, or a peer that keeps asking. */
+    private static final long MAX_NANOS = 10_000_000_000L;
+
+    private final long maxBytes;
+    private final Set<String> held = new LinkedHashSet<>();
+    private long bytes;
+    private boolean joined;
+    private boolean ended;
+    private boolean waiting;
+    private long deadline;
+    private long quietAt;
+
+    public JoinGuard(long retainedBytes) {
+        this.maxBytes = retainedBytes / 2;
+    }
+
+    public void join(long now) {
+        joined = true;
+        deadline = now + MAX_NANOS;
+        quietAt = now;
+    }
+
+    public void published(List<Bytes> payloads, long now) {
+        if (!joined && bytes == 0) {
+            deadline = now + MAX_NANOS; // the caller may be the one that joins next
+        }
+        if (!ended) {
+            bytes += Demand.cost(payloads);
+        }
+    }
+
+    /** A first peer learns of the messages published so far. */
+    public void linkUp(long now) {
+        if (bytes > 0) {
+            quietAt = now + QUIET_NANOS;
+        }
+    }
+
+    /** A peer asks for messages, or is being served. */
+    public void repairing(long now) {
+        if (quietAt - now > 0) {
+            quietAt = now + QUIET_NANOS;
+        }
+    }
+
+    /** Re-evaluates after a step; {@code seeking} tells whether first peers may still be found. */
+    public void update(BooleanSupplier seeking, long now, Effects out) {
+        if (ended) {
+            return;
+        }
+        boolean late = now - deadline >= 0;
+        ended = joined && late;
+        waiting = !late && bytes > 0 && (!joined || quietAt - now > 0 || seeking.getAsBoolean());
+        if (!waiting) {
+            held.forEach(stream -> out.add(new Effect.CreditAvailable(stream)));
+            held.clear();
+        }
+    }
+
+    public boolean isWaiting() {
+        return waiting;
+    }
+
+    /** Whether publishers of a stream must wait; if so, they are notified of the end. Critical messages never do. */
+    public boolean parkIfFull(String stream) {
+        if (!waiting || bytes < maxBytes || StreamName.isCritical(stream)) {
+            return false;
+        }
+        held.add(stream);
+        return true;
+    }
+}

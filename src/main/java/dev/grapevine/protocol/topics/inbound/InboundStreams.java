@@ -1,0 +1,408 @@
+package dev.grapevine.protocol.topics.inbound;
+
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.dissemination.DisseminationSettings;
+import dev.grapevine.protocol.frame.DisseminationFrame;
+import dev.grapevine.protocol.frame.DisseminationFrame.Announcement;
+import dev.grapevine.protocol.frame.DisseminationFrame.Chunk;
+import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
+import dev.grapevine.protocol.frame.DisseminationFrame.Pushed;
+import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
+import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
+import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
+import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.Effects;
+import dev.grapevine.protocol.step.RejectReason;
+import dev.grapevine.protocol.topics.stream.BroadcastTree;
+import dev.grapevine.protocol.topics.stream.HeldBudget;
+import dev.grapevine.protocol.topics.stream.Limits;
+import dev.grapevine.protocol.topics.stream.Neighbour;
+import dev.grapevine.protocol.topics.stream.Neighbours;
+import dev.grapevine.protocol.topics.stream.Pacing;
+import dev.grapevine.protocol.topics.stream.Range;
+import dev.grapevine.protocol.topics.stream.RequestAllowance;
+import dev.grapevine.protocol.topics.stream.RetainedWindow;
+import dev.grapevine.protocol.topics.stream.Topology;
+import dev.grapevine.protocol.topics.stream.TreeDigests;
+import dev.grapevine.protocol.topics.stream.TreeEdges;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The receiving half: the streams of the others, the requests for what is missing, and beyond a full mesh what is forwarded.
+ *
+ * <p>In a full mesh a member speaks for itself only, but for those to whom there is no link (a neighbour may find the cluster
+ * too large for a mesh a little earlier). Beyond it every neighbour may speak for every member that is present.
+ */
+public final class InboundStreams {
+
+    private final Origin self;
+    private final DisseminationSettings settings;
+    private final Topology topology;
+    private final Neighbours neighbours;
+    private final BroadcastTree tree;
+    private final TreeDigests digests;
+    private final Predicate<Origin> isPresent;
+    private final RequestAllowance allowance = new RequestAllowance();
+    private final NeighbourRepair repair;
+    private final Hearsay hearsay;
+    private final IncompleteStreams incomplete;
+    private final InboundTable table;
+    private final Transfers transfers;
+    private final RetainedWindow forwarded;
+    private final Introductions introductions;
+
+    public InboundStreams(
+            Origin self,
+            DisseminationSettings settings,
+            Pacing pacing,
+            Topology topology,
+            BroadcastTree tree,
+            TreeDigests digests,
+            Predicate<Origin> isPresent) {
+        this.self = self;
+        this.settings = settings;
+        this.topology = topology;
+        this.neighbours = topology.neighbours();
+        this.tree = tree;
+        this.digests = digests;
+        this.isPresent = isPresent;
+        this.repair = new NeighbourRepair(pacing, neighbours, tree, allowance, isPresent);
+        this.hearsay = new Hearsay(settings, topology, tree, repair);
+        this.incomplete = new IncompleteStreams(topology, digests, repair, allowance);
+        HeldBudget budget = new HeldBudget(settings.reorderBytes());
+        this.table = new InboundTable(settings, topology, pacing, budget, isPresent);
+        this.transfers = new Transfers(budget, new Owner());
+        this.forwarded = new RetainedWindow(settings.retainedBytes());
+        this.introductions = new Introductions(settings.maxStreams());
+    }
+
+    public InboundTable table() {
+        return table;
+    }
+
+    /** How many more requests may go out before the next tick. */
+    public RequestAllowance allowance() {
+        return allowance;
+    }
+
+    /** The streams of a publisher. */
+    public Collection<InboundStream> streams(Origin publisher) {
+        InboundSource source = table.source(publisher);
+        return source == null ? List.of() : source.streams();
+    }
+
+    /** This member's links in the tree of a publisher; null if nothing of it is known. */
+    public @Nullable TreeEdges edges(Origin publisher) {
+        InboundSource source = table.source(publisher);
+        return source == null ? null : source.edges();
+    }
+
+    /** Resets the trees and all requests for a change of mode. Called while the topology still has the old mode. */
+    public void prepareSwitch(boolean partial, long now, Effects out) {
+
+        for (InboundSource source : table.sources()) {
+            source.edges().forgetAll();
+        }
+        table.retainIn(partial ? forwarded : null);
+        table.forEach(stream -> {
+            stream.resetAdvance();
+            transfers.askAnew(stream, now);
+            stream.requests().askAnew(Long.MAX_VALUE, now);
+        });
+        if (partial) {
+            introductions.publishers().stream().filter(isPresent).forEach(origin -> introduce(origin, now, out));
+        } else {
+            table.endGone(now, out);
+        }
+    }
+
+    public void publications(Origin from, Publications run, long now, Effects out) {
+        if (!maySpeak(from, run.origin())) {
+            reject(RejectReason.FORGED_ORIGIN, from, "Speaks for " + run.origin(), out);
+            return;
+        }
+        if (!Limits.isRun(run)) {
+            reject(RejectReason.INVALID_RANGE, from, "Publications from " + run.first(), out);
+            return;
+        }
+        InboundStream stream = table.open(from, run.origin(), run.topic(), now, out);
+        if (stream != null) {
+            if (run.first() == 1 && topology.isPartial()) {
+                hearsay.pushedFromTheFirst(from, stream, now);
+            }
+            long before = stream.knownLast();
+            arrived(from, stream, run, stream.accept(run, now, out), before, now, out);
+        }
+    }
+
+    /** After messages, or the announcement of one: what is fresh goes on, and what is missing is asked for; before, this was known. */
+    private void arrived(
+            Origin from, InboundStream stream, Pushed run, Arrival arrival, long before, long now, Effects out) {
+        Neighbour sender = topology.treeNeighbour(from);
+        if (sender != null) {
+            forward(stream, run, arrival, sender, run.last() > before, now, out);
+            if (run.first() > before + 1) {
+                repair.heardOf(stream, sender);
+            }
+        }
+        incomplete.follow(stream, now, out);
+    }
+
+    /** A large message is announced. The announcement goes on at once, and what comes of the message is served at once. */
+    public void announcement(Origin from, Announcement announcement, long now, Effects out) {
+        if (!maySpeak(from, announcement.origin())) {
+            reject(RejectReason.FORGED_ORIGIN, from, "Speaks for " + announcement.origin(), out);
+            return;
+        }
+        if (!Limits.isRange(announcement.sequence(), announcement.sequence())
+                || !Limits.isLarge(announcement.length())) {
+            String detail = "Announces " + announcement.length() + " bytes as " + announcement.sequence();
+            reject(RejectReason.INVALID_RANGE, from, detail, out);
+            return;
+        }
+        InboundStream stream = table.open(from, announcement.origin(), announcement.topic(), now, out);
+        if (stream != null) {
+            long before = stream.knownLast();
+            Arrival arrival = stream.announced(announcement, now, out);
+            if (announcement.length() > settings.maxPayloadBytes() && arrival != Arrival.DUPLICATE) {
+                reject(RejectReason.OVERSIZED_MESSAGE, from, "A message of " + announcement.length() + " bytes", out);
+            }
+            transfers.announced(from, announcement, stream, now, out);
+            arrived(from, stream, announcement, arrival, before, now, out);
+        }
+    }
+
+    /**
+     * A large message is announced that a replay asked for, and that its stream has behind it.
+     *
+     * @return false if it cannot be had of this peer
+     */
+    public boolean fetchAgain(Origin from, Announcement announcement, long now, Effects out) {
+        InboundStream stream = table.find(announcement.origin(), announcement.topic());
+        if (stream == null || !Limits.isLarge(announcement.length())) {
+            reject(RejectReason.INVALID_RANGE, from, "Announces " + announcement.length() + " bytes", out);
+            return false;
+        }
+        if (announcement.length() > settings.maxPayloadBytes()) {
+            reject(RejectReason.OVERSIZED_MESSAGE, from, "A message of " + announcement.length() + " bytes", out);
+            return false;
+        }
+        transfers.fetchAgain(from, announcement, stream, now, out);
+        return true;
+    }
+
+    /** A part of a large message came; of which, or null if it was not needed. */
+    public @Nullable Transfer chunk(Origin from, Chunk chunk, long now, Effects out) {
+        if (!maySpeak(from, chunk.origin())) {
+            reject(RejectReason.FORGED_ORIGIN, from, "Speaks for " + chunk.origin(), out);
+            return null;
+        }
+        return transfers.chunk(from, chunk, table.find(chunk.origin(), chunk.topic()), now, out);
+    }
+
+    private void forward(
+            InboundStream stream,
+            Pushed run,
+            Arrival arrival,
+            Neighbour sender,
+            boolean isNewest,
+            long now,
+            Effects out) {
+        if (arrival == Arrival.FRESH) {
+            tree.fresh(stream, sender, run, isNewest, out);
+        } else if (arrival == Arrival.DUPLICATE) {
+            tree.duplicate(stream, sender, run, now, out);
+        }
+        if (stream.hasAdvanced()) {
+            digests.changed(stream, run.last() >= stream.last() ? sender.slot() : -1, now);
+        } else if (run.last() >= stream.last()) {
+            stream.markUpToDate(sender.slot());
+        }
+    }
+
+    public void digest(Origin from, StreamDigest digest, long now, Effects out) {
+        if (digest.streams().size() > DisseminationFrame.MAX_STREAMS) {
+            reject(
+                    RejectReason.INVALID_RANGE,
+                    from,
+                    "Digest of " + digest.streams().size() + " streams",
+                    out);
+            return;
+        }
+        Neighbour sender = neighbours.tells(from, now);
+        Neighbour teller = topology.isPartial() ? sender : null;
+        Origin refused = null;
+        boolean mayBegin = true;
+        for (StreamState state : digest.streams()) {
+            if (!maySpeak(from, state.origin())) {
+                boolean isOwn = state.origin().equals(self);
+                boolean mayTell = topology.isPartial() || neighbours.meetsFirst(now); // it may be no neighbour here yet
+                if (!isOwn && mayTell && Limits.isState(state) && Limits.isName(state.topic())) {
+                    introductions.add(state);
+                    if (isKnown(state.origin())) {
+                        memberPresent(state.origin(), now, out);
+                    }
+                }
+                refused = topology.isPartial() && isOwn ? refused : state.origin();
+                continue;
+            }
+            if (!Limits.isState(state)) {
+                reject(RejectReason.INVALID_RANGE, from, "State of a stream: " + state, out);
+                return;
+            }
+            InboundStream stream = table.find(state.origin(), state.topic());
+            if (stream == null && table.isResting(state)) {
+                continue;
+            }
+            if (stream == null && mayBegin) {
+                stream = table.begin(from, state.origin(), state.topic(), now, out);
+            }
+            if (stream == null) {
+                mayBegin = false; // it was counted, once for the whole digest
+                continue;
+            }
+            hearsay.told(from, teller, stream, state, now, out);
+            incomplete.follow(stream, now, out);
+        }
+        if (refused != null) {
+            reject(RejectReason.FORGED_ORIGIN, from, "Speaks for " + refused, out);
+        }
+    }
+
+    public void unavailable(Origin from, Unavailable answer, long now, Effects out) {
+        if (!topology.isPartial() && !from.equals(answer.origin())) {
+            reject(RejectReason.FORGED_ORIGIN, from, "Speaks for " + answer.origin(), out);
+            return;
+        }
+        InboundStream stream = table.find(answer.origin(), answer.topic());
+        Range gone = new Range(answer.from(), answer.to());
+        if (stream == null || !stream.mayLack(gone)) {
+            reject(RejectReason.INVALID_RANGE, from, "Nobody asked for " + answer.from() + " to " + answer.to(), out);
+            return;
+        }
+        Neighbour by = topology.treeNeighbour(from);
+        transfers.unavailable(from, stream, gone, now, out);
+        if (!stream.isOpen()) {
+            return; // only large messages are asked for before it is known where a stream begins
+        }
+        if (by == null) {
+            stream.abandon(answer.to(), now, out);
+        } else if (answer.from() <= stream.next() && stream.next() <= answer.to()) {
+            repair.refused(stream, by, answer.to(), now, out);
+        }
+        incomplete.follow(stream, now, out);
+    }
+
+    private boolean maySpeak(Origin from, Origin origin) {
+        if (from.equals(origin)) {
+            return true;
+        }
+        return topology.mayForward(from, origin) && !origin.equals(self) && isKnown(origin);
+    }
+
+    private boolean isKnown(Origin origin) {
+        return table.source(origin) != null
+                || isPresent.test(origin)
+                || (topology.isPartial() && table.departed().contains(origin));
+    }
+
+    /** A publisher is present: what the first neighbours said of it counts. */
+    public void memberPresent(Origin publisher, long now, Effects out) {
+        if (topology.isPartial()) {
+            introduce(publisher, now, out);
+        }
+    }
+
+    private void introduce(Origin publisher, long now, Effects out) {
+        for (StreamState state : introductions.take(publisher)) {
+            InboundStream stream = table.open(publisher, publisher, state.topic(), now, out);
+            if (stream != null) {
+                hearsay.introduced(stream, state, now, out);
+                incomplete.followInTree(stream, now, out);
+            }
+        }
+    }
+
+    private static void reject(RejectReason reason, Origin peer, String detail, Effects out) {
+        out.add(new Effect.Rejected(reason, peer, detail));
+    }
+
+    /** A link is open; the peer, if it is new, begins with what comes from now on. */
+    public void linkUp(Neighbour neighbour, long now) {
+        InboundSource source = table.source(neighbour.origin());
+        if (source != null) {
+            table.returned(source);
+            source.streams().forEach(stream -> stream.requests().linkUp(now));
+        }
+        if (topology.isPartial()) {
+            Long arrival = neighbours.presentSince(neighbour.origin());
+            long since = (arrival == null ? now : arrival) - Limits.FIRST_MOMENTS_NANOS;
+            neighbour.startsAre(table.lastByIndex(forwarded.wentOn(since)), table.everKnown());
+        }
+    }
+
+    /** Another link to the same peer took the place of one; what was asked for over the former may be lost with it. */
+    public void replaced(Neighbour before, long now) {
+        incomplete.linkDown(before, now);
+    }
+
+    public void linkDown(Neighbour neighbour, long now, Effects out) {
+        incomplete.linkDown(neighbour, now); // before what follows asks on, for it would ask the one that is gone
+        table.forEach(stream -> transfers.linkDown(stream, neighbour.origin(), now, out));
+        for (InboundSource source : table.sources()) {
+            boolean wasParent = source.edges().parent() == neighbour.slot();
+            source.edges().forget(neighbour.slot());
+            if (wasParent) {
+                orphaned(source.origin(), source.edges(), out);
+            }
+        }
+    }
+
+    /** Nobody pushes what a publisher says any more. */
+    public void orphaned(Origin publisher, TreeEdges edges, Effects out) {
+        tree.orphaned(publisher, edges, allowance, out);
+    }
+
+    /** The sequence that comes next in each stream of a member. */
+    public Map<String, Long> next(Origin member) {
+        Map<String, Long> next = new TreeMap<>();
+        streams(member).forEach(stream -> next.put(stream.topic(), stream.last() + 1));
+        return next;
+    }
+
+    /** Whether no message is missing, or on its way in parts. */
+    public boolean isIdle() {
+        return incomplete.isEmpty() && transfers.isIdle();
+    }
+
+    /** Each incomplete stream in turn; those for which there was no turn left come first the next time. */
+    public void tick(long now, Effects out) {
+        allowance.renew();
+        if (!neighbours.meetsFirst(now)) {
+            introductions.clear();
+        }
+        forwarded.expire(now - settings.retainedAge().toNanos());
+        transfers.tick(now, out);
+        incomplete.tick(now, out);
+    }
+
+    private final class Owner implements Transfers.Owner {
+        @Override
+        public void follow(InboundStream stream, long now, Effects out) {
+            incomplete.follow(stream, now, out);
+        }
+
+        @Override
+        public void interrupted(InboundStream stream, long sequence, Origin by, long goneTo, long now) {
+            Neighbour neighbour = topology.treeNeighbour(by);
+            if (neighbour != null && stream.next() == sequence) {
+                repair.interrupted(stream, neighbour, goneTo, now);
+            }
+        }
+    }
+}

@@ -1,0 +1,85 @@
+package dev.grapevine.protocol.topics.inbound;
+
+import dev.grapevine.protocol.step.Effects;
+import dev.grapevine.protocol.topics.stream.Neighbour;
+import dev.grapevine.protocol.topics.stream.RequestAllowance;
+import dev.grapevine.protocol.topics.stream.Topology;
+import dev.grapevine.protocol.topics.stream.TreeDigests;
+import java.util.ArrayDeque;
+
+/**
+ * The streams that lack something: each in its turn asks for it, in a full mesh its publisher and beyond it a neighbour, as far
+ * as requests may go out between two ticks.
+ */
+final class IncompleteStreams {
+
+    private final Topology topology;
+    private final TreeDigests digests;
+    private final NeighbourRepair repair;
+    private final RequestAllowance allowance;
+    private final ArrayDeque<InboundStream> streams = new ArrayDeque<>();
+
+    IncompleteStreams(Topology topology, TreeDigests digests, NeighbourRepair repair, RequestAllowance allowance) {
+        this.topology = topology;
+        this.digests = digests;
+        this.repair = repair;
+        this.allowance = allowance;
+    }
+
+    boolean isEmpty() {
+        return streams.isEmpty();
+    }
+
+    /** After each step of a stream: goes on asking, takes care that the ticks do, and tells neighbours how far it came. */
+    void follow(InboundStream stream, long now, Effects out) {
+        if (topology.isPartial()) {
+            followInTree(stream, now, out);
+        } else if (stream.isIncomplete()) {
+            enqueue(stream);
+            if (topology.isMeshPeer(stream.origin())) {
+                stream.requests().ask(stream.origin(), now, allowance, out);
+            }
+        }
+    }
+
+    /** The partial-view branch of {@link #follow}: asks a neighbour, and schedules digests if the stream advanced. */
+    void followInTree(InboundStream stream, long now, Effects out) {
+        if (stream.isIncomplete()) {
+            enqueue(stream);
+            repair.ask(stream, now, out);
+        }
+        if (stream.hasAdvanced()) {
+            digests.changed(stream, -1, now);
+        }
+    }
+
+    private void enqueue(InboundStream stream) {
+        if (!stream.isQueued) {
+            stream.isQueued = true;
+            streams.addLast(stream);
+        }
+    }
+
+    /** A link is gone. */
+    void linkDown(Neighbour neighbour, long now) {
+        streams.forEach(stream -> repair.linkDown(stream, neighbour, now));
+    }
+
+    /** Each in turn; those for which there was no turn left come first the next time. */
+    void tick(long now, Effects out) {
+        for (int left = streams.size(); left > 0 && !allowance.isEmpty(); left--) {
+            InboundStream stream = streams.removeFirst();
+            if (!stream.isIncomplete()) {
+                stream.isQueued = false;
+                continue;
+            }
+            streams.addLast(stream);
+            if (topology.isMeshPeer(stream.origin())) {
+                stream.requests().tick(now, allowance, out);
+            } else if (topology.isPartial() && !topology.neighbours().isEmpty()) {
+                repair.tick(stream, now, out);
+                follow(stream, now, out);
+            }
+        }
+    }
+}

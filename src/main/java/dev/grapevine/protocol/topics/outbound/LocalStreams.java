@@ -1,0 +1,424 @@
+package dev.grapevine.protocol.topics.outbound;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.dissemination.DisseminationSettings;
+import dev.grapevine.protocol.frame.DisseminationFrame;
+import dev.grapevine.protocol.frame.DisseminationFrame.Announcement;
+import dev.grapevine.protocol.frame.DisseminationFrame.ChunkRequest;
+import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
+import dev.grapevine.protocol.frame.DisseminationFrame.Pull;
+import dev.grapevine.protocol.frame.DisseminationFrame.Pushed;
+import dev.grapevine.protocol.frame.DisseminationFrame.StreamQuery;
+import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
+import dev.grapevine.protocol.frame.Way;
+import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.Effects;
+import dev.grapevine.protocol.step.RejectReason;
+import dev.grapevine.protocol.topics.stream.BroadcastTree;
+import dev.grapevine.protocol.topics.stream.DigestBatch;
+import dev.grapevine.protocol.topics.stream.KnownStream;
+import dev.grapevine.protocol.topics.stream.Limits;
+import dev.grapevine.protocol.topics.stream.Pacing;
+import dev.grapevine.protocol.topics.stream.RetainedWindow;
+import dev.grapevine.protocol.topics.stream.Topology;
+import dev.grapevine.protocol.topics.stream.TreeDigests;
+import dev.grapevine.protocol.topics.stream.TreeEdges;
+import java.util.Collection;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The publishing half: this member's own streams, and its peers as their readers. */
+public final class LocalStreams {
+
+    private final Origin self;
+    private final Topology topology;
+    private final RetainedWindow window;
+    private final long mostUnfetched;
+    private final RepairBudget repairs = new RepairBudget();
+    private final DigestSchedule schedule;
+    private final BroadcastTree tree;
+    private final TreeDigests digests;
+    private final ZoneRelays zones;
+    private final OwnStreams streams;
+    private final Readers readers;
+    private final StartOrder startOrder;
+    private long bytesSinceTick;
+    private boolean isJudging;
+    private long judgedAt;
+
+    /** Every peer may be served as much as it ever may, and none waits for anything: most of the time. */
+    private boolean isIdle;
+
+    /** A peer has asked for something since the last tick, so that it may be served less until the next. */
+    private boolean isAsked;
+
+    public LocalStreams(
+            Origin self,
+            DisseminationSettings settings,
+            Topology topology,
+            Pacing pacing,
+            BroadcastTree tree,
+            TreeDigests digests,
+            StartOrder startOrder) {
+        this.self = self;
+        this.topology = topology;
+        this.zones = new ZoneRelays(self);
+        this.window = new RetainedWindow(settings.retainedBytes());
+        this.streams = new OwnStreams(self, settings.maxStreams(), window);
+        this.mostUnfetched =
+                Math.min(Limits.UNFETCHED_BYTES, Math.max(0, settings.retainedBytes() - settings.longestMessage()));
+        this.schedule = new DigestSchedule(pacing);
+        this.readers = new Readers(topology, streams, window, repairs);
+        this.tree = tree;
+        this.startOrder = startOrder;
+        this.digests = digests;
+    }
+
+    /** Limits retransmissions to all peers together, to a rate and a burst size. A rate of 0 means unlimited. */
+    public void limitRepairs(long bytesPerSecond, long burstBytes) {
+        repairs.limit(bytesPerSecond, burstBytes);
+    }
+
+    public Collection<LocalStream> streams() {
+        return streams.all();
+    }
+
+    /** This member's links in the tree of all that it publishes. */
+    public TreeEdges edges() {
+        return streams.edges();
+    }
+
+    /** Resets the tree for a change of mode, and schedules digests of all streams as the new mode sends them. */
+    public void prepareSwitch(boolean partial, long now) {
+
+        isIdle = false;
+        streams.edges().forgetAll();
+        for (LocalStream stream : streams.all()) {
+            if (partial) {
+                digests.changed(stream, -1, now);
+            } else {
+                schedule.published(stream, now);
+            }
+        }
+    }
+
+    public void publish(String topic, List<Bytes> payloads, long now, Effects out) {
+        if (payloads.isEmpty()) {
+            return;
+        }
+        LocalStream stream = streams.open(topic);
+        if (stream == null) {
+            out.add(new Effect.Rejected(
+                    RejectReason.TOO_MANY_STREAMS, null, "Not published: there is no room for topic " + topic));
+            return;
+        }
+        if (streams.mayBeForgotten(stream, now) && readers.areAllLinked()) {
+            stream.startHere();
+        }
+        stream.used(now);
+        List<Bytes> all = List.copyOf(payloads);
+        long first = stream.last() + 1;
+        for (int from = 0; from < all.size(); ) {
+            int to = endOfRun(all, from);
+            // A part is copied, so that evicting the other parts really frees them.
+            List<Bytes> part = to - from == all.size() ? all : List.copyOf(all.subList(from, to));
+            Publications run = new Publications(self, stream.topic(), stream.last() + 1, part);
+            window.add(stream.runs(), run, now);
+            stream.published(run);
+            if (Limits.isLarge(run)) {
+                announce(stream, run, now, out);
+            } else {
+                bytesSinceTick += run.size();
+                send(stream, run, now, out);
+            }
+            from = to;
+        }
+        if (topology.isPartial()) {
+            digests.changed(stream, -1, now);
+        } else {
+            schedule.published(stream, now);
+        }
+        out.add(new Effect.Deliver(stream.topic(), self, first, all));
+    }
+
+    /** Whether a stream has begun, or there is room for one more. */
+    public boolean mayPublish(String topic) {
+        return streams.mayPublish(topic);
+    }
+
+    public @Nullable LocalStream find(String topic) {
+        return streams.find(topic);
+    }
+
+    public long last(String topic) {
+        return streams.last(topic);
+    }
+
+    private static int endOfRun(List<Bytes> payloads, int from) {
+        int end = from + 1;
+        int most = Math.min(payloads.size(), from + DisseminationFrame.MAX_PAYLOADS);
+        long bytes = payloads.get(from).length();
+        if (Limits.isLarge((int) bytes)) {
+            return end;
+        }
+        while (end < most
+                && (bytes += payloads.get(end).length()) <= DisseminationFrame.RUN_BYTES
+                && !Limits.isLarge(payloads.get(end).length())) {
+            end++;
+        }
+        return end;
+    }
+
+    /** A large message is not pushed: whoever lacks it fetches it. */
+    private void announce(LocalStream stream, Publications run, long now, Effects out) {
+        if (!isJudging) {
+            isJudging = true;
+            judgedAt = now;
+        }
+        int length = run.payloads().get(0).length();
+        send(stream, new Announcement(self, stream.topic(), run.first(), length, Way.NONE), now, out);
+        for (PeerView peer : readers.linked()) {
+            if (!topology.isPartial() || tree.isPushed(stream, peer.origin())) {
+                peer.unfetched().announced(stream, run.first(), length, now);
+            }
+        }
+        moved(length, now, out);
+    }
+
+    /** So many bytes of large messages were published, or came: whoever asks for them is served them at that pace. */
+    public void moved(int length, long now, Effects out) {
+        bytesSinceTick += length;
+        for (PeerView peer : readers.linked()) {
+            peer.moved(length, now, out);
+        }
+    }
+
+    /** A peer has what somebody publishes from others; only large messages of this member's own are waited for. */
+    public void pruned(Origin peer, Origin publisher) {
+        PeerView view = readers.linked(peer);
+        if (view != null && publisher.equals(self)) {
+            view.unfetched().clear();
+        }
+    }
+
+    /** Whether no peer has yet to fetch so much that another large message could push out what it has not. */
+    public boolean hasRoomForLarge(long now) {
+        return unfetched(now) <= mostUnfetched;
+    }
+
+    /** The most bytes of large messages that a peer was told of and has yet to fetch; those that lag do not count. */
+    public long unfetched(long now) {
+        long most = 0;
+        for (PeerView peer : readers.linked()) {
+            most = Math.max(most, peer.unfetched().bytes(now));
+        }
+        return most;
+    }
+
+    private void send(LocalStream stream, Pushed run, long now, Effects out) {
+        if (topology.isPartial()) {
+            tree.push(stream, run, -1, out);
+            return;
+        }
+        boolean isRelayed = !zones.isEmpty() && !stream.isCritical() && run instanceof Publications;
+        if (isRelayed) {
+            zones.send((Publications) run, stream.lane(), now, out);
+        }
+        for (PeerView peer : readers.linked()) {
+            if (!isRelayed || !zones.reaches(peer.origin(), now)) {
+                out.add(new Effect.Send(peer.origin(), stream.lane(), run));
+            }
+        }
+    }
+
+    /** Who stands in another zone, and passes on there what it is given. */
+    public ZoneRelays zones() {
+        return zones;
+    }
+
+    public void linkUp(Origin peer, boolean wasThere, @Nullable Long presentSince, Effects out) {
+        isIdle = false;
+        PeerView view = readers.linkUp(peer, wasThere, presentSince);
+        tell(view, streams.all(), out);
+    }
+
+    /** What is remembered of a peer to which there is a link, and which asks for something. */
+    public @Nullable PeerView view(Origin peer) {
+        asked();
+        return readers.linked(peer);
+    }
+
+    /** Where a stream begins for a peer to which there is a link. */
+    public long start(LocalStream stream, Origin peer) {
+        PeerView view = readers.linked(peer);
+        return view == null ? stream.last() + 1 : view.start(stream);
+    }
+
+    public void linkDown(Origin peer) {
+        zones.remove(peer);
+        readers.linkDown(peer);
+    }
+
+    /** Users see a member, and may publish for it before there is a link: the streams begin for it here. */
+    public void memberPresent(Origin member, boolean wasThere) {
+        if (!topology.isPartial()) {
+            readers.memberPresent(member, wasThere);
+        }
+    }
+
+    public void memberGone(Origin member) {
+        readers.memberGone(member);
+    }
+
+    public void pull(Origin from, Pull pull, long now, Effects out) {
+        asked();
+        zones.missed(from, now);
+        if (readers.linked(from) != null && pull.origin().equals(self) && streams.hasRested(pull.topic(), pull.to())) {
+            Unavailable gone = new Unavailable(self, pull.topic(), pull.from(), pull.to());
+            out.add(new Effect.Send(from, KnownStream.repairLane(pull.topic()), gone));
+            return;
+        }
+        LocalStream stream = own(from, pull.origin(), pull.topic(), now, out);
+        PeerView view = readers.linked(from);
+        if (stream == null || view == null) {
+            return;
+        }
+        if (!Limits.isRange(pull.from(), pull.to()) || pull.to() > stream.last()) {
+            reject(RejectReason.INVALID_RANGE, from, "Pull of " + pull.from() + " to " + pull.to(), out);
+        } else if (!view.pull(stream, pull.from(), pull.to(), out)) {
+            reject(RejectReason.TOO_MANY_REQUESTS, from, "Pull while too many wait to be served", out);
+        } else if (pull.to() == stream.last()) {
+            schedule.lost(stream, now);
+        }
+    }
+
+    public void query(Origin from, StreamQuery query, long now, Effects out) {
+        asked();
+        LocalStream stream = own(from, query.origin(), query.topic(), now, out);
+        PeerView view = readers.linked(from);
+        if (stream == null || view == null) {
+            return;
+        }
+        if (!view.charge(query.size())) {
+            reject(RejectReason.TOO_MANY_REQUESTS, from, "Query while repairs take all there is", out);
+            return;
+        }
+        tell(view, List.of(stream), out);
+    }
+
+    public void chunkRequest(Origin from, ChunkRequest request, long now, Effects out) {
+        asked();
+        LocalStream stream = own(from, request.origin(), request.topic(), now, out);
+        PeerView view = readers.linked(from);
+        if (stream == null || view == null) {
+            return;
+        }
+        int length = stream.largeLength(request.sequence());
+        if (!Limits.isPart(request, length) || request.sequence() > stream.last()) {
+            String detail = "Request of " + request.length() + " bytes of " + request.sequence();
+            reject(RejectReason.INVALID_RANGE, from, detail, out);
+        } else {
+            view.chunk(stream, request, now, out);
+        }
+    }
+
+    /** The stream that a request is about, or a rejection: of another member's streams we keep nothing to answer with. */
+    private @Nullable LocalStream own(Origin from, Origin origin, String topic, long now, Effects out) {
+        if (readers.linked(from) == null) {
+            reject(RejectReason.NOT_READY, from, "Request without a link", out);
+            return null;
+        }
+        if (!origin.equals(self)) {
+            reject(RejectReason.FORGED_ORIGIN, from, "Request for a stream of " + origin, out);
+            return null;
+        }
+        LocalStream stream = streams.find(topic);
+        if (stream == null) {
+            reject(RejectReason.INVALID_RANGE, from, "Request for a stream that does not exist", out);
+        } else {
+            stream.used(now);
+        }
+        return stream;
+    }
+
+    private static void reject(RejectReason reason, Origin peer, String detail, Effects out) {
+        out.add(new Effect.Rejected(reason, peer, detail));
+    }
+
+    private void asked() {
+        isAsked = true;
+        isIdle = false;
+    }
+
+    /** What is sent to peers gets lost. */
+    public void lossSeen(long now) {
+        if (!topology.isPartial()) {
+            schedule.lossSeen(now);
+        }
+    }
+
+    /** How long the next tick may take to come: it is wanted soon while a peer is served or fetches, and when a digest is due. */
+    public long untilTick(long now) {
+        if (isAsked || isServing()) {
+            return 0;
+        }
+        return topology.isPartial() ? Long.MAX_VALUE : schedule.untilDue(now);
+    }
+
+    /** Whether a peer waits for repairs, or has large messages to fetch. */
+    public boolean isServing() {
+        return readers.linked().stream().anyMatch(PeerView::isWaiting);
+    }
+
+    /** Lets streams rest that were not used for a while; who is away would not be told of them when it is back. */
+    public void rest(long now) {
+        if (readers.areAllLinked()) {
+            streams.rest(now);
+        }
+    }
+
+    public void tick(long now, Effects out) {
+        Collection<LocalStream> due = topology.isPartial()
+                ? List.of()
+                : schedule.due(streams.all(), readers.linked().size(), now);
+        if (isIdle && bytesSinceTick == 0 && due.isEmpty()) {
+            return;
+        }
+        isIdle = bytesSinceTick == 0;
+        judge(now);
+        long repairBytes =
+                Math.min(Limits.MAX_REPAIR_BYTES_PER_TICK, Limits.REPAIR_BYTES_PER_TICK + 2 * bytesSinceTick);
+        bytesSinceTick = 0;
+        repairs.tick(now, out);
+        long told = 0;
+        for (PeerView peer : readers.linked()) {
+            told += due.isEmpty() ? 0 : tell(peer, due, out);
+            peer.tick(repairBytes, now, out);
+            isIdle &= !peer.isWaiting();
+        }
+        isAsked = false;
+        if (!due.isEmpty()) {
+            schedule.told(told, now);
+        }
+    }
+
+    /** Who of those that fetch large messages is too slow to be waited for. */
+    private void judge(long now) {
+        if (!isJudging || now - judgedAt < Limits.UNFETCHED_NANOS) {
+            return;
+        }
+        boolean hasAnyHadAll =
+                readers.linked().stream().anyMatch(peer -> peer.unfetched().hadAll());
+        for (PeerView peer : readers.linked()) {
+            peer.unfetched().judge(judgedAt, hasAnyHadAll, now);
+        }
+        judgedAt = now;
+    }
+
+    private long tell(PeerView peer, Collection<LocalStream> told, Effects out) {
+        DigestBatch batch = new DigestBatch(peer.origin(), startOrder.uptimeMillisFor(peer.origin()), out);
+        told.forEach(stream -> batch.add(stream.lane(), stream.state(peer.start(stream))));
+        return batch.end();
+    }
+}

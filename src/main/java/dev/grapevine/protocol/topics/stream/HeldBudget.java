@@ -1,0 +1,24 @@
+package dev.grapevine.protocol.topics.stream;
+
+/** The bytes that all streams together may hold back. A stream that finds none left loses time, not messages. */
+public final class HeldBudget {
+
+    private final long limit;
+    private long used;
+
+    public HeldBudget(long limit) {
+        this.limit = limit;
+    }
+
+    public boolean take(long bytes) {
+        if (used + bytes > limit) {
+            return false;
+        }
+        used += bytes;
+        return true;
+    }
+
+    public void give(long bytes) {
+        used -= bytes;
+    }
+}
