@@ -21,16 +21,16 @@ import dev.grapevine.protocol.frame.StoreList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The bodies of the frames of replicated stores. */
+/** Encodes and decodes the bodies of anti-entropy frames. */
 final class AntiEntropyWire {
 
-    /** A block of a dot, a stamp, a key, a value and a count. */
+    /** A block with a dot, an HLC timestamp, a key, a value and a count. */
     static final int MIN_OPERATION_BYTES = 3 + Values.MIN_DOT_BYTES + 2 + 1 + 1 + 1;
 
-    /** A block of a key, a dot, a stamp and a value. */
+    /** A block with a key, a dot, an HLC timestamp and a value. */
     private static final int MIN_ENTRY_BYTES = 3 + 1 + Values.MIN_DOT_BYTES + 2 + 1;
 
-    /** A block of a name and a count. */
+    /** A block with a name and a count. */
     private static final int MIN_HELD_BYTES = 3 + 2 + 1;
 
     private AntiEntropyWire() {}

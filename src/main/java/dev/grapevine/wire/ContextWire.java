@@ -12,8 +12,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A causal context: each origin once, with its run and the ranges ahead of it. A range is the distance from the one
- * before and its length, each less what it is at least, so what can be written at all is in order and touches nothing.
+ * Encodes and decodes a causal context. Each origin appears once, with its contiguous run of dots and the ranges beyond
+ * it. A range is written as its distance from the previous one and its length, each minus its minimum value, so every
+ * encodable list of ranges is sorted and non-adjacent.
  */
 final class ContextWire {
 
@@ -75,8 +76,8 @@ final class ContextWire {
     }
 
     /**
-     * What a context has forgotten, at the end of a body: members of the first release skip it, and are told contexts that
-     * they can do without it.
+     * Writes the summary of pruned origins at the end of a body. Release 0.1.0 skips it, and is only sent contexts that
+     * are usable without it.
      */
     static void writeForgotten(WireWriter out, CausalContext context) {
         Forgotten forgotten = context.forgotten();
@@ -88,7 +89,7 @@ final class ContextWire {
         }
     }
 
-    /** The context with what it has forgotten, if that follows. */
+    /** Returns the context with the summary of pruned origins, if one follows. */
     static CausalContext readForgotten(WireReader in, CausalContext context) {
         if (in.remaining() == 0) {
             return context;
@@ -116,7 +117,7 @@ final class ContextWire {
         for (int i = 0; i < count; i++) {
             long from = last + 2 + in.readVarint("gap");
             long end = from + in.readVarint("range");
-            // Each sum is of numbers below 2^63, so one that is too large is negative.
+            // Both operands are below 2^63, so an overflow is negative.
             if (from < last || end < from) {
                 throw new MalformedFrameException("ranges: a dot beyond all numbers");
             }

@@ -4,9 +4,9 @@ import dev.grapevine.protocol.frame.Frame;
 import java.util.List;
 
 /**
- * What a wire frame held.
+ * The decoded content of a wire frame.
  *
- * @param frames the frames in their order, unmodifiable
- * @param skipped how many frames and rumors were of a type that this version does not know, and were skipped
+ * @param frames the frames in order, unmodifiable
+ * @param skipped the number of frames and rumors that were skipped because this version does not know their type
  */
 public record Decoded(List<Frame> frames, int skipped) {}

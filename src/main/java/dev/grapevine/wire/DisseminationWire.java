@@ -20,10 +20,10 @@ import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
 import dev.grapevine.protocol.frame.Way;
 import java.util.List;
 
-/** The bodies of the frames of topics. */
+/** Encodes and decodes the bodies of topic frames. */
 final class DisseminationWire {
 
-    /** A block of an origin, an empty name and three numbers. */
+    /** A block with an origin, an empty name and three numbers. */
     private static final int MIN_STREAM_BYTES = 3 + Values.MIN_ORIGIN_BYTES + 2 + 3;
 
     private DisseminationWire() {}

@@ -9,13 +9,13 @@ import dev.grapevine.protocol.frame.EpidemicFrame.Verdict;
 import dev.grapevine.protocol.frame.EpidemicFrame.Verdicts;
 import java.util.List;
 
-/** The bodies of the frames of epidemics. */
+/** Encodes and decodes the bodies of rumor-mongering frames. */
 final class EpidemicWire {
 
-    /** A block of a name of one letter, a count and an operation. */
+    /** A block with a one-character name, a count and an operation. */
     private static final int MIN_TOLD_BYTES = 3 + 2 + 1 + AntiEntropyWire.MIN_OPERATION_BYTES;
 
-    /** A block of a name of one letter, a dot, a mark and a count. */
+    /** A block with a one-character name, a dot, a flag and a count. */
     private static final int MIN_VERDICT_BYTES = 3 + 2 + Values.MIN_DOT_BYTES + 1 + 1;
 
     private EpidemicWire() {}

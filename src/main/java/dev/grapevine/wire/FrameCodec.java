@@ -19,15 +19,14 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns batches of frames into wire frames and back. The format is described in {@code docs/wire-format.md}: a version,
- * then for each frame its type, its length and its body, so that a reader skips the types and the trailing fields that
- * it does not know.
+ * Converts batches of frames to and from wire frames. A wire frame is a format version followed by the type, length and
+ * body of each frame, so a reader can skip unknown types and trailing fields. See {@code docs/wire-format.md}.
  *
- * <p>One instance serves one thread: it keeps a scratch array between calls.
+ * <p>This class is not thread-safe: it reuses a scratch array between calls.
  */
 public final class FrameCodec {
 
-    /** The version of the format, in front of each wire frame. Changes only when older readers could not read on. */
+    /** The format version that starts each wire frame. It changes only if older readers could not parse the rest. */
     public static final int FORMAT_VERSION = 1;
 
     private static final Lane[] LANES = {Lane.CONTROL, Lane.CRITICAL, Lane.DATA, Lane.BULK};
@@ -35,31 +34,31 @@ public final class FrameCodec {
     private final WireWriter writer = new WireWriter();
     private final WireReader reader = new WireReader();
 
-    /** A codec with a scratch array of its own. */
+    /** Creates a codec with its own scratch array. */
     public FrameCodec() {}
 
     /**
-     * Encodes frames that go as one wire frame.
+     * Encodes frames as one wire frame.
      *
      * @param frames the frames
-     * @param allocator where the buffer comes from
-     * @return a new buffer of exactly the encoded size, which the caller owns
-     * @throws IllegalArgumentException if a frame is beyond the limits that are stated with it, holds a negative number
-     *     where there is none, or the whole is longer than 16 MiB less one; nothing was allocated then
+     * @param allocator the allocator for the buffer
+     * @return a new buffer of exactly the encoded size, owned by the caller
+     * @throws IllegalArgumentException if a frame exceeds its documented limits or has a negative value in an unsigned
+     *     field, or the wire frame is 16 MiB or longer; no buffer is allocated in that case
      */
     public ByteBuf encode(List<Frame> frames, ByteBufAllocator allocator) {
         return encode(frames, 0, size -> allocator.buffer(size, size));
     }
 
     /**
-     * Encodes frames that go as one wire frame, and leaves room in front of it.
+     * Encodes frames as one wire frame, and reserves space for a header in front of it.
      *
      * @param frames the frames
-     * @param room how many bytes, of any value, come before the wire frame; few
-     * @param buffers gives an empty buffer for so many bytes: the room and the encoded size
-     * @return that buffer, filled, which the caller owns
-     * @throws IllegalArgumentException as {@link #encode(List, ByteBufAllocator)}, the room counted in; no buffer was asked for
-     *     then
+     * @param room the small number of bytes to reserve; their content is undefined
+     * @param buffers supplies an empty buffer for the given size, which includes the reserved bytes
+     * @return the supplied buffer with the encoded frames, owned by the caller
+     * @throws IllegalArgumentException as for {@link #encode(List, ByteBufAllocator)}, counting the reserved bytes; no
+     *     buffer is requested in that case
      */
     public ByteBuf encode(List<Frame> frames, int room, IntFunction<ByteBuf> buffers) {
         writer.reset(room);
@@ -117,16 +116,16 @@ public final class FrameCodec {
         int version = in.remaining() > 0 ? Math.max(1, in.readInt(Integer.MAX_VALUE, "version")) : 1;
         return frame instanceof DisseminationFrame said
                 ? new Relayed(sender, Values.listOf(to), LANES[lane], said, version)
-                : null; // as what is not known
+                : null; // skipped like an unknown type
     }
 
     /**
-     * Reads a whole wire frame. Takes no more memory than a small multiple of the buffer's length, whatever it holds.
-     * The frames share nothing with the buffer.
+     * Decodes a complete wire frame. For any input, it allocates at most a small multiple of the buffer's length. The
+     * frames share no memory with the buffer.
      *
-     * @param buffer its readable bytes are read; neither its indices nor its reference count change
-     * @return the frames, and how much was skipped
-     * @throws MalformedFrameException if the bytes are not what the format says
+     * @param buffer the input; its indices and reference count are not changed
+     * @return the frames and the number of skipped elements
+     * @throws MalformedFrameException if the input violates the format
      */
     public Decoded decode(ByteBuf buffer) {
         WireReader in = reader;

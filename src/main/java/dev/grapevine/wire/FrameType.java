@@ -1,6 +1,6 @@
 package dev.grapevine.wire;
 
-/** The numbers of the frames' types. A number is never used again for something else. */
+/** The type codes of frames. A code is never reused for another type. */
 final class FrameType {
 
     static final int PING = 0x01;

@@ -4,28 +4,28 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.step.Capability;
 
 /**
- * What a member says of itself before anything else.
+ * The handshake message in which a member identifies itself, before any other traffic.
  *
- * @param cluster the cluster's name, 1 to {@value #MAX_CLUSTER_LENGTH} characters; members of other names are refused
- * @param minVersion oldest version of the protocol that it speaks, from 1
- * @param version newest version of the protocol that it speaks, at least the oldest
+ * @param cluster the cluster name, 1 to {@value #MAX_CLUSTER_LENGTH} characters; members of other clusters are refused
+ * @param minVersion the oldest protocol version that the member supports, at least 1
+ * @param version the newest protocol version that the member supports, at least {@code minVersion}
  * @param member the member
  */
 public record Hello(String cluster, int minVersion, int version, Member member) {
 
-    /** The newest protocol version that this release speaks. */
+    /** The newest protocol version that this release supports. */
     public static final int PROTOCOL_VERSION = Capability.LATEST_VERSION;
 
-    /** The oldest protocol version that this release speaks. */
+    /** The oldest protocol version that this release supports. */
     public static final int MIN_PROTOCOL_VERSION = 1;
 
-    /** Longest name of a cluster, in characters. */
+    /** The maximum length of a cluster name, in characters. */
     public static final int MAX_CLUSTER_LENGTH = 128;
 
     /**
-     * Checks the parts.
+     * Validates the components.
      *
-     * @throws IllegalArgumentException if the name is blank or too long, or the versions are no range
+     * @throws IllegalArgumentException if the cluster name is blank or too long, or the version range is invalid
      */
     public Hello {
         if (cluster.isBlank() || cluster.length() > MAX_CLUSTER_LENGTH) {

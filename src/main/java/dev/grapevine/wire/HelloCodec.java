@@ -7,16 +7,16 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns what is said while a link is opened into bytes and back: a {@link Hello} from either side, or a {@link Refusal}.
- * Their layout is the same in every version of the protocol, except that fields may be appended; so members of versions
- * that do not understand each other still find out.
+ * Encodes and decodes the handshake messages, {@link Hello} and {@link Refusal}. Their layout is the same in every
+ * protocol version, apart from appended fields, so that members with incompatible versions can still detect the
+ * mismatch.
  */
 public final class HelloCodec {
 
-    /** Longest hello that is read, in bytes; with room for fields of newer versions. */
+    /** The maximum size of an inbound hello in bytes, which leaves space for fields of newer versions. */
     public static final int MAX_HELLO_BYTES = 32 << 10;
 
-    /** "GVH" and the number of the layout. */
+    /** "GVH" followed by the layout number. */
     private static final int MAGIC = 0x47564801;
 
     private static final String REFUSAL_PREFIX = "GRAPEVINE/1 ";
@@ -27,8 +27,8 @@ public final class HelloCodec {
      * Encodes a hello.
      *
      * @param hello the hello
-     * @param allocator where the buffer comes from
-     * @return a new buffer of exactly the encoded size, which the caller owns
+     * @param allocator the allocator for the buffer
+     * @return a new buffer of exactly the encoded size, owned by the caller
      */
     public static ByteBuf encode(Hello hello, ByteBufAllocator allocator) {
         WireWriter out = new WireWriter();
@@ -43,11 +43,11 @@ public final class HelloCodec {
     }
 
     /**
-     * Reads a hello.
+     * Decodes a hello.
      *
-     * @param buffer its readable bytes are read; neither its indices nor its reference count change
+     * @param buffer the input; its indices and reference count are not changed
      * @return the hello
-     * @throws MalformedFrameException if the bytes are no hello
+     * @throws MalformedFrameException if the input is not a valid hello
      */
     public static Hello decode(ByteBuf buffer) {
         if (buffer.readableBytes() > MAX_HELLO_BYTES) {
@@ -73,7 +73,8 @@ public final class HelloCodec {
     }
 
     /**
-     * Encodes a refusal as text, because the errors of RSocket carry nothing else.
+     * Encodes a refusal as text, because RSocket errors carry only text. Peers parse the prefix and the failure name;
+     * the detail is only displayed.
      *
      * @param refusal the refusal
      * @return a line of text
@@ -83,10 +84,10 @@ public final class HelloCodec {
     }
 
     /**
-     * Reads a refusal. Never fails: any other text, or none, comes from something that is no peer; a kind that this
-     * version does not know, or that a peer cannot tell, means that it may be tried again later.
+     * Decodes a refusal, and never fails. Text that is missing or in another format yields {@code NOT_A_PEER}. A
+     * failure name that is unknown, or that a peer cannot report, yields the retryable {@code NOT_READY}.
      *
-     * @param text what came with the error
+     * @param text the message of the RSocket error
      * @return the refusal
      */
     public static Refusal decodeRefusal(@Nullable String text) {

@@ -3,8 +3,8 @@ package dev.grapevine.wire;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bytes that are not what the wire format says. The sender broke the protocol, so its link is closed. Carries no stack
- * trace: what matters is what was read, and a hostile sender should not be able to make it costly.
+ * Signals input that violates the wire format, which closes the sender's link. It has no stack trace: only the input
+ * matters, and a hostile sender must not be able to make failures expensive.
  */
 public final class MalformedFrameException extends RuntimeException {
 

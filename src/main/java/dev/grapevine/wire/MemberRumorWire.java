@@ -14,7 +14,10 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/** The claims that frames of SWIM carry: each a block behind the number of its type, so that new types can be skipped. */
+/**
+ * Encodes and decodes the membership updates in SWIM frames. Each is a type code and a block, so unknown types can be
+ * skipped.
+ */
 final class MemberRumorWire {
 
     private static final int ALIVE = 1;
@@ -25,7 +28,7 @@ final class MemberRumorWire {
     private static final int SILENCE = 0;
     private static final int REFUSED = 1;
 
-    /** The number of the type and the length of the block. */
+    /** The type code and the block length. */
     private static final int MIN_RUMOR_BYTES = 4;
 
     private MemberRumorWire() {}
@@ -55,7 +58,7 @@ final class MemberRumorWire {
         }
     }
 
-    /** The block of an alive claim, which stands in a list of rumors behind its type, and elsewhere alone. */
+    /** Writes the block of an alive rumor. It follows a type code in a list of rumors, and has none elsewhere. */
     static void writeAlive(WireWriter out, Alive alive) {
         int block = out.open();
         out.writeVarint(alive.incarnation(), "incarnation");
@@ -125,7 +128,7 @@ final class MemberRumorWire {
         };
     }
 
-    /** Evidence of a kind that is not known here counts as the weakest. */
+    /** Treats an unknown kind of evidence as the weakest kind. */
     private static Evidence readEvidence(WireReader in) {
         return in.readByte("evidence") == REFUSED ? Evidence.REFUSED : Evidence.SILENCE;
     }

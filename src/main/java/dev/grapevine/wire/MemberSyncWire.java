@@ -9,10 +9,10 @@ import dev.grapevine.protocol.frame.MembershipFrame.SyncHashes;
 import dev.grapevine.protocol.frame.MembershipFrame.SyncRequest;
 import java.util.List;
 
-/** The bodies of the frames by which two members compare their tables. */
+/** Encodes and decodes the bodies of the frames that synchronize two member tables. */
 final class MemberSyncWire {
 
-    /** The length of the block, both buckets and the count. */
+    /** The block length, both bucket numbers and the count. */
     private static final int MIN_PART_BYTES = 6;
 
     private MemberSyncWire() {}
@@ -30,7 +30,7 @@ final class MemberSyncWire {
         return FrameType.SYNC;
     }
 
-    /** Writes the body if the frame is one of these; whether it is. */
+    /** Writes the body of a sync frame, and returns false for any other frame. */
     static boolean write(WireWriter out, MembershipFrame frame) {
         if (frame instanceof Sync) {
             MemberRumorWire.writeAll(out, frame.rumors());

@@ -12,7 +12,7 @@ import dev.grapevine.protocol.frame.MembershipFrame.Nack;
 import dev.grapevine.protocol.frame.MembershipFrame.Ping;
 import dev.grapevine.protocol.frame.MembershipFrame.PingRequest;
 
-/** The bodies of the frames of SWIM. */
+/** Encodes and decodes the bodies of SWIM frames. */
 final class MembershipWire {
 
     private MembershipWire() {}

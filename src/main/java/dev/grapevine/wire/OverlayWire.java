@@ -10,7 +10,7 @@ import dev.grapevine.protocol.frame.OverlayFrame.Shuffle;
 import dev.grapevine.protocol.frame.OverlayFrame.ShuffleReply;
 import java.util.List;
 
-/** The bodies of the frames about who is whose neighbour. */
+/** Encodes and decodes the bodies of HyParView overlay frames. */
 final class OverlayWire {
 
     private OverlayWire() {}

@@ -4,8 +4,8 @@ import dev.grapevine.bytes.Bytes;
 import java.util.List;
 
 /**
- * Cuts the content of a run of messages into its payloads: each a slice of the one array that the content is
- * in. A run is held and let go as a whole by and large, so its slices pin little that is not accounted for.
+ * Splits the content of a message run into payloads, as zero-copy slices of one array. A run is usually retained and
+ * released as a whole, so the slices pin little unaccounted memory.
  */
 final class PayloadSlices {
 
@@ -21,7 +21,7 @@ final class PayloadSlices {
         this.end = end;
     }
 
-    /** Exactly the given number of payloads, each behind its length, and nothing after them. */
+    /** Reads exactly {@code count} length-prefixed payloads, and rejects trailing bytes. */
     static List<Bytes> of(Bytes content, int count) {
         PayloadSlices slices =
                 content.read((array, offset, length) -> new PayloadSlices(array, offset, offset + length));

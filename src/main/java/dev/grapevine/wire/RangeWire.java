@@ -10,12 +10,12 @@ import dev.grapevine.protocol.frame.AntiEntropyFrame.RangeSums;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Span;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StateOutline;
 
-/** The bodies of the frames by which two states are compared range by range. */
+/** Encodes and decodes the bodies of the frames that compare two replicas by range hashes. */
 final class RangeWire {
 
     private static final int MIN_SPAN_BYTES = 2;
 
-    /** A prefix, a count of keys and the sums. */
+    /** A prefix, a key count and the hashes. */
     private static final int MIN_CUT_BYTES = 3;
 
     private RangeWire() {}

@@ -3,21 +3,21 @@ package dev.grapevine.wire;
 import dev.grapevine.protocol.step.DialFailure;
 
 /**
- * Why a member does not admit the peer that dialled it, as it tells that peer.
+ * The handshake message that informs a peer why it was not admitted.
  *
- * @param failure the kind; one that only an answering peer can know
- * @param detail what was seen, for people; longer than {@value #MAX_DETAIL_LENGTH} characters is cut
+ * @param failure the kind of failure, which must be one that a responding peer can report
+ * @param detail a human-readable description, truncated to {@value #MAX_DETAIL_LENGTH} characters
  */
 public record Refusal(DialFailure failure, String detail) {
 
-    /** Longest detail, in characters. */
+    /** The maximum length of the detail, in characters. */
     public static final int MAX_DETAIL_LENGTH = 256;
 
     /**
-     * Checks the kind and cuts the detail.
+     * Validates the failure and truncates the detail.
      *
-     * @throws IllegalArgumentException if the failure is one of those that the dialler finds without an answer: a peer
-     *     that answers cannot claim that nobody listens
+     * @throws IllegalArgumentException if the failure implies that there was no response; for example, a peer that
+     *     responds cannot claim that nothing is listening
      */
     public Refusal {
         if (!isToldByPeer(failure)) {

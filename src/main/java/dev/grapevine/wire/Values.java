@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The values that frames of several families are made of. */
+/** Encodes and decodes the value types that several frame families share. */
 final class Values {
 
     static final int MIN_ORIGIN_BYTES = 17;
@@ -69,7 +69,7 @@ final class Values {
         out.close(block);
     }
 
-    /** A member without its labels. */
+    /** Writes a member without its metadata. */
     static void writeIdentity(WireWriter out, Member member) {
         int block = out.open();
         writeIdentityFields(out, member);
@@ -150,7 +150,7 @@ final class Values {
         return metadata;
     }
 
-    /** The name of a topic or a store. */
+    /** Writes the name of a topic or store. */
     static void writeName(WireWriter out, String name) {
         out.writeText(name, DisseminationFrame.MAX_NAME_LENGTH, "name");
     }
@@ -163,7 +163,7 @@ final class Values {
         return name;
     }
 
-    /** An unmodifiable list over an array that nobody else has: no copy, unlike {@link List#of(Object[])}. */
+    /** Wraps an unshared array in an unmodifiable list. Unlike {@link List#of(Object[])}, it does not copy. */
     static <T> List<T> listOf(T[] elements) {
         return switch (elements.length) {
             case 0 -> List.of();

@@ -14,32 +14,35 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the primitive parts of the wire format. Everything is checked against the end of the block that is being read
- * before it is read, and against what the block can hold before anything is allocated for it.
+ * Reads the primitives of the wire format. Every read is checked against the end of the current block, and every count
+ * against the block's size before anything is allocated.
  *
- * <p>What is in a direct buffer is copied first, as a whole: plain array reads are so much cheaper than those of a buffer that
- * this halves the time of a batch of small frames. A short wire frame goes into an array that is used again, from which
- * what is kept is copied once more. So does a long one, unless a content is most of it: that becomes a part of the array,
- * which is then not used again.
+ * <p>A direct buffer is first copied into an array, because array reads are so much cheaper than buffer reads that this
+ * halves the decoding time of a batch of small frames. The array is reused, so retained values are copied out of it.
+ * The exception is a value that makes up most of a long wire frame: it becomes a slice of the array, which is then not
+ * reused.
  */
 final class WireReader {
 
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
-    /** A wire frame from this size on has an array of its own. */
+    /** Wire frames of at least this size use a separate array, which a large value can take over. */
     private static final int LONG_BYTES = 16 << 10;
 
     private static final int MAX_VARINT_BYTES = 9;
 
-    /** How many origins are remembered. */
+    /** The size of the origin cache. */
     private static final int ORIGINS = 256;
 
-    /** Spreads neighbouring numbers over the upper bits: 2^64 divided by the golden ratio. */
+    /**
+     * The Fibonacci hashing multiplier, 2^64 divided by the golden ratio, which spreads adjacent values over the upper
+     * bits.
+     */
     private static final long MIXER = 0x9e3779b97f4a7c15L;
 
     private static final byte[] NONE = {};
 
-    /** Longest array that is used again. */
+    /** The size of the largest array that is reused. */
     private static final int KEPT_BYTES = 256 << 10;
 
     private byte[] scratch = {};
@@ -52,7 +55,7 @@ final class WireReader {
     private final @Nullable Origin[] origins = new Origin[ORIGINS];
     private String lastName = "";
 
-    /** Begins to read the readable bytes of a buffer, whose indices stay as they are. */
+    /** Starts reading the readable bytes of a buffer, without changing its indices. */
     void reset(ByteBuf buffer) {
         int length = buffer.readableBytes();
         isOwn = false;
@@ -112,7 +115,7 @@ final class WireReader {
         return value;
     }
 
-    /** An unsigned LEB128 number of 1 to 9 bytes in its shortest form: 0 to 2^63-1. */
+    /** Reads an unsigned LEB128 number of 1 to 9 bytes in its shortest form: 0 to 2^63-1. */
     long readVarint(String field) {
         long value = 0;
         int at = position;
@@ -131,7 +134,7 @@ final class WireReader {
         throw new MalformedFrameException(field + " is a number of more than 63 bits");
     }
 
-    /** A number from 0 to a limit. */
+    /** Reads a varint from 0 to {@code max}. */
     int readInt(int max, String field) {
         long value = readVarint(field);
         if (value > max) {
@@ -140,7 +143,7 @@ final class WireReader {
         return (int) value;
     }
 
-    /** How many elements follow: no more than a limit, nor than the block has room for. */
+    /** Reads an element count, which must not exceed {@code max} or the number of elements that fit in the block. */
     int readCount(int max, int minimalBytes, String field) {
         int count = readInt(max, field);
         if ((long) count * minimalBytes > remaining()) {
@@ -149,7 +152,7 @@ final class WireReader {
         return count;
     }
 
-    /** A sequence in an array of which it is half or more, so that keeping it keeps little else in memory. */
+    /** Reads a byte sequence. It fills at least half of its backing array, so retaining it pins little other memory. */
     Bytes readBytes(String field) {
         return read(readVarint(field), field);
     }
@@ -162,7 +165,7 @@ final class WireReader {
         return read(lengthAndOne - 1, field);
     }
 
-    /** Everything from here to the end of the block, likewise. */
+    /** Reads the rest of the block, with the same guarantee as {@link #readBytes}. */
     Bytes readRest() {
         return read(remaining(), "content");
     }
@@ -178,7 +181,7 @@ final class WireReader {
         return Bytes.wrap(Arrays.copyOfRange(array, start, position));
     }
 
-    /** An origin; likely the same object as when it was read before, since what is read may be kept for long. */
+    /** Reads an origin. Instances are deduplicated through a cache, because decoded frames may be retained for long. */
     Origin readOrigin() {
         long high = readLong("member id");
         long low = readLong("member id");
@@ -195,7 +198,7 @@ final class WireReader {
         return known;
     }
 
-    /** A text that is likely to be the one that was read last, which is then given again. */
+    /** Reads a name, and reuses the previous string if it is the same, which is likely. */
     String readName(int maxChars, String field) {
         int start = position;
         int length = readInt(3 * maxChars, field);
@@ -209,7 +212,7 @@ final class WireReader {
         return lastName;
     }
 
-    /** Only ever true of ASCII, where a byte is a character. */
+    /** Can only match ASCII, where each byte is one character. */
     private boolean isLastName(int length) {
         if (length != lastName.length()) {
             return false;
@@ -259,9 +262,9 @@ final class WireReader {
     }
 
     /**
-     * Enters a block: until {@link #close}, its end is the end.
+     * Enters a block, whose end limits all reads until {@link #close}.
      *
-     * @return to be given to {@link #close}
+     * @return the token to pass to {@link #close}
      */
     int open(String field) {
         require(3, field);
@@ -273,7 +276,7 @@ final class WireReader {
         return outer;
     }
 
-    /** Leaves a block and skips what is left of it: fields that a newer version has appended. */
+    /** Leaves a block and skips its remainder, which holds fields appended by newer versions. */
     void close(int outer) {
         position = limit;
         limit = outer;

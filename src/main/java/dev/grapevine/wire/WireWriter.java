@@ -9,30 +9,30 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the primitive parts of the wire format into an array that is used again for the next wire frame, so that many
- * small writes cost no buffer checks and the buffer that goes out is asked for once, with the exact size.
+ * Writes the primitives of the wire format into a reusable array. Small writes thus avoid buffer checks, and the
+ * outbound buffer is allocated once, with the exact size.
  */
 final class WireWriter {
 
-    /** Longest wire frame: what RSocket's 24-bit length can say. */
+    /** The maximum size of a wire frame, set by RSocket's 24-bit length prefix. */
     static final int MAX_WIRE_FRAME = (1 << 24) - 1;
 
-    /** Bytes of the length in front of a block. */
+    /** The size of a block's length prefix. */
     private static final int BLOCK_LENGTH_BYTES = 3;
 
-    /** How much more room than needed is asked for by the time the last number is written. */
+    /** The most by which a capacity request can exceed the bytes that are then written. */
     private static final int SLACK_BYTES = 16;
 
-    /** A scratch array beyond this size is not kept for the next wire frame. */
+    /** A scratch array above this size is not reused for the next wire frame. */
     private static final int KEPT_BYTES = 256 << 10;
 
     private byte[] scratch = new byte[8 << 10];
     private int position;
 
     /**
-     * Forgets what was written.
+     * Discards the written bytes.
      *
-     * @param room so many bytes are left in front of what is written from now on
+     * @param room the number of bytes to reserve at the start
      */
     void reset(int room) {
         position = room;
@@ -41,12 +41,12 @@ final class WireWriter {
         }
     }
 
-    /** A buffer with what was written. */
+    /** Copies the written bytes into a new buffer. */
     ByteBuf toBuffer(ByteBufAllocator allocator) {
         return toBuffer(size -> allocator.buffer(size, size));
     }
 
-    /** A buffer with what was written, which is asked for with its size. */
+    /** Copies the written bytes into a buffer that is supplied for their size. */
     ByteBuf toBuffer(IntFunction<ByteBuf> buffers) {
         checkLength(position);
         return buffers.apply(position).writeBytes(scratch, 0, position);
@@ -68,7 +68,7 @@ final class WireWriter {
         }
     }
 
-    /** An unsigned LEB128 number of 1 to 9 bytes. */
+    /** Writes an unsigned LEB128 number of 1 to 9 bytes. */
     void writeVarint(long value, String field) {
         if (value < 0) {
             throw new IllegalArgumentException(field + " is negative: " + value);
@@ -104,7 +104,7 @@ final class WireWriter {
         position += length;
     }
 
-    /** Its length and one, so that zero says absent. */
+    /** Writes the length plus one, so that zero means absent, and then the bytes. */
     void writeOptional(@Nullable Bytes bytes) {
         if (bytes == null) {
             writeByte(0);
@@ -130,9 +130,9 @@ final class WireWriter {
     }
 
     /**
-     * Begins a block: what follows has its length in front of it.
+     * Starts a length-prefixed block.
      *
-     * @return to be given to {@link #close}
+     * @return the token to pass to {@link #close}
      */
     int open() {
         ensure(BLOCK_LENGTH_BYTES);
@@ -140,13 +140,13 @@ final class WireWriter {
         return position;
     }
 
-    /** Begins a block behind the number of its type. */
+    /** Writes a type code and starts a block. */
     int open(int type) {
         writeByte(type);
         return open();
     }
 
-    /** Ends a block: writes its length in front of it. */
+    /** Ends a block and fills in its length prefix. */
     void close(int start) {
         int length = position - start;
         scratch[start - 3] = (byte) (length >>> 16);

@@ -1,5 +1,6 @@
 /**
- * The versioned binary format of frames: length-checked before anything is allocated.
+ * Internal except for {@link dev.grapevine.wire.Hello}: the versioned binary format of frames. All lengths are
+ * validated before memory is allocated.
  */
 @NullMarked
 package dev.grapevine.wire;

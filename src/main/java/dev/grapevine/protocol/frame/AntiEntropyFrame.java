@@ -7,52 +7,47 @@ import dev.grapevine.crdt.CausalContext;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Frames of replicated stores. */
+/** The frames that replicate stores: deltas, anti-entropy digests, range comparison and state transfer. */
 public sealed interface AntiEntropyFrame extends Frame {
 
-    /** Most operations or entries of one frame. */
+    /** The maximum number of operations or entries per frame. */
     int MAX_ENTRIES = 4096;
 
-    /** Most origins that a context can name: with as many ranges ahead it takes at most 880 KiB, so it fits a frame. */
+    /**
+     * The maximum number of origins in a causal context. With as many ranges, it takes at most 880 KiB and so fits in a
+     * frame.
+     */
     int MAX_ORIGINS = 16_384;
 
-    /** Most ranges of dots ahead of the runs that a context can name. */
+    /** The maximum number of dot ranges beyond the contiguous runs of a causal context. */
     int MAX_RANGES = 16_384;
 
-    /** Most dots that one operation can supersede: together at most 544 KiB, so that they fit a frame. */
+    /** The maximum number of dots that an operation can supersede. They take at most 544 KiB and so fit in a frame. */
     int MAX_DOTS = 16_384;
 
-    /**
-     * The store that is meant.
-     *
-     * @return its name
-     */
+    /** Returns the name of the store. */
     String store();
 
     /**
-     * One value that a store holds: one of the concurrent writes of its key.
+     * A stored value, which is one of the concurrent writes (siblings) of its key.
      *
-     * @param key which key
-     * @param dot the write
-     * @param stamp when it was made
+     * @param key the key
+     * @param dot the dot that identifies the write
+     * @param stamp the HLC timestamp of the write
      * @param value the value
      */
     record Entry(Bytes key, Dot dot, HybridTimestamp stamp, Bytes value) {
-        /**
-         * About how many bytes the entry takes on the wire.
-         *
-         * @return a size in bytes
-         */
+        /** Returns the approximate encoded size in bytes. */
         public int size() {
             return 64 + key.length() + value.length();
         }
     }
 
     /**
-     * A place among the values of a store, which are in the order of the keys and, within a key, of the dots.
+     * A position among a store's values, which are ordered by key and then by dot.
      *
      * @param key the key
-     * @param dot the first of the key's concurrent writes that is not before the place
+     * @param dot the first of the key's concurrent writes that is at or after the position
      */
     record Cursor(Bytes key, Dot dot) implements Comparable<Cursor> {
         @Override
@@ -63,10 +58,10 @@ public sealed interface AntiEntropyFrame extends Frame {
     }
 
     /**
-     * Operations: fresh ones as they happen, or the exact run that the receiver lacks.
+     * A delta: either new operations as they occur, or exactly those that the receiver is missing.
      *
-     * @param store the store
-     * @param operations at most {@value #MAX_ENTRIES}; those of one origin in rising order
+     * @param store the store name
+     * @param operations at most {@value #MAX_ENTRIES} operations, in ascending order per origin
      */
     record Operations(String store, List<Operation> operations) implements AntiEntropyFrame {
         @Override
@@ -80,15 +75,15 @@ public sealed interface AntiEntropyFrame extends Frame {
     }
 
     /**
-     * Which operations the sender has applied. Only who lacks something asks for it, and of one peer at a time, so that
-     * nothing is sent twice.
+     * An anti-entropy digest of the operations that the sender has applied. Only a member that is missing operations
+     * requests them, and from one peer at a time, so that nothing is sent twice.
      *
-     * @param store the store
-     * @param context the operations applied, all of them: runs, and the dots ahead of them; without those an operation
-     *     behind a hole that nobody can fill any more would never spread
-     * @param request whether the receiver is asked to send what the sender lacks; otherwise this only tells
-     * @param sum the sum of the hashes of all that the store holds, or null if the sender does not tell it: who has applied
-     *     the same operations holds the same
+     * @param store the store name
+     * @param context the full causal context, including the dots beyond the contiguous runs. Without those, an
+     *     operation behind a permanent hole would never propagate
+     * @param request whether the receiver should send what the sender is missing; otherwise the digest is informational
+     * @param sum the content hash (the sum of the hashes of all entries), or null if omitted. Replicas that have
+     *     applied the same operations have the same content
      */
     record StoreDigest(
             String store,
@@ -96,13 +91,7 @@ public sealed interface AntiEntropyFrame extends Frame {
             boolean request,
             @Nullable Long sum) implements AntiEntropyFrame {
 
-        /**
-         * A digest without a sum, as members of the first release send it.
-         *
-         * @param store the store
-         * @param context the operations applied
-         * @param request whether the receiver is asked to send what the sender lacks
-         */
+        /** Creates a digest without a content hash, as release 0.1.0 sends it. */
         public StoreDigest(String store, CausalContext context, boolean request) {
             this(store, context, request, null);
         }
@@ -114,11 +103,12 @@ public sealed interface AntiEntropyFrame extends Frame {
     }
 
     /**
-     * A hash in the place of a long context: who has applied the same is silent, anybody else tells its context.
+     * A compact digest, with a hash in place of a large causal context. A receiver that has applied the same operations
+     * does not respond; any other responds with its context.
      *
-     * @param store the store
-     * @param applied a hash of the operations applied and of what is forgotten
-     * @param sum as that of a {@link StoreDigest}
+     * @param store the store name
+     * @param applied a hash of the applied operations and the pruned origins
+     * @param sum the content hash, as in {@link StoreDigest}
      */
     record StoreSummary(String store, long applied, long sum) implements AntiEntropyFrame {
         @Override
@@ -128,12 +118,12 @@ public sealed interface AntiEntropyFrame extends Frame {
     }
 
     /**
-     * Tell me when you have applied what I wrote, or what you have applied at all.
+     * Requests confirmation that the receiver has applied the sender's writes, or requests its causal context.
      *
-     * @param store the store
-     * @param number of the question, from 1, to be echoed
-     * @param upTo the last of the sender's operations that has to be applied with all before it; null to be told everything.
-     *     Whoever lacks some of them does not answer
+     * @param store the store name
+     * @param number the request id, from 1, which the response echoes
+     * @param upTo the sender's operation up to which all must be applied, or null to request the context. A receiver
+     *     that is missing any of them does not respond
      */
     record AppliedQuery(String store, long number, @Nullable Dot upTo) implements AntiEntropyFrame {
         @Override
@@ -143,11 +133,11 @@ public sealed interface AntiEntropyFrame extends Frame {
     }
 
     /**
-     * The answer to an {@link AppliedQuery}: it is so.
+     * The positive response to an {@link AppliedQuery}.
      *
-     * @param store the store
-     * @param number of the question
-     * @param context what the sender has applied, if it was asked for that; else empty
+     * @param store the store name
+     * @param number the request id
+     * @param context the sender's causal context if it was requested, otherwise empty
      * @param recovering whether the sender may lack writes that a majority confirmed before it started
      */
     record Applied(String store, long number, CausalContext context, boolean recovering) implements AntiEntropyFrame {
@@ -163,23 +153,17 @@ public sealed interface AntiEntropyFrame extends Frame {
     }
 
     /**
-     * Send me the store from this place on: your log of operations no longer reaches back far enough.
+     * Requests a state transfer from a position, because the receiver's operation log does not reach back far enough.
      *
-     * @param store the store
-     * @param session chosen by the receiver of the state, echoed in each chunk
-     * @param cursor first value wanted, or null from the beginning: all before it has come
-     * @param chunks how many chunks from there on may be under way at once; if less than one, it is one
+     * @param store the store name
+     * @param session the session id, chosen by the requester and echoed in each chunk
+     * @param cursor the first value wanted, or null for the beginning; it acknowledges all earlier values
+     * @param chunks the number of chunks that may be in flight from that position; values below 1 mean 1
      */
     record StateRequest(
             String store, long session, @Nullable Cursor cursor, int chunks) implements AntiEntropyFrame {
 
-        /**
-         * A request for a single chunk, as members of the first release send it.
-         *
-         * @param store the store
-         * @param session chosen by the receiver of the state
-         * @param cursor first value wanted, or null from the beginning
-         */
+        /** Creates a request for a single chunk, as release 0.1.0 sends it. */
         public StateRequest(String store, long session, @Nullable Cursor cursor) {
             this(store, session, cursor, 1);
         }
@@ -191,9 +175,10 @@ public sealed interface AntiEntropyFrame extends Frame {
     }
 
     /**
-     * You asked for what my log of operations no longer holds: ask me for the state.
+     * Indicates that the requested operations were evicted from the sender's log, so the receiver should request the
+     * state.
      *
-     * @param store the store
+     * @param store the store name
      */
     record StateOffer(String store) implements AntiEntropyFrame {
         @Override
@@ -203,16 +188,16 @@ public sealed interface AntiEntropyFrame extends Frame {
     }
 
     /**
-     * A range of a store's values, complete: what the context covers and the range does not hold has been removed. It may
-     * begin and end between the concurrent writes of one key, which together may be larger than a frame.
+     * A complete range of a store's values: any write that the context covers and the range lacks has been removed. A
+     * range may start or end between the concurrent writes of one key, which together can exceed a frame.
      *
-     * @param store the store
-     * @param session that of the request
-     * @param from first place of the range, or null from the beginning
-     * @param to first place after the range, or null if the range reaches the end; a range that does not is not empty
-     * @param entries every value in the range, in the order of the keys and dots
-     * @param context everything the sender had applied when the session began; the chunks of one session are parts of
-     *     the one state of that moment
+     * @param store the store name
+     * @param session the session id of the request
+     * @param from the inclusive start of the range, or null for the beginning
+     * @param to the exclusive end of the range, or null for the end of the store; only the last range may be empty
+     * @param entries all values in the range, ordered by key and dot
+     * @param context the sender's causal context when the session began; all chunks of a session belong to that
+     *     snapshot
      */
     record StateChunk(
             String store,
@@ -232,39 +217,37 @@ public sealed interface AntiEntropyFrame extends Frame {
         }
     }
 
-    /** Frames by which a member finds out where a peer's state differs from its own, so that it fetches no more than that. */
+    /**
+     * The frames of a Merkle-style range comparison, by which a member locates and fetches only the entries that
+     * differ.
+     */
     sealed interface RangeFrame extends AntiEntropyFrame {
 
-        /** Most ranges of one question for sums, and most that an answer tells of. */
+        /** The maximum number of ranges in a request for hashes, or in its response. */
         int MAX_CUTS = 32;
 
-        /** Most entries of one question for entries. */
+        /** The maximum number of entries in a request for entries. */
         int MAX_WANTED = 256;
 
-        /** Most pieces into which one range is cut. */
+        /** The maximum number of subranges into which a range is split. */
         int MAX_PIECES = 512;
 
-        /**
-         * The comparison that this is part of.
-         *
-         * @return chosen by who asks, echoed in each answer
-         */
+        /** Returns the id of the comparison, which the requester chooses and each response echoes. */
         long session();
     }
 
     /**
-     * Neighbouring entries of a state, by their places in the order of the keys.
+     * A range of adjacent entries, identified by their indices in key order.
      *
-     * @param from the first place, counted from 0
-     * @param size how many
+     * @param from the first index, from 0
+     * @param size the number of entries
      */
     record Span(int from, int size) {
         /**
-         * Where a piece begins if these are cut evenly.
+         * Returns the index at which a subrange starts if this range is split evenly.
          *
-         * @param piece which one, from 0; as many as there are for the end of the last
-         * @param pieces how many there are
-         * @return a place
+         * @param piece the subrange, from 0; pass {@code pieces} for the end of the last one
+         * @param pieces the number of subranges
          */
         public int boundary(int piece, int pieces) {
             return from + (int) ((long) size * piece / pieces);
@@ -272,15 +255,14 @@ public sealed interface AntiEntropyFrame extends Frame {
     }
 
     /**
-     * What does your state hold in these ranges? All questions of a session are about the one version of the state at its
-     * beginning.
+     * Requests the hashes or entries of ranges. All requests of a session refer to the snapshot taken when it began.
      *
-     * @param store the store
-     * @param session chosen by the sender
-     * @param number of the question, to be echoed; 0 for the first, which names no range and is answered by a {@link
-     *     StateOutline}
-     * @param entries whether the entries themselves are wanted, at most {@value RangeFrame#MAX_WANTED}, answered by {@link
-     *     RangeEntries}; otherwise sums of at most {@value RangeFrame#MAX_CUTS} ranges, answered by {@link RangeSums}
+     * @param store the store name
+     * @param session the session id, chosen by the sender
+     * @param number the request id, which the response echoes. The first request is 0, has no ranges, and is answered
+     *     by a {@link StateOutline}
+     * @param entries true to request at most {@value RangeFrame#MAX_WANTED} entries, answered by {@link RangeEntries};
+     *     false to request the hashes of at most {@value RangeFrame#MAX_CUTS} ranges, answered by {@link RangeSums}
      * @param spans the ranges
      */
     record RangeQuery(String store, long session, int number, boolean entries, List<Span> spans) implements RangeFrame {
@@ -291,22 +273,18 @@ public sealed interface AntiEntropyFrame extends Frame {
     }
 
     /**
-     * A range cut evenly into pieces, or into its single entries.
+     * The hashes of a range that is split evenly into subranges, or into single entries.
      *
-     * @param prefix what all keys begin with
-     * @param keys for each piece but the first something that is greater than all keys before it and not greater than its own,
-     *     without the prefix; empty if the pieces are single entries
-     * @param sums the lower four bytes of the sum of the hashes of each piece; empty if the range cannot be told of
+     * @param prefix the common prefix of all keys
+     * @param keys for each subrange but the first, a separator that is greater than all earlier keys and not greater
+     *     than its own, without the prefix; empty if the subranges are single entries
+     * @param sums the low four bytes of each subrange's hash; empty if the range cannot be described
      */
     record Cut(Bytes prefix, List<Bytes> keys, Bytes sums) {
-        /** What is told of a range that cannot be told of. */
+        /** The placeholder for a range that cannot be described. */
         public static final Cut NONE = new Cut(Bytes.EMPTY, List.of(), Bytes.EMPTY);
 
-        /**
-         * About how many bytes the cut takes on the wire.
-         *
-         * @return a size in bytes
-         */
+        /** Returns the approximate encoded size in bytes. */
         public int size() {
             int size = 8 + prefix.length() + sums.length();
             for (Bytes key : keys) {
@@ -317,14 +295,14 @@ public sealed interface AntiEntropyFrame extends Frame {
     }
 
     /**
-     * What a state is, on the whole.
+     * The root of a range comparison: a summary of the whole snapshot.
      *
-     * @param store the store
-     * @param session that of the question
-     * @param keys how many it has
-     * @param sum the sum of the hashes of all that it holds
-     * @param context the operations applied
-     * @param cut all of it, cut into at most {@value RangeFrame#MAX_PIECES} pieces
+     * @param store the store name
+     * @param session the session id of the request
+     * @param keys the number of keys
+     * @param sum the content hash, which is the sum of the hashes of all entries
+     * @param context the causal context
+     * @param cut the whole snapshot, split into at most {@value RangeFrame#MAX_PIECES} subranges
      */
     record StateOutline(String store, long session, int keys, long sum, CausalContext context, Cut cut)
             implements RangeFrame {
@@ -335,12 +313,12 @@ public sealed interface AntiEntropyFrame extends Frame {
     }
 
     /**
-     * The sums of ranges that were asked for.
+     * The hashes of the requested ranges.
      *
-     * @param store the store
-     * @param session that of the question
-     * @param number that of the question
-     * @param cuts of as many of the ranges as fit, in their order; none if not even the first can be told of
+     * @param store the store name
+     * @param session the session id of the request
+     * @param number the request id
+     * @param cuts the hashes of as many ranges as fit, in order; empty if not even the first can be described
      */
     record RangeSums(String store, long session, int number, List<Cut> cuts) implements RangeFrame {
         @Override
@@ -354,12 +332,12 @@ public sealed interface AntiEntropyFrame extends Frame {
     }
 
     /**
-     * The entries of ranges that were asked for.
+     * The entries of the requested ranges.
      *
-     * @param store the store
-     * @param session that of the question
-     * @param number that of the question
-     * @param entries all values of as many of the keys as fit, in their order; none if not even the first does
+     * @param store the store name
+     * @param session the session id of the request
+     * @param number the request id
+     * @param entries all values of as many keys as fit, in order; empty if not even the first key fits
      */
     record RangeEntries(String store, long session, int number, List<Entry> entries) implements RangeFrame {
         @Override

@@ -4,72 +4,58 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Origin;
 import java.util.List;
 
-/** Frames of topics. A stream is what one origin publishes to one topic with one priority, numbered from 1. */
+/**
+ * The frames of topics. A stream is the sequence of messages, numbered from 1, that one origin publishes to one topic
+ * with one priority.
+ */
 public sealed interface DisseminationFrame extends Frame {
 
-    /** Longest name of a stream, in characters, see {@link StreamName}; also of a store. */
+    /** The maximum length of a {@linkplain StreamName stream name} or store name, in characters. */
     int MAX_NAME_LENGTH = 129;
 
-    /** Most streams that one digest can describe. */
+    /** The maximum number of streams per digest. */
     int MAX_STREAMS = 1024;
 
-    /** Most payloads of one run. */
+    /** The maximum number of payloads per run of messages. */
     int MAX_PAYLOADS = 4096;
 
     /**
-     * A run of messages is ended before it passes this many bytes: with what is around them they fill one batch of the default
-     * size, and batches stay fair and small.
+     * The maximum size of a run of messages. With its framing, a run then fills one batch of the default size, which
+     * keeps batches small and scheduling fair.
      */
     int RUN_BYTES = 60 << 10;
 
-    /** Longest part of a large message that one chunk holds, in bytes; a message longer than this is a large one. */
+    /** The maximum size of a chunk in bytes. A message above this size is a large message. */
     int MAX_CHUNK_BYTES = 48 << 10;
 
-    /** What keeping a message costs beyond its bytes: the object, its place in a list, the array's header. */
+    /** The heap overhead of a retained message: the object, its list slot and the array header. */
     int MESSAGE_OVERHEAD = 64;
 
-    /** What travels along the trees: messages, or the announcement of one that is too long for that. */
+    /** A frame that is pushed along the broadcast trees: messages, or the announcement of a large message. */
     sealed interface Pushed extends DisseminationFrame {
-        /**
-         * Who published.
-         *
-         * @return the origin
-         */
+        /** Returns the publisher. */
         Origin origin();
 
-        /**
-         * The stream's {@linkplain StreamName name}.
-         *
-         * @return the name
-         */
+        /** Returns the {@linkplain StreamName stream name}. */
         String topic();
 
-        /**
-         * Sequence of the first message.
-         *
-         * @return the sequence, from 1
-         */
+        /** Returns the sequence number of the first message, from 1. */
         long first();
 
-        /**
-         * Sequence of the last message.
-         *
-         * @return the sequence
-         */
+        /** Returns the sequence number of the last message. */
         long last();
 
         /**
-         * How it has come to whoever sends it.
-         *
-         * @return the way, {@link Way#NONE} from the publisher itself
+         * Returns the path metrics from the publisher to the sender, or {@link Way#NONE} if the sender is the
+         * publisher.
          */
         Way way();
 
         /**
-         * The same on its way on.
+         * Returns this frame with the given path metrics, for forwarding.
          *
-         * @param longer the way that it has come
-         * @return this one if it says so already, else a changed copy
+         * @param longer the metrics of the path so far
+         * @return this instance if it already has these metrics, otherwise a copy
          */
         Pushed withWay(Way longer);
     }
@@ -77,21 +63,14 @@ public sealed interface DisseminationFrame extends Frame {
     /**
      * A run of consecutive messages of one stream.
      *
-     * @param origin who published
-     * @param topic the stream's {@linkplain StreamName name}
-     * @param first sequence of the first payload, from 1
-     * @param payloads the messages, at least one, consecutive
-     * @param way how it has come to whoever sends it
+     * @param origin the publisher
+     * @param topic the {@linkplain StreamName stream name}
+     * @param first the sequence number of the first payload, from 1
+     * @param payloads one or more consecutive messages
+     * @param way the path metrics from the publisher to the sender
      */
     record Publications(Origin origin, String topic, long first, List<Bytes> payloads, Way way) implements Pushed {
-        /**
-         * A run that its publisher sends.
-         *
-         * @param origin who published
-         * @param topic the topic
-         * @param first sequence of the first payload, from 1
-         * @param payloads the messages, at least one, consecutive
-         */
+        /** Creates a run as its publisher sends it. */
         public Publications(Origin origin, String topic, long first, List<Bytes> payloads) {
             this(origin, topic, first, payloads, Way.NONE);
         }
@@ -117,17 +96,17 @@ public sealed interface DisseminationFrame extends Frame {
     }
 
     /**
-     * What the sender can tell of streams.
+     * A digest of the sender's position in some streams, from which the receiver detects missing messages.
      *
-     * @param streams the streams, at most {@value #MAX_STREAMS}
+     * @param streams at most {@value #MAX_STREAMS} streams
      * @param uptimeMillis how long the sender has been running, if it has just joined; otherwise 0
      */
     record StreamDigest(List<StreamState> streams, long uptimeMillis) implements DisseminationFrame {
 
-        /** Tells of no stream: the sender stops, and has said all. */
+        /** The final digest, which has no streams: the sender is stopping and has sent everything. */
         public static final StreamDigest LAST = new StreamDigest(List.of());
 
-        /** A digest without an uptime. */
+        /** Creates a digest without an uptime. */
         public StreamDigest(List<StreamState> streams) {
             this(streams, 0);
         }
@@ -143,38 +122,30 @@ public sealed interface DisseminationFrame extends Frame {
     }
 
     /**
-     * How far a stream is.
+     * The sender's position in one stream.
      *
-     * @param origin who publishes
-     * @param topic the stream's {@linkplain StreamName name}
-     * @param start sequence with which the stream begins for the receiver of this digest: the first one published after
-     *     the two members met
-     * @param retained oldest sequence that the sender can still repair; {@code last + 1} if none
-     * @param last newest sequence that the sender published, or was given and so settled; 0 if none
-     * @param begin sequence with which the stream begins for the sender; what a receiver goes by that holds the cluster for
-     *     small enough for a full mesh still. 1 for the publisher
-     * @param way how the messages come to the sender
+     * @param origin the publisher
+     * @param topic the {@linkplain StreamName stream name}
+     * @param start the sequence number at which the stream starts for the receiver: the first one published after the
+     *     two members met
+     * @param retained the oldest sequence number that the sender can retransmit; {@code last + 1} if none
+     * @param last the newest sequence number that the sender has published, or has received and settled; 0 if none
+     * @param begin the sequence number at which the stream starts for the sender, which is 1 for the publisher. A
+     *     receiver that is still in full-mesh mode uses this value
+     * @param way the path metrics from the publisher to the sender
      */
     record StreamState(Origin origin, String topic, long start, long retained, long last, long begin, Way way) {
-        /**
-         * What a publisher tells of a stream of its own.
-         *
-         * @param origin who publishes
-         * @param topic the topic
-         * @param start sequence with which the stream begins for the receiver
-         * @param retained oldest sequence that can still be repaired; {@code last + 1} if none
-         * @param last newest sequence published, 0 if none
-         */
+        /** Creates the state that a publisher reports for its own stream. */
         public StreamState(Origin origin, String topic, long start, long retained, long last) {
             this(origin, topic, start, retained, last, 1, Way.NONE);
         }
     }
 
     /**
-     * Tell me how far this stream is: the answer is a {@link StreamDigest}.
+     * Requests the receiver's position in a stream, which is answered by a {@link StreamDigest}.
      *
-     * @param origin who publishes
-     * @param topic the stream's {@linkplain StreamName name}
+     * @param origin the publisher
+     * @param topic the {@linkplain StreamName stream name}
      */
     record StreamQuery(Origin origin, String topic) implements DisseminationFrame {
         @Override
@@ -184,12 +155,12 @@ public sealed interface DisseminationFrame extends Frame {
     }
 
     /**
-     * Send me these messages again.
+     * Requests the retransmission of a range of messages.
      *
-     * @param origin who published
-     * @param topic the stream's {@linkplain StreamName name}
-     * @param from first missing sequence
-     * @param to last missing sequence, inclusive
+     * @param origin the publisher
+     * @param topic the {@linkplain StreamName stream name}
+     * @param from the first missing sequence number
+     * @param to the last missing sequence number, inclusive
      */
     record Pull(Origin origin, String topic, long from, long to) implements DisseminationFrame {
         @Override
@@ -199,12 +170,12 @@ public sealed interface DisseminationFrame extends Frame {
     }
 
     /**
-     * These messages are not retained any more.
+     * Indicates that a range of messages is no longer retained.
      *
-     * @param origin who published
-     * @param topic the stream's {@linkplain StreamName name}
-     * @param from first sequence
-     * @param to last sequence, inclusive
+     * @param origin the publisher
+     * @param topic the {@linkplain StreamName stream name}
+     * @param from the first sequence number
+     * @param to the last sequence number, inclusive
      */
     record Unavailable(Origin origin, String topic, long from, long to) implements DisseminationFrame {
         @Override
@@ -214,9 +185,9 @@ public sealed interface DisseminationFrame extends Frame {
     }
 
     /**
-     * Push what this origin publishes over this link from now on (Plumtree's GRAFT).
+     * Plumtree's GRAFT: switches this link to eager push for an origin's messages.
      *
-     * @param origin whose tree
+     * @param origin the root of the tree
      */
     record Graft(Origin origin) implements DisseminationFrame {
         @Override
@@ -226,9 +197,10 @@ public sealed interface DisseminationFrame extends Frame {
     }
 
     /**
-     * Do not push what this origin publishes over this link any more, only tell of it (Plumtree's PRUNE).
+     * Plumtree's PRUNE: switches this link to lazy push for an origin's messages, so that it carries only their
+     * digests.
      *
-     * @param origin whose tree
+     * @param origin the root of the tree
      */
     record Prune(Origin origin) implements DisseminationFrame {
         @Override
@@ -238,14 +210,14 @@ public sealed interface DisseminationFrame extends Frame {
     }
 
     /**
-     * There is a message of this length, too long to be pushed: whoever lacks it asks for its {@linkplain Chunk chunks}
-     * (lazy push: Plumtree's and Gossipsub's IHAVE).
+     * Announces a message that is too large for eager push, like IHAVE in Plumtree and Gossipsub. A receiver that lacks
+     * the message requests its {@linkplain Chunk chunks}.
      *
-     * @param origin who published
-     * @param topic the stream's {@linkplain StreamName name}
-     * @param sequence its sequence, from 1
-     * @param length its length in bytes, more than {@value #MAX_CHUNK_BYTES}
-     * @param way how it has come to whoever sends it
+     * @param origin the publisher
+     * @param topic the {@linkplain StreamName stream name}
+     * @param sequence the sequence number, from 1
+     * @param length the message size in bytes, above {@value #MAX_CHUNK_BYTES}
+     * @param way the path metrics from the publisher to the sender
      */
     record Announcement(Origin origin, String topic, long sequence, int length, Way way) implements Pushed {
         @Override
@@ -270,13 +242,13 @@ public sealed interface DisseminationFrame extends Frame {
     }
 
     /**
-     * Send me a part of a large message (IWANT).
+     * Requests a chunk of a large message (IWANT).
      *
-     * @param origin who published
-     * @param topic the stream's {@linkplain StreamName name}
-     * @param sequence the message's sequence
-     * @param offset where the part begins
-     * @param length how long it is, at most {@value #MAX_CHUNK_BYTES}
+     * @param origin the publisher
+     * @param topic the {@linkplain StreamName stream name}
+     * @param sequence the sequence number of the message
+     * @param offset the offset of the chunk
+     * @param length the length of the chunk, at most {@value #MAX_CHUNK_BYTES}
      */
     record ChunkRequest(Origin origin, String topic, long sequence, int offset, int length)
             implements DisseminationFrame {
@@ -287,13 +259,13 @@ public sealed interface DisseminationFrame extends Frame {
     }
 
     /**
-     * A part of a large message.
+     * A chunk of a large message.
      *
-     * @param origin who published
-     * @param topic the stream's {@linkplain StreamName name}
-     * @param sequence the message's sequence
-     * @param offset where the part begins
-     * @param bytes the part, at least one byte
+     * @param origin the publisher
+     * @param topic the {@linkplain StreamName stream name}
+     * @param sequence the sequence number of the message
+     * @param offset the offset of the chunk
+     * @param bytes the content, at least one byte
      */
     record Chunk(Origin origin, String topic, long sequence, int offset, Bytes bytes) implements DisseminationFrame {
         @Override

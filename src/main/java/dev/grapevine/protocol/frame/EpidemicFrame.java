@@ -4,60 +4,56 @@ import dev.grapevine.clock.Dot;
 import java.util.List;
 
 /**
- * What two members say to each other in a contact of an epidemic (Demers et al. 1987, section 1.4): an offer, perhaps an
- * answer to it, and perhaps verdicts on what was told. The rumors are operations of stores. Each frame says by itself what
- * it wants in return, so that members with different strategies understand each other.
+ * The frames of one rumor-mongering exchange (Demers et al. 1987, section 1.4): an offer, an optional answer, and
+ * optional feedback on the rumors received. The rumors are store operations. Each frame states which response it
+ * expects, so members with different strategies interoperate.
  */
 public sealed interface EpidemicFrame extends Frame {
 
-    /** Most rumors of one frame, and most verdicts. */
+    /** The maximum number of rumors, and of verdicts, per frame. */
     int MAX_RUMORS = 64;
 
-    /** The highest count that can be. */
+    /** The maximum value of a rumor's counter. */
     int MAX_COUNT = 1 << 16;
 
     /**
-     * What a rumor is known by.
+     * The identity of a rumor.
      *
-     * @param store the store
-     * @param dot the operation
+     * @param store the store name
+     * @param dot the dot of the operation
      */
     record Name(String store, Dot dot) {}
 
     /**
-     * A rumor as it is told.
+     * A rumor as it is sent.
      *
-     * @param store the store
+     * @param store the store name
      * @param operation the operation
-     * @param count its age in rounds where that decides, else how many contacts the teller has counted; 0 to
+     * @param count the rumor's age in rounds if the stop rule uses age, otherwise the sender's contact counter; 0 to
      *     {@value #MAX_COUNT}
      */
     record Told(String store, Operation operation, int count) {
-        /**
-         * What it is known by.
-         *
-         * @return the name
-         */
+        /** Returns the identity of the rumor. */
         public Name name() {
             return new Name(store, operation.dot());
         }
     }
 
     /**
-     * Whether a rumor was new.
+     * Feedback on whether a rumor was new to its receiver.
      *
-     * @param name the rumor
-     * @param useful whether the one that was told did not know it when its round began
-     * @param count how many contacts it has counted itself; {@value #MAX_COUNT} if it has lost interest
+     * @param name the identity of the rumor
+     * @param useful whether the receiver did not know the rumor when its round began
+     * @param count the receiver's own contact counter; {@value #MAX_COUNT} if it has stopped spreading the rumor
      */
     record Verdict(Name name, boolean useful, int count) {}
 
     /**
-     * Begins a contact.
+     * Starts an exchange: a push, a pull, or both.
      *
-     * @param rumors what the caller spreads, at most {@value #MAX_RUMORS}; none if it only asks
-     * @param asks whether it asks for what the other spreads
-     * @param judges whether it wants verdicts
+     * @param rumors the sender's active rumors, at most {@value #MAX_RUMORS}; empty for a pure pull
+     * @param asks whether the sender pulls the receiver's active rumors
+     * @param judges whether the sender requests feedback
      */
     record Offer(List<Told> rumors, boolean asks, boolean judges) implements EpidemicFrame {
         @Override
@@ -67,11 +63,11 @@ public sealed interface EpidemicFrame extends Frame {
     }
 
     /**
-     * What was asked for.
+     * The response to a pull.
      *
-     * @param rumors what the one that was called spreads, but for what it was just told; at most {@value #MAX_RUMORS}
-     * @param verdicts on what it was told, at most {@value #MAX_RUMORS}
-     * @param judges whether it wants verdicts
+     * @param rumors the sender's active rumors, except those that it has just received; at most {@value #MAX_RUMORS}
+     * @param verdicts the feedback on the rumors that it received, at most {@value #MAX_RUMORS}
+     * @param judges whether the sender requests feedback
      */
     record Answer(List<Told> rumors, List<Verdict> verdicts, boolean judges) implements EpidemicFrame {
         @Override
@@ -85,9 +81,9 @@ public sealed interface EpidemicFrame extends Frame {
     }
 
     /**
-     * What was told was judged.
+     * Feedback on received rumors.
      *
-     * @param verdicts on what was told, at most {@value #MAX_RUMORS}
+     * @param verdicts at most {@value #MAX_RUMORS} verdicts
      */
     record Verdicts(List<Verdict> verdicts) implements EpidemicFrame {
         @Override

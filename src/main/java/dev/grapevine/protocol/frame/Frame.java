@@ -1,13 +1,13 @@
 package dev.grapevine.protocol.frame;
 
-/** One thing that a member says to a peer. Immutable. */
+/** An immutable protocol message from a member to a peer. */
 public sealed interface Frame
         permits MembershipFrame, OverlayFrame, DisseminationFrame, Relayed, AntiEntropyFrame, StoreList, EpidemicFrame {
 
     /**
-     * About how many bytes the frame takes on the wire, and never less; what queues and batches are bounded by.
+     * Returns an upper estimate of the encoded size, which is used to bound queues and batches.
      *
-     * @return a size in bytes, positive
+     * @return a positive size in bytes
      */
     int size();
 }

@@ -1,12 +1,12 @@
 package dev.grapevine.protocol.frame;
 
-/** Which channel of a link a frame travels on. Frames of one lane keep their order; lanes do not wait for each other. */
+/** One of the prioritized channels of a link. Frames are ordered within a lane, and lanes do not block each other. */
 public enum Lane {
-    /** Membership: small, bounded, oldest dropped when full. */
+    /** Membership traffic. The queue is small and bounded, and drops its oldest frames when full. */
     CONTROL,
-    /** Critical messages and their repair. */
+    /** Critical messages and their retransmissions. */
     CRITICAL,
-    /** Publications and fresh deltas. */
+    /** Normal messages and new deltas of replicated stores. */
     DATA,
     /** Repairs and state transfer. */
     BULK

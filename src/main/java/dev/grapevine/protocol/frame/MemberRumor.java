@@ -4,52 +4,43 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
 import java.util.Map;
 
-/** A claim about one member, as SWIM spreads it. Which claim overrides which is the membership core's to decide. */
+/** A SWIM membership update about one member. The membership core decides which update overrides which. */
 public sealed interface MemberRumor {
 
-    /**
-     * Whom the claim is about.
-     *
-     * @return the member's origin
-     */
+    /** Returns the member that the update is about. */
     Origin subject();
 
     /**
-     * The incarnation of the subject that the claim is about. (SWIM, section 4.2.)
-     *
-     * @return 0 or more; only the subject itself raises it
+     * Returns the subject's incarnation number (SWIM, section 4.2), which is at least 0. Only the subject increments
+     * it.
      */
     long incarnation();
 
-    /**
-     * About how many bytes the rumor takes on the wire.
-     *
-     * @return a size in bytes, positive
-     */
+    /** Returns the approximate encoded size in bytes, which is positive. */
     default int size() {
         return 64;
     }
 
     /**
-     * The subject is working. The only claim that admits a member. It says which labels the subject has, but does not
-     * carry them: {@link #member()} has none.
+     * States that the subject is alive. This is the only update that adds a member. It carries a digest of the
+     * subject's metadata rather than the metadata itself.
      *
-     * @param member the subject, without labels whatever is passed
-     * @param incarnation its incarnation
-     * @param metadata which labels it has
+     * @param member the subject; its metadata is removed
+     * @param incarnation the subject's incarnation number
+     * @param metadata the digest of the subject's metadata
      */
     record Alive(Member member, long incarnation, MetadataDigest metadata) implements MemberRumor {
 
-        /** Leaves the labels out. */
+        /** Removes the member's metadata. */
         public Alive {
             member = member.withMetadata(Map.of());
         }
 
         /**
-         * A member that has had these labels from the beginning.
+         * Creates an update for a member whose metadata has never changed.
          *
-         * @param member the subject with its labels
-         * @param incarnation its incarnation
+         * @param member the subject, with its metadata
+         * @param incarnation the subject's incarnation number
          */
         public Alive(Member member, long incarnation) {
             this(member, incarnation, MetadataDigest.of(0, member.metadata()));
@@ -70,39 +61,40 @@ public sealed interface MemberRumor {
     }
 
     /**
-     * The subject did not answer the accuser.
+     * States that the subject did not respond to the accuser.
      *
      * @param subject the suspected member
-     * @param incarnation its incarnation as the accuser knows it
-     * @param accuser who could not reach it; independent accusers shorten the suspicion (Lifeguard, section IV-B)
-     * @param evidence what the accuser saw
+     * @param incarnation its incarnation number, as known to the accuser
+     * @param accuser the member that could not reach it; independent accusers shorten the suspicion timeout (Lifeguard,
+     *     section IV-B)
+     * @param evidence what the accuser observed
      */
     record Suspect(Origin subject, long incarnation, Origin accuser, Evidence evidence) implements MemberRumor {}
 
     /**
-     * The subject is dead.
+     * States that the subject is dead.
      *
      * @param subject the dead member
-     * @param incarnation its last known incarnation
-     * @param accuser who declared it
+     * @param incarnation its last known incarnation number
+     * @param accuser the member that declared it dead
      */
     record Dead(Origin subject, long incarnation, Origin accuser) implements MemberRumor {}
 
     /**
-     * The subject said that it goes.
+     * States that the subject left gracefully.
      *
      * @param subject the member that left
-     * @param incarnation its last incarnation
+     * @param incarnation its last incarnation number
      */
     record Left(Origin subject, long incarnation) implements MemberRumor {}
 
-    /** What an accuser saw. */
+    /** The observation on which a suspicion is based. */
     enum Evidence {
         /** Direct and indirect probes went unanswered. */
         SILENCE,
         /**
-         * The connection was lost and the member's address refuses a new one: no process listens there any more. Far
-         * stronger than silence, since a process that is merely slow or stopped still accepts connections.
+         * The connection was lost and the member's address refuses a new one, so no process is listening. This is much
+         * stronger evidence than silence, because a slow or paused process still accepts connections.
          */
         REFUSED
     }

@@ -4,23 +4,19 @@ import dev.grapevine.membership.Origin;
 import java.util.List;
 import java.util.Map;
 
-/** Frames of SWIM. Nearly all carry rumors, so that news travels on traffic that is sent anyway (SWIM, section 4.1). */
+/** The frames of SWIM. Nearly all of them piggyback membership updates (SWIM, section 4.1). */
 public sealed interface MembershipFrame extends Frame {
 
-    /** Most rumors that one frame can carry. */
+    /** The maximum number of updates per frame. */
     int MAX_RUMORS = 256;
 
-    /** Parts into which the id space is divided to compare views. */
+    /** The number of buckets into which the id space is divided to compare views. */
     int SYNC_BUCKETS = 256;
 
-    /** Most hashes of members that a frame holds in a row. */
+    /** The maximum length of a list of member hashes in a frame. */
     int MAX_HASHES = 4096;
 
-    /**
-     * The news that the frame carries.
-     *
-     * @return at most {@value #MAX_RUMORS} rumors
-     */
+    /** Returns the membership updates that the frame carries, at most {@value #MAX_RUMORS}. */
     List<MemberRumor> rumors();
 
     @Override
@@ -33,66 +29,67 @@ public sealed interface MembershipFrame extends Frame {
     }
 
     /**
-     * Are you there?
+     * A direct probe.
      *
-     * @param sequence chosen by the prober, echoed in the answer
-     * @param target who is meant; another member at the same address does not answer
-     * @param rumors news
+     * @param sequence the probe id, which the response echoes
+     * @param target the probed member; a different member at the same address does not respond
+     * @param rumors piggybacked updates
      */
     record Ping(long sequence, Origin target, List<MemberRumor> rumors) implements MembershipFrame {}
 
     /**
-     * I am (answer to a ping), or it is (answer to a ping request).
+     * The response to a ping, or the relayed response to a ping request.
      *
-     * @param sequence that of the ping or ping request
-     * @param rumors news
+     * @param sequence the id of the ping or ping request
+     * @param rumors piggybacked updates
      */
     record Ack(long sequence, List<MemberRumor> rumors) implements MembershipFrame {}
 
     /**
-     * Ping this member for me. (SWIM, section 3.1.)
+     * An indirect probe: asks the receiver to ping a member (SWIM, section 3.1).
      *
-     * @param sequence chosen by the requester, echoed in the answer
-     * @param target whom to ping
-     * @param rumors news
+     * @param sequence the request id, which the response echoes
+     * @param target the member to ping
+     * @param rumors piggybacked updates
      */
     record PingRequest(long sequence, Origin target, List<MemberRumor> rumors) implements MembershipFrame {}
 
     /**
-     * The target of your ping request has not answered me so far; but I am here. (Lifeguard, section IV-A.)
+     * Reports that the target of a ping request has not responded yet, which shows that the sender is reachable
+     * (Lifeguard, section IV-A).
      *
-     * @param sequence that of the ping request
-     * @param rumors news
+     * @param sequence the id of the ping request
+     * @param rumors piggybacked updates
      */
     record Nack(long sequence, List<MemberRumor> rumors) implements MembershipFrame {}
 
     /**
-     * News alone.
+     * Membership updates without a probe.
      *
-     * @param rumors news
+     * @param rumors the updates
      */
     record Gossip(List<MemberRumor> rumors) implements MembershipFrame {}
 
     /**
-     * Records of the sender's table that the receiver may lack. The receiver answers with what it knows better.
+     * Records of the sender's member table that the receiver may lack. The receiver responds with any newer ones.
      *
-     * @param rumors the records, as claims
+     * @param rumors the records, as updates
      */
     record Sync(List<MemberRumor> rumors) implements MembershipFrame {}
 
     /**
-     * How the sender's view can be told from others: the first step of comparing tables, and most times the only one.
+     * A digest of the sender's view. It is the first step of a table comparison, and usually the only one.
      *
-     * @param members how many are in it; 0 or more
-     * @param hash over all of them; equal views have equal hashes
-     * @param rumors news
+     * @param members the number of members in the view, at least 0
+     * @param hash a hash over all members; equal views have equal hashes
+     * @param rumors piggybacked updates
      */
     record SyncDigest(int members, long hash, List<MemberRumor> rumors) implements MembershipFrame {}
 
     /**
-     * Hashes of the sender's view by parts of the id space, for a receiver whose view differs.
+     * The bucket hashes of the sender's view, for a receiver whose view differs.
      *
-     * @param hashes one of each of the {@value #SYNC_BUCKETS} buckets, in order
+     * @param hashes one hash for each of the {@value #SYNC_BUCKETS} buckets, in order
      */
     record SyncBuckets(List<Long> hashes) implements MembershipFrame {
         @Override
@@ -107,10 +104,10 @@ public sealed interface MembershipFrame extends Frame {
     }
 
     /**
-     * Hashes of each member in some parts of the sender's view. The receiver sends the records that are not among them,
-     * and asks with {@link SyncRequest} for those that it lacks.
+     * The member hashes in some buckets of the sender's view. The receiver sends the records that are not among them,
+     * and requests those that it lacks with a {@link SyncRequest}.
      *
-     * @param parts at most {@value #SYNC_BUCKETS} parts
+     * @param parts at most {@value #SYNC_BUCKETS} bucket ranges
      */
     record SyncHashes(List<Part> parts) implements MembershipFrame {
         @Override
@@ -129,20 +126,20 @@ public sealed interface MembershipFrame extends Frame {
     }
 
     /**
-     * Consecutive buckets of a view.
+     * A range of consecutive buckets of a view.
      *
      * @param first the first bucket
      * @param last the last bucket, inclusive
-     * @param hashes of the members in them, at most {@value #MAX_HASHES}
+     * @param hashes the hashes of the members in the range, at most {@value #MAX_HASHES}
      */
     record Part(int first, int last, List<Long> hashes) {}
 
     /**
-     * Send me records.
+     * Requests records of the receiver's member table.
      *
-     * @param whole whether the whole table is wanted: the sender is new and knows next to nobody. It is answered with
-     *     {@link Sync} frames and, after them, a {@link SyncDigest}
-     * @param hashes otherwise which records, at most {@value #MAX_HASHES}
+     * @param whole whether the whole table is requested, because the sender is new and knows almost no members. The
+     *     response is a series of {@link Sync} frames followed by a {@link SyncDigest}
+     * @param hashes otherwise, the hashes of the requested records; at most {@value #MAX_HASHES}
      */
     record SyncRequest(boolean whole, List<Long> hashes) implements MembershipFrame {
         @Override
@@ -157,25 +154,25 @@ public sealed interface MembershipFrame extends Frame {
     }
 
     /**
-     * The sender goes. The receiver confirms with {@link LeaveAck}.
+     * Announces that the sender is leaving. The receiver responds with a {@link LeaveAck}.
      *
-     * @param rumors holds the sender's {@link MemberRumor.Left}
+     * @param rumors updates that include the sender's {@link MemberRumor.Left}
      */
     record Leave(List<MemberRumor> rumors) implements MembershipFrame {}
 
     /**
-     * The sender has heard that the receiver goes.
+     * Acknowledges the receiver's {@link Leave}.
      *
-     * @param rumors news
+     * @param rumors piggybacked updates
      */
     record LeaveAck(List<MemberRumor> rumors) implements MembershipFrame {}
 
     /**
-     * Send me the labels of this member. Answered with {@link Metadata} by whoever has these or later ones, which need
-     * not be the member itself; whoever has not does not answer.
+     * Requests a member's metadata. Any member that has this or a later version responds with {@link Metadata}; other
+     * members do not respond.
      *
-     * @param subject whose labels
-     * @param version which ones, at least; see {@link MetadataDigest#version()}
+     * @param subject the member whose metadata is requested
+     * @param version the minimum version; see {@link MetadataDigest#version()}
      */
     record MetadataRequest(Origin subject, long version) implements MembershipFrame {
         @Override
@@ -185,10 +182,10 @@ public sealed interface MembershipFrame extends Frame {
     }
 
     /**
-     * The labels of a member.
+     * The metadata of a member.
      *
-     * @param claim what the sender knows of the member, with the digest of these labels
-     * @param metadata the labels, within the limits of {@link dev.grapevine.membership.Member}
+     * @param claim the sender's record of the member, with the digest of this metadata
+     * @param metadata the metadata, within the limits of {@link dev.grapevine.membership.Member}
      */
     record Metadata(MemberRumor.Alive claim, Map<String, String> metadata) implements MembershipFrame {
         @Override

@@ -9,38 +9,33 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What gossip says of a member's labels, instead of the labels themselves: enough to tell whether those that are held are
- * the right ones.
+ * A digest of a member's metadata. It is gossiped instead of the metadata, and lets a member check whether its copy is
+ * current.
  *
- * @param version the incarnation with which the member set them, so that a later version is always said by a later claim
- * @param hash the first {@value #HASH_BYTES} bytes of a SHA-256 over the labels in the order of their keys, each text as
- *     its length in bytes (4 bytes, big-endian) and its UTF-8; empty for no labels
+ * @param version the incarnation number at which the member set the metadata, so that a later version always comes with
+ *     a later update
+ * @param hash the first {@value #HASH_BYTES} bytes of the SHA-256 of the entries in key order, with each string encoded
+ *     as its byte length (4 bytes, big-endian) followed by its UTF-8; empty for empty metadata
  */
 public record MetadataDigest(long version, Bytes hash) {
 
-    /** Bytes of the hash of any labels at all. */
+    /** The hash length for non-empty metadata, in bytes. */
     public static final int HASH_BYTES = 16;
 
-    /** No labels, from the beginning. */
+    /** The digest of a member that has never had metadata. */
     public static final MetadataDigest NONE = new MetadataDigest(0, Bytes.EMPTY);
 
     /**
-     * The digest of labels.
+     * Computes the digest of metadata.
      *
-     * @param version the incarnation with which they were set
-     * @param metadata the labels
-     * @return their digest
+     * @param version the incarnation number at which the metadata was set
+     * @param metadata the metadata
      */
     public static MetadataDigest of(long version, Map<String, String> metadata) {
         return version == 0 && metadata.isEmpty() ? NONE : new MetadataDigest(version, hashOf(metadata));
     }
 
-    /**
-     * Whether these are the labels that the digest was made of.
-     *
-     * @param metadata labels
-     * @return whether their hash is this one
-     */
+    /** Returns whether the metadata has this digest's hash. */
     public boolean matches(Map<String, String> metadata) {
         return hash.equals(hashOf(metadata));
     }

@@ -10,10 +10,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One write or removal: what a delta is made of.
+ * A single write or removal, which is the unit of a delta.
  *
- * <p>A member keeps the latest operations for those who lack them, so it is laid out for memory: what its parts are made of stands in
- * fields, 48 bytes with compressed references, and the accessors make the objects.
+ * <p>Members log recent operations for anti-entropy, so the layout is optimized for memory: the components are
+ * flattened into fields (48 bytes with compressed references), and the accessors create their objects on demand.
  */
 public final class Operation {
 
@@ -26,13 +26,13 @@ public final class Operation {
     private final List<Dot> superseded;
 
     /**
-     * An operation.
+     * Creates an operation.
      *
-     * @param dot its own name
-     * @param stamp when it was made
-     * @param key which key
+     * @param dot the dot that identifies the operation
+     * @param stamp the HLC timestamp
+     * @param key the key
      * @param value the value written, or null for a removal
-     * @param superseded the writes of the same key that the writer had seen and that this operation replaces
+     * @param superseded the writes to the same key that the writer had observed, which this operation replaces
      */
     public Operation(Dot dot, HybridTimestamp stamp, Bytes key, @Nullable Bytes value, List<Dot> superseded) {
         this.origin = dot.origin();
@@ -44,56 +44,32 @@ public final class Operation {
         this.superseded = superseded;
     }
 
-    /**
-     * Its own name.
-     *
-     * @return the dot
-     */
+    /** Returns the dot that identifies the operation. */
     public Dot dot() {
         return new Dot(origin, counter);
     }
 
-    /**
-     * When it was made.
-     *
-     * @return the stamp
-     */
+    /** Returns the HLC timestamp. */
     public HybridTimestamp stamp() {
         return new HybridTimestamp(stampMillis, stampCounter);
     }
 
-    /**
-     * Which key it writes or removes.
-     *
-     * @return the key
-     */
+    /** Returns the key that is written or removed. */
     public Bytes key() {
         return Bytes.wrap(key);
     }
 
-    /**
-     * What it writes.
-     *
-     * @return the value, or null for a removal
-     */
+    /** Returns the value written, or null for a removal. */
     public @Nullable Bytes value() {
         return value == null ? null : Bytes.wrap(value);
     }
 
-    /**
-     * The writes of the same key that the writer had seen and that this operation replaces.
-     *
-     * @return their dots
-     */
+    /** Returns the dots of the writes to the same key that the writer had observed, which this operation replaces. */
     public List<Dot> superseded() {
         return superseded;
     }
 
-    /**
-     * About how many bytes the operation takes on the wire.
-     *
-     * @return a size in bytes
-     */
+    /** Returns the approximate encoded size in bytes. */
     public int size() {
         return 64 + key.length + (value == null ? 0 : value.length) + 40 * superseded.size();
     }

@@ -5,16 +5,15 @@ import dev.grapevine.membership.Origin;
 import java.util.List;
 
 /**
- * What members say to each other about the links between them, once there are too many for a full mesh (HyParView: Leitão,
- * Pereira, Rodrigues, "HyParView: a membership protocol for reliable gossip-based broadcast", DSN 2007, sections 4.2 to
- * 4.4).
+ * The frames that maintain the overlay in partial-view mode. See Leitão, Pereira and Rodrigues, "HyParView: a
+ * membership protocol for reliable gossip-based broadcast", DSN 2007, sections 4.2 to 4.4.
  */
 public sealed interface OverlayFrame extends Frame {
 
-    /** Most steps of a walk, those that it took and those that are left. */
+    /** The maximum length of a random walk, counting the hops taken and those remaining. */
     int MAX_STEPS = 16;
 
-    /** Most members that a shuffle names. */
+    /** The maximum number of members in a shuffle sample. */
     int MAX_SAMPLE = 64;
 
     @Override
@@ -22,15 +21,17 @@ public sealed interface OverlayFrame extends Frame {
         return 16;
     }
 
-    /** The sender enters the overlay through the receiver, which takes it as a neighbour and has others do so. */
+    /**
+     * Joins the overlay through the receiver, which adds the sender to its active view and asks other members to do so.
+     */
     record Join() implements OverlayFrame {}
 
     /**
-     * A walk through the overlay at whose end somebody takes a newcomer as a neighbour.
+     * A random walk whose last member adds a newcomer to its active view.
      *
-     * @param newcomer who entered
-     * @param address where it is dialled
-     * @param steps how many are left, at most {@link #MAX_STEPS}; the receiver is the end if there are none
+     * @param newcomer the member that joined
+     * @param address the newcomer's address
+     * @param steps the remaining hops, at most {@link #MAX_STEPS}; at 0, the walk ends at the receiver
      */
     record ForwardJoin(Origin newcomer, Address address, int steps) implements OverlayFrame {
         @Override
@@ -40,22 +41,23 @@ public sealed interface OverlayFrame extends Frame {
     }
 
     /**
-     * The sender holds the receiver as a neighbour, or wants to: a request, its acceptance, and what is said again now and
-     * then in case a frame got lost. Who does not hold the sender answers with this or with {@link Disconnect}.
+     * States that the sender has, or wants to have, the receiver in its active view. It serves as request, as
+     * acceptance, and as a periodic refresh in case a frame was lost. A receiver that does not have the sender in its
+     * active view responds with this frame or with {@link Disconnect}.
      *
-     * @param urgent whether the sender has no neighbour at all, so that it is not refused (the paper's high priority)
+     * @param urgent whether the sender has no neighbours, in which case it is not refused (high priority in the paper)
      */
     record Neighbour(boolean urgent) implements OverlayFrame {}
 
-    /** The sender does not hold the receiver as a neighbour, or not any more: also the refusal of a request. */
+    /** States that the receiver is not in the sender's active view. It also serves to refuse a request. */
     record Disconnect() implements OverlayFrame {}
 
     /**
-     * A walk that exchanges some of what two members know of others.
+     * A random walk by which two members exchange samples of their views.
      *
-     * @param path who sent it on, the one first who began it and the sender last
-     * @param steps how many are left; with the path at most {@link #MAX_STEPS}
-     * @param sample whom the one that began it names, itself included, at most {@link #MAX_SAMPLE}
+     * @param path the members that have sent it, from the initiator to the sender
+     * @param steps the remaining hops; together with the path, at most {@link #MAX_STEPS}
+     * @param sample the initiator's sample, including itself; at most {@link #MAX_SAMPLE}
      */
     record Shuffle(List<Origin> path, int steps, List<Origin> sample) implements OverlayFrame {
         @Override
@@ -65,11 +67,10 @@ public sealed interface OverlayFrame extends Frame {
     }
 
     /**
-     * The answer to a shuffle, which goes back the way that it came.
+     * The response to a shuffle, which returns along the reverse path.
      *
-     * @param path whom it still has to pass, the one last to whom the receiver sends it; empty if the receiver is the one
-     *     that began the shuffle
-     * @param sample whom the end of the walk names, at most {@link #MAX_SAMPLE}
+     * @param path the remaining path, with the receiver's next hop last; empty if the receiver is the initiator
+     * @param sample the sample of the member at the end of the walk, at most {@link #MAX_SAMPLE}
      */
     record ShuffleReply(List<Origin> path, List<Origin> sample) implements OverlayFrame {
         @Override
@@ -79,8 +80,8 @@ public sealed interface OverlayFrame extends Frame {
     }
 
     /**
-     * The sender gives this link up by choice; the receiver closes it. That is no failure: nobody is probed, suspected or
-     * dialled again because of it. Not the paper's, which knows no links beside those of neighbours.
+     * Asks the receiver to close a link that the sender does not need. This is not a failure, and triggers no probe,
+     * suspicion or redial. It extends HyParView, which has no links outside the active view.
      */
     record Release() implements OverlayFrame {}
 }

@@ -5,33 +5,33 @@ import dev.grapevine.crdt.DotRange;
 import dev.grapevine.membership.Origin;
 import org.jspecify.annotations.Nullable;
 
-/** What parts of frames take on the wire at the most, where counting exactly would cost more than it is worth. */
+/** Cheap upper bounds for the encoded size of frame components. */
 final class Sizes {
 
     private static final int MAX_UTF8_BYTES_PER_CHAR = 3;
 
-    /** An id, and three numbers: the epoch, the run and how many ranges are ahead of it. */
+    /** A member id and three varints: the epoch, the run and the number of ranges beyond it. */
     private static final int MAX_RUN_BYTES = 16 + 9 + 9 + 3;
 
-    /** Two numbers. */
+    /** Two varints. */
     private static final int MAX_RANGE_BYTES = 18;
 
-    /** An id and an epoch. */
+    /** A member id and an epoch. */
     static final int ORIGIN = 16 + 9;
 
     private Sizes() {}
 
-    /** The encoded size of a text: never too small, three times too large for plain English. */
+    /** Returns an upper bound for a string, which is three times the actual size for ASCII. */
     static int text(String text) {
         return MAX_UTF8_BYTES_PER_CHAR * text.length();
     }
 
-    /** The encoded size of a place in a store: never too small. */
+    /** Returns an upper bound for a cursor. */
     static int cursor(AntiEntropyFrame.@Nullable Cursor cursor) {
         return cursor == null ? 1 : 40 + cursor.key().length();
     }
 
-    /** The encoded size of a context: never too small. */
+    /** Returns an upper bound for a causal context. */
     static int context(CausalContext context) {
         int origins = context.runs().counters().size();
         Origin last = null;

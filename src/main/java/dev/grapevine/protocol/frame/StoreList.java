@@ -3,23 +3,23 @@ package dev.grapevine.protocol.frame;
 import java.util.List;
 
 /**
- * Which replicated stores the sender holds. Told when a link opens, so that a newcomer knows what it is to be filled with,
- * and again when the sender itself has been filled or {@code refused} changes.
+ * The replicated stores that the sender holds. It is sent when a link opens, so that a new member knows what its
+ * initial sync must fetch, and again when the sender completes its own initial sync or {@code refused} changes.
  *
- * @param ready whether the sender has been filled with what others held when it joined
- * @param stores those to which anything was ever written; at most {@value #MAX_STORES}
+ * @param ready whether the sender has completed its initial sync
+ * @param stores the stores that have ever been written to, at most {@value #MAX_STORES}
  * @param refused whether the sender is unready because its own dials are refused
  */
 public record StoreList(boolean ready, List<Held> stores, boolean refused) implements Frame {
 
-    /** Most stores that a list names: with the longest names it still fits a frame. */
+    /** The maximum number of stores per list, which fits in a frame even with the longest names. */
     public static final int MAX_STORES = 2048;
 
     /**
-     * A store.
+     * A store that the sender holds.
      *
-     * @param name its name
-     * @param entries how many keys it has
+     * @param name the store name
+     * @param entries the number of keys
      */
     public record Held(String name, long entries) {}
 
@@ -28,7 +28,7 @@ public record StoreList(boolean ready, List<Held> stores, boolean refused) imple
         stores = List.copyOf(stores);
     }
 
-    /** The list of a sender that is not refused. */
+    /** Creates the list of a sender that is not refused. */
     public StoreList(boolean ready, List<Held> stores) {
         this(ready, stores, false);
     }

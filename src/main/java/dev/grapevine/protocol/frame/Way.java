@@ -1,27 +1,27 @@
 package dev.grapevine.protocol.frame;
 
 /**
- * The way that a message has come from its publisher.
+ * The metrics of the path that a message has taken from its publisher: hop count and latency.
  *
- * @param hops how many members have forwarded it, at most {@value #MAX_HOPS}: 0 from the publisher itself
- * @param micros how long the links between them are, all together and one way, as probes measured them; in microseconds, at most {@value #MAX_MICROS}
+ * @param hops the number of members that have forwarded the message, from 0 at the publisher to {@value #MAX_HOPS}
+ * @param micros the total one-way latency of the links as measured by probes, in microseconds; at most
+ *     {@value #MAX_MICROS}
  */
 public record Way(int hops, int micros) {
 
-    /** Most links that are counted; what came farther is said to have come this far. */
+    /** The value at which the hop count saturates. */
     public static final int MAX_HOPS = 255;
 
-    /** The longest way that is told, a minute; what is longer is said to be as long. */
+    /** The value at which the latency saturates: one minute. */
     public static final int MAX_MICROS = 60_000_000;
 
-    /** That of the publisher's own messages. */
+    /** The empty path, for messages at their publisher. */
     public static final Way NONE = new Way(0, 0);
 
     /**
-     * The same way and one link more.
+     * Returns this path extended by one link.
      *
-     * @param linkMicros how long the link is one way, in microseconds, not negative
-     * @return the longer way
+     * @param linkMicros the one-way latency of the link in microseconds, not negative
      */
     public Way on(int linkMicros) {
         return new Way(Math.min(hops + 1, MAX_HOPS), (int) Math.min((long) micros + linkMicros, MAX_MICROS));

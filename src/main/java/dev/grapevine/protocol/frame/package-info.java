@@ -1,5 +1,6 @@
 /**
- * What members say to each other, as values. The wire format of each frame stands in {@code dev.grapevine.wire}.
+ * Internal except for {@link dev.grapevine.protocol.frame.Frame} and {@link dev.grapevine.protocol.frame.Lane}: the
+ * protocol messages that members exchange, as immutable values. {@code dev.grapevine.wire} encodes them.
  */
 @NullMarked
 package dev.grapevine.protocol.frame;

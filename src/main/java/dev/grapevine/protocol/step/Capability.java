@@ -4,7 +4,7 @@ package dev.grapevine.protocol.step;
 public enum Capability {
     /** Forwards topic frames on behalf of other members. */
     RELAY(1),
-    /** Sends a final digest before it closes its link in order. */
+    /** Sends a final digest before it closes its link gracefully. */
     FINAL_DIGEST(1),
     /** Reads store summaries, range queries and pruned causal contexts. */
     COMPACT_SYNC(1),

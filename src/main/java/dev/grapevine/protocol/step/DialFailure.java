@@ -1,34 +1,34 @@
 package dev.grapevine.protocol.step;
 
-/** Why a peer could not be dialled. */
+/** The reason why a link to a peer could not be established. */
 public enum DialFailure {
-    /** The host answered that nothing listens at that port. */
+    /** The host refused the connection: nothing is listening on the port. */
     CONNECTION_REFUSED,
-    /** Something accepted the connection and closed it without a word, as a proxy does when nothing listens behind it. */
+    /** The connection was accepted and then closed without a response, as by a proxy without a backend. */
     CLOSED,
-    /** No answer in time. */
+    /** There was no response within the timeout. */
     TIMEOUT,
-    /** The name does not resolve, or the network has no route. */
+    /** The host name cannot be resolved, or there is no route to the host. */
     UNREACHABLE,
-    /** It belongs to a cluster of another name. */
+    /** The peer belongs to a cluster with a different name. */
     FOREIGN_CLUSTER,
-    /** It speaks no version of the protocol that is spoken here. */
+    /** The peer supports no protocol version that this node supports. */
     WRONG_VERSION,
-    /** What listens there does not speak the protocol at all, or broke it. */
+    /** The remote process does not use the Grapevine protocol, or violated it. */
     NOT_A_PEER,
     /** The dialled address is this member's own. */
     SELF,
     /**
-     * A later life of this member's id is known there, or another member with a later start has its address: the place
-     * of this one is taken.
+     * This member has been replaced: the peer knows a later epoch of its id, or a member that started later at its
+     * address.
      */
     SUPERSEDED,
-    /** What listens there has this member's id, with an earlier start: an earlier life that still runs. */
+    /** The peer is an earlier epoch of this member's id that is still running. */
     PREDECESSOR,
-    /** It has a link to this member already. */
+    /** The peer already has a link to this member. */
     DUPLICATE,
-    /** One side does not trust the other: its certificate, the names in it, or that it has none. */
+    /** One side does not trust the other, because its certificate is missing, untrusted or has the wrong names. */
     NOT_TRUSTED,
-    /** It is starting or stopping, or has no room for another connection: try again later. */
+    /** The peer is starting, stopping or at its connection limit. The dial can be retried later. */
     NOT_READY
 }

@@ -3,35 +3,35 @@ package dev.grapevine.protocol.step;
 import java.util.List;
 
 /**
- * How far this member has taken in the replicated state that others held when it joined.
+ * The progress of a node's initial sync: the transfer of the replicated state that its peers held when it joined.
  *
- * @param stage where it stands
- * @param missing what is waited for, for people: names of stores, members whose list of stores or members has not come, or
- *     {@link #refusals()}; at most {@value #MAX_MISSING}
- * @param entries how many entries of the missing stores have come
- * @param expected how many entries the missing stores have at the peers that they are taken from; 0 if unknown
+ * @param stage the current stage
+ * @param missing human-readable descriptions of what is outstanding: store names, members whose store list or member
+ *     list has not arrived, or {@link #refusals()}; at most {@value #MAX_MISSING}
+ * @param entries the number of entries received so far for the missing stores
+ * @param expected the number of entries that the missing stores have at their source peers; 0 if unknown
  */
 public record Filling(Stage stage, List<String> missing, long entries, long expected) {
 
-    /** Most things that are named as missing. */
+    /** The maximum number of elements in {@link #missing()}. */
     public static final int MAX_MISSING = 16;
 
-    /** Where a member stands that joins. */
+    /** A stage of the initial sync. */
     public enum Stage {
-        /** It has not joined, has found no peer yet, or is refused by its cluster. */
+        /** The node has not joined, has not found a peer yet, or is refused by its cluster. */
         SEEKING,
-        /** Peers were found, and what they hold is compared and taken in. */
+        /** The sync is in progress: the node has found peers and is comparing and fetching their state. */
         FILLING,
-        /** Everything that a peer held has come, or nobody was there to hold anything. */
+        /** The sync is complete: the node has received everything that a peer held, or there were no peers. */
         FILLED,
-        /** It took longer than the limit; what is missing still comes. */
+        /** The sync exceeded its timeout. The missing data continues to arrive in the background. */
         TIMED_OUT
     }
 
-    /** How every member begins. */
+    /** The initial state of every node. */
     public static final Filling SEEKING = new Filling(Stage.SEEKING, List.of(), 0, 0);
 
-    /** Nothing is missing. */
+    /** A completed sync. */
     public static final Filling FILLED = new Filling(Stage.FILLED, List.of(), 0, 0);
 
     /** Copies the list. */
@@ -40,18 +40,19 @@ public record Filling(Stage stage, List<String> missing, long entries, long expe
     }
 
     /**
-     * Explains why the node stays unready if its cluster refuses it.
+     * Returns the reasons why the node stays unready if its cluster refuses it.
      *
-     * @return the address and reason of each refusal, or else each linked peer that is refused, for display only; empty if no refusal delays readiness
+     * @return the address and reason of each refusal, or else each linked peer that is refused, for display only; empty
+     *     if no refusal delays readiness
      */
     public List<String> refusals() {
         return stage == Stage.SEEKING ? missing : List.of();
     }
 
     /**
-     * Whether the member counts as ready: it is filled, or has waited long enough.
+     * Returns whether the node is ready, because its initial sync has completed or timed out.
      *
-     * @return true from then on
+     * @return {@code true} once the node is ready
      */
     public boolean isReady() {
         return stage == Stage.FILLED || stage == Stage.TIMED_OUT;

@@ -1,33 +1,33 @@
 package dev.grapevine.protocol.step;
 
 /**
- * This state tells where a node stands: from {@link #NEW} to {@link #STOPPED}, and whether it has found others.
+ * The lifecycle state of a node, from {@link #NEW} to {@link #STOPPED}, including whether it has found peers.
  *
- * <p>{@code Grapevine.currentState()} returns all of them. {@code Grapevine.joinState()} and observers tell those from the join to {@link
- * #LEFT}.
+ * <p>{@code Grapevine.currentState()} can return any state. {@code Grapevine.joinState()} and observers report only the
+ * states from joining to {@link #LEFT}.
  */
 public enum JoinState {
-    /** The node is built, and holds no port and no thread. */
+    /** The node is built, but holds no port or threads. */
     NEW,
     /** The port is bound. The node refuses peers until it joins. */
     BOUND,
-    /** The node has no seeds and knows nobody. It is a cluster of one, which others may join. */
+    /** The node has no seeds and knows no other member. It forms a single-node cluster that others can join. */
     ALONE,
-    /** The node tries its seeds for the first time. */
+    /** The node is contacting its seeds for the first time. */
     JOINING,
-    /** The first try has reached no seed. The node tries them for ever. */
+    /** The first attempt reached no seed. The node retries indefinitely. */
     SEEKING,
     /** The node sees at least one other member. */
     JOINED,
-    /** The node knew others and sees none of them. It tries them and the seeds for ever. */
+    /** The node has lost all the members that it knew. It retries them and the seeds indefinitely. */
     ISOLATED,
     /**
-     * The others refuse the node, because a later start of its id or another member at its address has taken its place. It tries for ever,
-     * in vain as long as they remember that one.
+     * The cluster refuses the node, because a later epoch of its id or another member at its address has replaced it.
+     * The node retries indefinitely, but cannot rejoin while the cluster remembers its replacement.
      */
     SUPERSEDED,
-    /** The node has told the others that it leaves. */
+    /** The node has announced that it is leaving. */
     LEFT,
-    /** The node stops or has stopped. */
+    /** The node is stopping or has stopped. */
     STOPPED
 }

@@ -1,13 +1,13 @@
 package dev.grapevine.protocol.step;
 
-/** Why a link to a peer is gone. */
+/** The reason why a link closed. */
 public enum LinkLoss {
-    /** The connection was reset or closed by the other side. */
+    /** The peer reset or closed the connection. */
     LOST,
-    /** Nothing came from the other side for too long. */
+    /** The peer exceeded the silence timeout. */
     SILENT,
-    /** The other side broke the protocol. */
+    /** The peer violated the protocol. */
     MALFORMED,
-    /** This side closed it. */
+    /** This node closed the link. */
     LOCAL
 }

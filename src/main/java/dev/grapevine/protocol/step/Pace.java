@@ -6,36 +6,39 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * How one kind of gossip goes: in each round so many peers are told so much.
+ * The rate of one kind of gossip: its fanout, round interval and byte limits.
  *
- * @param fanout how many peers are told in a round; at least 1
- * @param interval from one round to the next at the least
- * @param batchBytes most bytes that one peer is told in a round, unless a single piece is longer; at least 1
- * @param bytesPerSecond what it may send in all: a round that sent more than its part puts the next one off, by 5 s at most,
- *     and what is then still owed the ones after it; 0 for any number
- * @param reasons what made it differ from what was set; empty if nothing did
+ * @param fanout the number of peers contacted per round; at least 1
+ * @param interval the minimum time between rounds
+ * @param batchBytes the maximum number of bytes sent to a peer per round, unless a single item is larger; at least 1
+ * @param bytesPerSecond the total byte budget, or 0 for no limit. A round that exceeds its share delays the next one by
+ *     at most 5 s, and any remaining debt delays the following rounds
+ * @param reasons the reasons why the rate differs from the configured one; empty if it does not
  */
 public record Pace(int fanout, Duration interval, int batchBytes, long bytesPerSecond, Set<Reason> reasons) {
 
-    /** However much was sent, a round is put off no longer: who is silent for longer is no part of the epidemic. */
+    /**
+     * The maximum delay that the budget can impose on a round. A member that is silent for longer drops out of the
+     * epidemic.
+     */
     private static final long LONGEST_NANOS = 5_000_000_000L;
 
-    /** What makes a pace differ from what was set. */
+    /** A reason why a rate differs from the configured one. */
     public enum Reason {
-        /** Among so many members news has to go to more peers. */
+        /** The cluster size requires a higher fanout. */
         SIZE,
-        /** Of what is sent a part is lost, so it is sent to more. */
+        /** Message loss requires a higher fanout. */
         LOSS,
-        /** A round waits until what was sent in the one before can have been answered, and says as much more. */
+        /** The interval was raised to cover the round-trip time, and the batch size was raised in proportion. */
         ROUND_TRIP,
-        /** It has to fit into the byte budget. */
+        /** The rate was reduced to fit the byte budget. */
         BUDGET
     }
 
     /**
-     * Copies the reasons.
+     * Validates the components and copies the reasons.
      *
-     * @throws IllegalArgumentException if a number is below its least
+     * @throws IllegalArgumentException if a value is below its minimum
      */
     public Pace {
         if (fanout < 1 || interval.isNegative() || interval.isZero() || batchBytes < 1 || bytesPerSecond < 0) {
@@ -48,23 +51,23 @@ public record Pace(int fanout, Duration interval, int batchBytes, long bytesPerS
     }
 
     /**
-     * What was set, unchanged.
+     * Returns a configured rate, without adjustments.
      *
-     * @param fanout peers a round
-     * @param interval length of a round
-     * @param batchBytes most bytes to a peer and round
-     * @return a pace without a budget
+     * @param fanout the number of peers per round
+     * @param interval the time between rounds
+     * @param batchBytes the maximum number of bytes per peer and round
+     * @return a rate without a byte budget
      */
     public static Pace of(int fanout, Duration interval, int batchBytes) {
         return new Pace(fanout, interval, batchBytes, 0, Set.of());
     }
 
     /**
-     * When the next round is due.
+     * Returns when the next round is due.
      *
      * @param now the time of this round in nanoseconds
-     * @param sent how many bytes were sent and are not paid for
-     * @return time in nanoseconds
+     * @param sent the number of sent bytes that the budget has not covered yet
+     * @return the time in nanoseconds
      */
     public long next(long now, long sent) {
         double pays = bytesPerSecond == 0 ? 0 : sent * 1e9 / bytesPerSecond;
@@ -72,10 +75,10 @@ public record Pace(int fanout, Duration interval, int batchBytes, long bytesPerS
     }
 
     /**
-     * What the wait for the next round does not pay for.
+     * Returns the debt that remains after the wait for the next round.
      *
-     * @param sent how many bytes were sent and are not paid for
-     * @return how many of them count as sent after the next round
+     * @param sent the number of sent bytes that the budget has not covered yet
+     * @return the number of bytes to carry over to the next round
      */
     public long owed(long sent) {
         double paid = bytesPerSecond * (Math.max(interval.toNanos(), LONGEST_NANOS) / 1e9);

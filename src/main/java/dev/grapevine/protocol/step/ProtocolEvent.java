@@ -1,58 +1,62 @@
 package dev.grapevine.protocol.step;
 
-/** Things worth counting that a core does or sees. */
+/** A protocol event that is counted for metrics. */
 public enum ProtocolEvent {
-    /** A direct probe was answered. */
+    /** A direct probe was acknowledged. */
     PROBE_ACKED,
-    /** A probe was answered only through another member. */
+    /** A probe was acknowledged only through another member. */
     PROBE_ACKED_INDIRECTLY,
-    /** A probe was not answered at all. */
+    /** A probe was acknowledged neither directly nor indirectly. */
     PROBE_FAILED,
-    /** This member began to suspect another. */
+    /** This member started to suspect another. */
     SUSPICION_RAISED,
     /** This member declared another dead. */
     DEATH_DECLARED,
-    /** This member refuted a claim about itself. */
+    /** This member refuted a rumor about itself. */
     REFUTED,
     /** A duplicate message arrived and was dropped. */
     DUPLICATE_MESSAGE,
-    /** Messages were asked for again. */
+    /** A retransmission of messages was requested. */
     REPAIR_REQUESTED,
-    /** Messages were sent again. */
+    /** Messages were retransmitted. */
     REPAIR_SERVED,
-    /** A large message was whole. */
+    /** A large message was received completely. */
     TRANSFER_COMPLETED,
-    /** Who was sending a large message did not go on with it: another is asked, or the same once more. */
+    /** The transfer of a large message stalled, and is requested again from the same or another peer. */
     TRANSFER_INTERRUPTED,
-    /** A range of messages was given up and announced as a gap. */
+    /** A range of messages was given up and reported as a gap. */
     GAP_ANNOUNCED,
-    /** A message of a causal topic was given without something that it depends on, which did not come. */
+    /** A message of a causal topic was delivered without a dependency that never arrived. */
     CAUSE_GIVEN_UP,
-    /** A member of the cluster that has never published here was met: its stream's beginning was learnt. */
+    /** The start position of a stream was learned, for a member whose messages this node had not received before. */
     STREAM_OPENED,
-    /** An anti-entropy exchange found both sides equal. */
+    /** An anti-entropy exchange found both replicas equal. */
     SYNC_EQUAL,
-    /** A peer that has applied the same operations to a store holds other content: a fault that no exchange mends. */
+    /**
+     * A peer has applied the same operations to a store but holds different content. Normal exchanges cannot repair
+     * this fault.
+     */
     STATE_DIVERGED,
-    /** This member held other content than two that agree with each other, and has taken over theirs. */
+    /** This member's content differed from that of two peers that agree with each other, and it adopted theirs. */
     STATE_HEALED,
-    /** A peer told that it has applied less than it told before: an old digest was overtaken, or the peer is wrong. */
+    /**
+     * A peer reported fewer applied operations than before: an old digest arrived out of order, or the peer is faulty.
+     */
     STALE_DIGEST,
     /** An anti-entropy exchange sent operations. */
     SYNC_OPERATIONS_SENT,
-    /** A whole-state transfer was completed. */
+    /** A full state transfer completed. */
     STATE_TRANSFERRED,
-    /** A peer's state was compared with this member's range by range, and only what differs was fetched. */
+    /** A range comparison with a peer completed, and only the differences were fetched. */
     STATE_COMPARED,
     /**
-     * This member had been away for so long that the others have forgotten it: it wrote anew what only it held in a replicated
-     * map.
+     * This member was absent for so long that its origin was pruned, and it rewrote the map entries that only it held.
      */
     WRITTEN_ANEW,
-    /** An operation arrived that had been applied before. */
+    /** An operation arrived that was already applied. */
     DUPLICATE_OPERATION,
-    /** A pause of this member's own process was noticed. */
+    /** A pause of the local process was detected. */
     OWN_PAUSE_NOTICED,
-    /** A rumor gave way to newer ones before its strategy was done with it. */
+    /** A rumor was evicted by newer ones before its stop rule retired it. */
     RUMOR_DISPLACED
 }

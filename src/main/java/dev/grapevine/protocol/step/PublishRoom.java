@@ -1,38 +1,39 @@
 package dev.grapevine.protocol.step;
 
-/** Whether more may be published; asked before it is, on the core's thread. What is published all the same is published. */
+/**
+ * Reports the capacity for publishing. The runtime queries it on the event loop before it publishes. The answers are
+ * advisory: the core does not hold back a message that is submitted regardless.
+ */
 public interface PublishRoom {
 
     /**
-     * Whether there is room for what would be published to a topic, see {@code maxStreams}.
+     * Returns whether publishing to a stream stays within {@code maxStreams}. If not, nothing would be published.
      *
-     * @param stream the stream's name: the topic's, or that of its critical messages
-     * @return false if it would be one topic too many, and nothing would be published
+     * @param stream the name of the topic's normal or critical stream
      */
     boolean mayPublish(String stream);
 
     /**
-     * Whether another large message may be published. False while a peer has yet to fetch much of those that were published,
-     * since what is retained gives way to what is new; a peer that lags is not waited for.
+     * Returns whether another large message may be published. This is false while a peer still has much of the earlier
+     * ones to fetch, because a new message would evict them. Lagging peers are ignored.
      *
-     * @param nanos the time, as {@link Time#nanos()}
-     * @return false while peers have much to fetch of those before
+     * @param nanos the current {@link Time#nanos()}
      */
     boolean hasRoomForLarge(long nanos);
 
     /**
-     * Whether the peers have fetched all large messages that they were told of, but for those that lag.
+     * Returns whether all peers, except lagging ones, have fetched the large messages announced to them.
      *
-     * @param nanos the time, as {@link Time#nanos()}
-     * @return false while a peer is at it
+     * @param nanos the current {@link Time#nanos()}
      */
     boolean isLargeFetched(long nanos);
 
     /**
-     * How much the subscribers of all members allow a flow to publish now.
+     * Returns the credit that the subscribers of all members currently grant to a flow.
      *
-     * @param flow the calls that ask
-     * @return bytes, which one message may exceed; if not positive, wait for {@link Effect.CreditAvailable}
+     * @param flow the flow
+     * @return the credit in bytes, which a single message may exceed; if it is not positive, wait for
+     *     {@link Effect.CreditAvailable}
      */
     long credit(PublishFlow flow);
 }

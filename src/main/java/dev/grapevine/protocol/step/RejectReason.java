@@ -1,63 +1,71 @@
 package dev.grapevine.protocol.step;
 
-/** Why something that came from outside was not accepted. Each rejection is counted under its reason. */
+/** The reason why a connection or input from the network was rejected. Rejections are counted by reason. */
 public enum RejectReason {
-    /** The hello named another cluster. */
+    /** The peer's hello named a different cluster. */
     FOREIGN_CLUSTER,
-    /** The hello named a version that is not spoken here. */
+    /** The peer's hello named no supported protocol version. */
     WRONG_VERSION,
-    /** Bytes that are no frame of the protocol. */
+    /** The input was not a valid frame. */
     MALFORMED_FRAME,
-    /** A frame longer than the limit. */
+    /** A frame exceeded the size limit. */
     OVERSIZED_FRAME,
-    /** A connection that did not complete its handshake in time. */
+    /** A connection did not complete its handshake in time. */
     HANDSHAKE_TIMEOUT,
-    /** A connection beyond the limit of connections. */
+    /** A connection exceeded the connection limit. */
     TOO_MANY_CONNECTIONS,
-    /** A connection that arrived while this member was not ready for it. */
+    /** A connection arrived while this member was not accepting links. */
     NOT_READY,
-    /** A member whose place has been taken by a later life of its id or at its address, or that has this one's id. */
+    /**
+     * The peer has been replaced by a later epoch of its id or by another member at its address, or it has this
+     * member's id.
+     */
     SUPERSEDED,
-    /** A second connection of a pair of members that has one. */
+    /** The two members already have a link. */
     DUPLICATE_LINK,
-    /** A frame of a kind that this version does not know: skipped. */
+    /** A frame was skipped because this version does not know its type. */
     UNKNOWN_FRAME,
-    /** A frame that a peer of this kind must not send, such as another member's publications. */
+    /** The peer sent a frame that it is not entitled to send, such as another member's messages. */
     FORGED_ORIGIN,
-    /** A member that is not present here was named: nothing is made of it. */
+    /** A frame was ignored because it refers to a member that is not in this node's view. */
     UNKNOWN_MEMBER,
-    /** A claim about a member that the rules do not allow. */
+    /** A membership update violated the protocol rules. */
     INVALID_RUMOR,
-    /** Labels of a member that are not those it is known to have. */
+    /** A member's metadata did not match its known digest. */
     INVALID_METADATA,
-    /** A member beyond the limit of members. */
+    /** A new member exceeded the member limit. */
     TOO_MANY_MEMBERS,
-    /** A sequence, range or count outside what is possible. */
+    /** A sequence number, range or count was invalid. */
     INVALID_RANGE,
-    /** The announcement of a message longer than this member takes: it is told as a gap. */
+    /** An announced message exceeded this member's size limit. It is reported as a gap. */
     OVERSIZED_MESSAGE,
-    /** A part of a large message for which nobody waits, or no more. */
+    /** A chunk of a large message was not requested, or is no longer needed. */
     UNREQUESTED_CHUNK,
-    /** A message held back for order beyond the limit: it will be asked for again. */
+    /** An out-of-order message did not fit in the reorder buffer. It will be requested again. */
     REORDER_OVERFLOW,
-    /** A request beyond what a peer is served at a time: it will ask again. */
+    /** A request exceeded the limit per peer. The peer will retry. */
     TOO_MANY_REQUESTS,
-    /** A topic or store beyond the limit. */
+    /** A new topic or store exceeded the limit. */
     TOO_MANY_STREAMS,
-    /** A stamp further ahead of the wall clock than the drift limit. Only members of version 0.1.0 refuse these. */
+    /** An HLC timestamp was ahead of the wall clock by more than the drift limit. Only release 0.1.0 rejects these. */
     CLOCK_DRIFT,
-    /** Too many origins, or dots ahead of the runs: the operation will be offered again. */
+    /** A causal context had too many origins or non-contiguous dots. The operation will be offered again. */
     CONTEXT_OVERFLOW,
-    /** A write of a member that had been away for so long that it was forgotten: it will write it anew. */
+    /**
+     * A write came from a member that was absent for so long that its origin was pruned. That member will rewrite it.
+     */
     FORGOTTEN_ORIGIN,
-    /** A peer that broke the rules over and over: its link was closed, and it is given none for a while. */
+    /** A peer violated the protocol repeatedly. Its link was closed, and it is temporarily banned. */
     MISBEHAVED,
-    /** Messages of a topic that is causal here and not there, or the other way round: nobody here is given them. */
+    /** A topic is causal on this node but not on the publisher, or vice versa. The messages are not delivered here. */
     OTHER_ORDER,
-    /** The value of a message or an entry that the codec could not read. */
+    /** The codec failed to decode the value of a message or entry. */
     UNDECODABLE,
-    /** A peer without TLS where that is required, or with a certificate that is not trusted here, or has no expected name. */
+    /** The peer used plaintext although TLS is required, or its certificate is untrusted or has no expected name. */
     NOT_TRUSTED,
-    /** Concurrent values that the user's function could not merge, or not the same way in any order: the latest is shown. */
+    /**
+     * The application's merge function failed for concurrent values, or its result depended on their order. The latest
+     * value is used.
+     */
     MERGE_FAILED
 }

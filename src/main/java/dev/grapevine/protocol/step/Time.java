@@ -1,9 +1,9 @@
 package dev.grapevine.protocol.step;
 
 /**
- * The time of an input.
+ * The time at which a protocol input is processed.
  *
- * @param nanos monotonic, in nanoseconds, from an arbitrary beginning; what deadlines are made of
- * @param wallMillis wall clock, milliseconds since 1970; only for hybrid logical stamps
+ * @param nanos the monotonic time in nanoseconds, from an arbitrary origin; used for deadlines
+ * @param wallMillis the wall-clock time in milliseconds since 1970; used only for HLC timestamps
  */
 public record Time(long nanos, long wallMillis) {}

@@ -7,15 +7,16 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * How topics find and repair what was lost: how often peers are told how far the streams are, how long an answer may take, and
- * what both may cost. Messages themselves have no pace: they go out as fast as the links take them.
+ * The rate of loss detection and repair for topics: the digest interval, the retransmission timeout and their byte
+ * budgets. It does not limit the messages themselves, which are sent as fast as the links allow.
  *
- * @param digestInterval how soon a publication is told of, and how often while the stream goes on
- * @param pullRetry how long the answer to a request for messages may take before they are asked for again
- * @param digestBytesPerSecond what digests may take; 0 for any number
- * @param repairBytesPerSecond what messages that are sent again may take, to all peers together; 0 for any number
- * @param repairBytesAtOnce how much of that may be saved up and sent at once; 0 if there is no limit to it
- * @param reasons what made it differ from what was set; empty if nothing did
+ * @param digestInterval the delay from a publication to its digest, and the interval between digests while the stream
+ *     is active
+ * @param pullRetry the timeout after which missing messages are requested again
+ * @param digestBytesPerSecond the byte budget for digests; 0 for no limit
+ * @param repairBytesPerSecond the byte budget for retransmissions to all peers together; 0 for no limit
+ * @param repairBytesAtOnce the burst size of the retransmission budget; 0 if there is no budget
+ * @param reasons the reasons why the rate differs from the configured one; empty if it does not
  */
 public record TopicPace(
         Duration digestInterval,
@@ -26,10 +27,10 @@ public record TopicPace(
         Set<Reason> reasons) {
 
     /**
-     * Copies the reasons.
+     * Validates the components and copies the reasons.
      *
-     * @throws IllegalArgumentException if an interval is not positive, a number is negative, or there is a limit to repairs in
-     *     a second or at once and not the other
+     * @throws IllegalArgumentException if a duration is not positive, a budget is negative, or only one of
+     *     {@code repairBytesPerSecond} and {@code repairBytesAtOnce} is 0
      */
     public TopicPace {
         boolean isPositive = digestInterval.compareTo(Duration.ZERO) > 0 && pullRetry.compareTo(Duration.ZERO) > 0;
@@ -44,11 +45,11 @@ public record TopicPace(
     }
 
     /**
-     * What was set, unchanged.
+     * Returns a configured rate, without adjustments.
      *
-     * @param digestInterval how soon a publication is told of
-     * @param pullRetry how long an answer may take
-     * @return a pace without a budget
+     * @param digestInterval the delay from a publication to its digest
+     * @param pullRetry the retransmission timeout
+     * @return a rate without a byte budget
      */
     public static TopicPace of(Duration digestInterval, Duration pullRetry) {
         return new TopicPace(digestInterval, pullRetry, 0, 0, 0, Set.of());

@@ -4,17 +4,17 @@ import java.time.Duration;
 import java.util.Locale;
 
 /**
- * A decision on the pace of gossip and of what topics do about losses, with all that it was made of.
+ * An adaptive tuning decision: the rates of gossip and topic repair, and the measurements from which they were derived.
  *
- * @param members how many members are present, this one included
- * @param loss the share of what this member sends that is lost or comes too late, 0 to 1: of the members that answered a
- *     probe of late, those that did so only through others
- * @param roundTrip within what time an answer comes: the smoothed round trip and four times its deviation (RFC 6298,
- *     section 2); zero before the first
- * @param bytesPerSecond the budget of all gossip; 0 for none
- * @param membership the pace of news of members
- * @param writes the pace of rumors of writes, beyond a full mesh
- * @param topics how topics find and repair what was lost
+ * @param members the number of members, including this one
+ * @param loss the estimated fraction of this member's messages that are lost or late, from 0 to 1. It is the share of
+ *     recently acknowledged probes that were acknowledged only indirectly
+ * @param roundTrip the response time bound: the smoothed round-trip time plus four times its deviation (RFC 6298,
+ *     section 2); zero before the first sample
+ * @param bytesPerSecond the byte budget for all gossip; 0 for no limit
+ * @param membership the rate of membership gossip
+ * @param writes the rate at which writes are gossiped in partial-view mode
+ * @param topics the rate of loss detection and repair for topics
  */
 public record Tuning(
         int members,
@@ -26,9 +26,9 @@ public record Tuning(
         TopicPace topics) {
 
     /**
-     * Why it goes as it goes.
+     * Returns a summary of the measurements and the resulting rates.
      *
-     * @return a sentence for people
+     * @return a human-readable sentence
      */
     public String explanation() {
         return String.format(

@@ -24,8 +24,9 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * The acceptor's side of the handshake: a SETUP with the dialler's hello, judged; our own hello as the answer to its one
- * request; then the lanes, one after the other. The link is handed over with the last of them.
+ * Runs the acceptor's side of the link handshake. It validates the dialler's hello from the SETUP frame, answers the
+ * dialler's single request with the local hello, and accepts the lanes in order. The link is emitted when the last lane
+ * opens.
  */
 final class Acceptance {
 
@@ -39,7 +40,10 @@ final class Acceptance {
         this.handshake = handshake;
     }
 
-    /** A connection is open. Nothing is built for it before its first frame has come and is a SETUP. */
+    /**
+     * Starts the handshake of a new connection. No RSocket server is created until the first frame proves to be a
+     * SETUP.
+     */
     void begin(PeerConnection connection) {
         Attempt attempt = new Attempt(connection);
         connection.onSetup(attempt::serve);
@@ -51,7 +55,7 @@ final class Acceptance {
         connection.end().then(attempt.deadline);
     }
 
-    /** One connection's handshake. */
+    /** The handshake of one connection. */
     private final class Attempt implements RSocket {
 
         private final PeerConnection connection;

@@ -17,15 +17,15 @@ import reactor.core.publisher.Sinks;
 import reactor.netty.tcp.TcpClient;
 
 /**
- * Connects to whichever of a host's addresses answers first, in the manner of Happy Eyeballs (RFC 8305, section 5): they
- * are begun in the order of the resolver, the next one when the one before has failed or has not answered for
- * {@link #ATTEMPT_DELAY}. So an address that swallows packets costs a quarter of a second, not the whole dial.
+ * Connects to the first of a host's addresses that responds, following Happy Eyeballs (RFC 8305, section 5). Attempts
+ * start in resolver order, each when the previous one has failed or has been pending for {@link #ATTEMPT_DELAY}. An
+ * address that drops packets therefore costs 250 ms rather than the whole dial.
  *
- * <p>For one dial; everything happens on the event loop.
+ * <p>An instance serves one dial and is confined to the event loop.
  */
 final class AddressRace {
 
-    /** What RFC 8305 recommends for the time between two attempts. */
+    /** The connection attempt delay that RFC 8305 recommends. */
     static final Duration ATTEMPT_DELAY = Duration.ofMillis(250);
 
     private final RSocketEndpoint endpoint;
@@ -36,10 +36,10 @@ final class AddressRace {
     private final List<Throwable> failures = new ArrayList<>();
 
     /**
-     * The address that won.
+     * The first successful attempt.
      *
-     * @param connection the connection to it
-     * @param rest the addresses that are left to try: those whose turn has not come, then those that did not answer yet
+     * @param connection the established connection
+     * @param rest the fallback addresses: those not tried yet, followed by those that have not responded yet
      */
     record Winner(PeerConnection connection, List<InetAddress> rest) {}
 
@@ -51,7 +51,8 @@ final class AddressRace {
     }
 
     /**
-     * The first connection, or why there is none: that nobody listens only if every address says so.
+     * Emits the first connection. If all attempts fail, the error is "connection refused" only if every address
+     * refused.
      *
      * @param hosts at least one address
      */
@@ -87,7 +88,7 @@ final class AddressRace {
     private Mono<PeerConnection> connectTo(InetAddress host) {
         InetSocketAddress remote = new InetSocketAddress(host, port);
         return TcpClient.newConnection()
-                // Before the event loop: else Reactor Netty makes a resolver for that, and keeps both for ever.
+                // Must precede runOn: otherwise Reactor Netty creates a resolver for the event loop and leaks both.
                 .resolver(NoopAddressResolverGroup.INSTANCE)
                 .runOn(transport.thread().group())
                 .remoteAddress(() -> remote)
@@ -110,8 +111,8 @@ final class AddressRace {
     }
 
     /**
-     * A dial to a port of the ephemeral range at which nobody listens can be given that very port as its source, and
-     * then connects to itself: TCP's simultaneous open. Nobody listens there.
+     * Detects a TCP self-connect. A dial to a closed port in the ephemeral range can be assigned that same source port,
+     * and then succeeds as a simultaneous open although nothing is listening.
      */
     private static Mono<PeerConnection> notToItself(Channel channel) {
         PeerConnection connection = channel.pipeline().get(PeerConnection.class);

@@ -21,14 +21,14 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Checks certificates against a node's authorities and expected names. */
+/** Verifies certificates against a node's trusted CAs and expected names. */
 record CertificateVerifier(Tls tls, TlsMaterial material) {
     private static final List<String> SERVER_AND_CLIENT_AUTH = List.of("1.3.6.1.5.5.7.3.1", "1.3.6.1.5.5.7.3.2");
     private static final String ANY_USAGE = "2.5.29.37.0";
 
     /**
-     * Why a peer is refused after a successful handshake, or null. The handshake checks no dates of certificates that are in the trust store, and
-     * none in a resumed session.
+     * Returns the reason to reject a peer after a successful handshake, or null. The handshake itself checks neither
+     * the validity period of certificates in the trust store, nor any validity period in a resumed session.
      */
     @Nullable TlsFailure verifyPeer(List<X509Certificate> chain, Instant now) {
         if (chain.isEmpty()) {
@@ -38,7 +38,9 @@ record CertificateVerifier(Tls tls, TlsMaterial material) {
         return invalid == null ? name(chain.get(0)) : invalid;
     }
 
-    /** The faults of dates, chain and names for which a peer with the same configuration would refuse this node. */
+    /**
+     * Returns the validity, chain and name faults for which a peer with the same configuration would reject this node.
+     */
     List<TlsFailure> verifyOwn(Instant now) {
         List<X509Certificate> chain = material.chain();
         TlsFailure path = validity(chain, now);
@@ -68,7 +70,7 @@ record CertificateVerifier(Tls tls, TlsMaterial material) {
                 .map(issuer -> validity(issuer, "its certificate's authority " + issuer.getSubjectX500Principal(), now))
                 .filter(Objects::nonNull)
                 .findFirst()
-                .filter(invalid -> !trusts(chain, now)) // a bundle may hold an expired authority beside its successor
+                .filter(invalid -> !trusts(chain, now)) // a bundle may hold an expired CA beside its successor
                 .orElse(null);
     }
 
@@ -102,7 +104,7 @@ record CertificateVerifier(Tls tls, TlsMaterial material) {
         }
     }
 
-    /** Whether a chain leads to a trusted authority that is valid at a time. */
+    /** Returns whether a chain leads to a trusted CA that is valid at the given time. */
     boolean trusts(List<X509Certificate> chain, Instant at) {
         if (material.trusted().contains(chain.get(0))) {
             return true;

@@ -11,7 +11,7 @@ import org.slf4j.LoggerFactory;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
-/** Why a connection ends, and who is told when it has. On the event loop. */
+/** Records why a connection closes, and notifies listeners when it has. Confined to the event loop. */
 final class ConnectionEnd {
 
     private static final Logger LOG = LoggerFactory.getLogger(ConnectionEnd.class);
@@ -28,15 +28,15 @@ final class ConnectionEnd {
         this.channel = channel;
     }
 
-    /** What is to be done when the connection has ended, before {@link #closed()} tells. */
+    /** Registers an action to run when the connection has closed, before {@link #closed()} emits. */
     void then(Runnable action) {
         actions.add(action);
     }
 
     /**
-     * The connection is over for this side. The first cause given is the one that counts.
+     * Marks the connection as closed on this side. Only the first cause is recorded.
      *
-     * @return whether it is the first
+     * @return whether this was the first cause
      */
     boolean because(LinkLoss cause) {
         boolean isFirst = loss == null;
@@ -46,12 +46,12 @@ final class ConnectionEnd {
         return isFirst;
     }
 
-    /** One side does not admit the other, for this reason. */
+    /** Records the reason why one side refused the other. */
     void refused(Refusal reason) {
         refusal = reason;
     }
 
-    /** The peer is being told why it is not admitted. */
+    /** Records that a refusal is being sent to the peer. */
     void refusing() {
         refusing = true;
     }
@@ -60,22 +60,22 @@ final class ConnectionEnd {
         return refusing;
     }
 
-    /** Whether the peer is being told why it is not admitted, or the connection is over. */
+    /** Returns whether the connection is closed or a refusal is being sent. */
     boolean isDone() {
         return loss != null || refusing;
     }
 
-    /** Why it is over, or null. */
+    /** Returns the cause of the close, or null. */
     @Nullable LinkLoss loss() {
         return loss;
     }
 
-    /** Why one side did not admit the other, or null. */
+    /** Returns the reason why one side refused the other, or null. */
     @Nullable Refusal refusal() {
         return refusal;
     }
 
-    /** The channel has closed, whoever did it. */
+    /** Notifies the listeners that the channel has closed, whichever side closed it. */
     void tell() {
         because(LinkLoss.LOST);
         channelClosed.tryEmitEmpty();
@@ -83,7 +83,7 @@ final class ConnectionEnd {
         closed.tryEmitValue(loss);
     }
 
-    /** One that fails keeps neither the others from running nor the connection from ending. */
+    /** Isolates a failing action, so that the others still run and the close completes. */
     private void runSafely(Runnable action) {
         try {
             action.run();
@@ -92,12 +92,12 @@ final class ConnectionEnd {
         }
     }
 
-    /** Completes when the channel has closed, before anything else is done. */
+    /** Completes when the channel has closed, before any registered action runs. */
     Mono<Void> channelClosed() {
         return channelClosed.asMono();
     }
 
-    /** Why the connection ended, once it has. */
+    /** Emits the cause once the connection has closed. */
     Mono<LinkLoss> closed() {
         return closed.asMono();
     }

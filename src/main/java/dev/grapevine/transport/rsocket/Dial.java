@@ -33,16 +33,18 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
- * The dialler's side of a link: the name resolved, one of its addresses connected to, our hello in SETUP, the peer's
- * hello as the answer to the one request, judged; then the lanes. Where an address gives no link, the next one of the
- * name is tried. All of it within the handshake timeout.
+ * Runs the dialler's side of the link handshake. It resolves the host, connects to one of its addresses, sends the
+ * local hello in the SETUP frame, requests and validates the peer's hello, and opens the lanes. If an address yields no
+ * link, the host's next address is tried. The handshake timeout bounds the whole sequence.
  */
 final class Dial {
 
-    /** Less than the millisecond that RSocket-Java counts in, so none: {@link PeerConnection} does it. */
+    /** Rounds down to 0 ms, which disables RSocket-Java's keep-alive. {@link PeerConnection} runs its own. */
     private static final Duration NO_KEEP_ALIVE = Duration.ofNanos(1);
 
-    /** Most addresses of a name that are tried: each has a share of the time that is long enough for a handshake. */
+    /**
+     * The maximum number of addresses tried per host, so that each one's share of the timeout suffices for a handshake.
+     */
     private static final int MAX_ADDRESSES = 8;
 
     private final RSocketEndpoint endpoint;
@@ -52,16 +54,16 @@ final class Dial {
     private final Address address;
     private final @Nullable LinkSecurity security;
 
-    /** To whom there is a link already that this one is to replace, or null. */
+    /** The peer whose existing link this dial replaces, or null. */
     private @Nullable Origin linked;
 
-    /** Whether a peer has shown a certificate that is trusted. */
+    /** Whether a peer has presented a trusted certificate. */
     private boolean isSecured;
 
     /**
-     * A dial.
+     * Creates a single-use dial.
      *
-     * @param security how the connection is to be secured, or null if it is not
+     * @param security the TLS configuration, or null for plaintext
      */
     Dial(
             RSocketEndpoint endpoint,
@@ -77,13 +79,13 @@ final class Dial {
         this.address = address;
     }
 
-    /** The link on the event loop, or {@link LinkRefusedException}. */
+    /** Emits the link on the event loop, or fails with {@link LinkRefusedException}. */
     Mono<Link> connect() {
         Mono<Link> link = connectOnce();
         return security == null || security.isRequired() ? link : link.onErrorResume(this::isOfTls, this::plain);
     }
 
-    /** As {@link #connect()}, but another link to a peer that has one, and never without TLS. */
+    /** Like {@link #connect()}, but opens a replacement link to a connected peer and never falls back to plaintext. */
     Mono<Link> renew(Origin peer) {
         linked = peer;
         return connectOnce();
@@ -95,7 +97,7 @@ final class Dial {
                 : transport.resolver().resolve(address.host()).transform(this::linkToAny);
     }
 
-    /** Whether another attempt may go better without TLS: who does not know it closes the connection, or says nothing. */
+    /** Returns whether a plaintext retry could succeed: a peer without TLS closes the connection or stays silent. */
     private boolean isOfTls(Throwable error) {
         return error instanceof LinkRefusedException refused
                 && !isSecured
@@ -114,7 +116,7 @@ final class Dial {
         return error instanceof LinkRefusedException refused && refused.failure() == DialFailure.NOT_TRUSTED;
     }
 
-    /** As {@link #connect()}, to a host whose addresses are known. */
+    /** Like {@link #connect()}, with the given result of the host lookup. */
     Mono<Link> linkToAny(Mono<List<InetAddress>> resolved) {
         return resolved.map(hosts -> hosts.subList(0, Math.min(MAX_ADDRESSES, hosts.size())))
                 .flatMap(hosts -> linkToAny(hosts, limits.handshakeTimeout().dividedBy(hosts.size())))
@@ -123,8 +125,8 @@ final class Dial {
     }
 
     /**
-     * One that connects is given its share of the time for its handshake; then the next is tried. Where a peer has said
-     * why there is no link, that is told rather than that others did not answer.
+     * Gives the address that connects its share of the timeout for the handshake, then falls back to the others. An
+     * explicit refusal from a peer takes precedence over a later address not responding.
      */
     private Mono<Link> linkToAny(List<InetAddress> hosts, Duration share) {
         return new AddressRace(endpoint, transport, address.port(), security)
@@ -152,7 +154,10 @@ final class Dial {
                 }));
     }
 
-    /** A proxy without a backend closes the connection, and so does a member without TLS. Only the member is evidence of a cluster. */
+    /**
+     * Diagnoses a failed TLS handshake. Both a proxy without a backend and a member without TLS close the connection,
+     * but only the member is evidence of a cluster.
+     */
     private Mono<Link> unsecured(PeerConnection connection) {
         Throwable error = failure(connection, new ClosedChannelException());
         boolean closed = connection.end().refusal() == null && connection.end().loss() == LinkLoss.LOST;

@@ -13,12 +13,12 @@ import java.util.Locale;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** Tells the kinds of failure apart. */
+/** Classifies and describes dial failures. */
 final class DialFailures {
 
     private DialFailures() {}
 
-    /** Whatever went wrong with a dial, as the one exception that is promised. */
+    /** Converts any dial error to the exception type that {@code Endpoint.connect} specifies. */
     static LinkRefusedException refused(Address address, Throwable error) {
         if (error instanceof LinkRefusedException already) {
             return already;
@@ -35,7 +35,7 @@ final class DialFailures {
         };
     }
 
-    /** What is wrong with a peer, for people. */
+    /** Returns a human-readable reason for refusing a peer. */
     static String describe(DialFailure failure, Hello remote) {
         String who = remote.member() + " of cluster '" + remote.cluster() + "'";
         return switch (failure) {
@@ -51,7 +51,10 @@ final class DialFailures {
         };
     }
 
-    /** Only a refusal by the host itself is one: it is taken as evidence that the process is gone. */
+    /**
+     * Classifies an error. Only an active refusal by the host is {@code CONNECTION_REFUSED}, because that counts as
+     * evidence that the process is gone.
+     */
     static DialFailure of(Throwable error) {
         if (error instanceof ConnectTimeoutException || error instanceof TimeoutException) {
             return DialFailure.TIMEOUT;
@@ -70,9 +73,9 @@ final class DialFailures {
     }
 
     /**
-     * Under which reason a refusal is counted.
+     * Returns the reason under which a refusal is counted.
      *
-     * @return null for one that is not, since it is nobody's fault: a member that finds itself among its seeds
+     * @return null for a member that dials itself as a seed, which is not an error
      */
     static @Nullable RejectReason counted(DialFailure failure) {
         return switch (failure) {

@@ -16,14 +16,14 @@ import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.NonBlocking;
 
-/** The one thread of a transport: it runs one event loop, and tells when it is really gone. */
+/** The single event loop thread of a transport, with a signal for its termination. */
 final class EventLoopThread {
 
     private static final long SHUTDOWN_SECONDS = 5;
 
     /**
-     * How long tasks that bring further tasks may go on before sockets and clocks are looked at again, in milliseconds. (Netty's
-     * default is a second, for which nobody would hear anything of a member that has much to publish.)
+     * The longest time that the loop runs queued tasks before it polls sockets and timers again. With Netty's default
+     * of one second, a member that publishes heavily would be unresponsive for that long.
      */
     private static final long TASKS_MILLIS = 10;
 
@@ -49,7 +49,7 @@ final class EventLoopThread {
         return group.next();
     }
 
-    /** Stops the loop; completes as the last thing that the thread does. */
+    /** Stops the loop. The result completes as the thread's last action. */
     Mono<Void> stop() {
         return Mono.defer(() -> {
             var unused = group.shutdownGracefully(0, SHUTDOWN_SECONDS, TimeUnit.SECONDS);
@@ -57,7 +57,7 @@ final class EventLoopThread {
         });
     }
 
-    /** Marked as one that must not be blocked, so that Reactor and BlockHound refuse to. */
+    /** Implements {@link NonBlocking}, so that Reactor and BlockHound reject blocking calls on it. */
     private final class LoopThread extends FastThreadLocalThread implements NonBlocking {
 
         LoopThread(Runnable task, String name, boolean daemon) {

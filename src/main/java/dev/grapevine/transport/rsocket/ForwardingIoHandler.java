@@ -5,7 +5,7 @@ import io.netty.channel.IoHandler;
 import io.netty.channel.IoHandlerContext;
 import io.netty.channel.IoRegistration;
 
-/** A handler of an event loop's sockets that leaves everything to another one, but for what a subclass changes. */
+/** An {@link IoHandler} that forwards all calls to a delegate, as a base class for decorators. */
 class ForwardingIoHandler implements IoHandler {
 
     private final IoHandler handler;

@@ -10,15 +10,17 @@ import java.util.List;
 import java.util.function.BiConsumer;
 
 /**
- * Cuts the bytes of a connection into RSocket frames: a length of 24 bits, then so many bytes.
+ * Splits the byte stream of a connection into RSocket frames, each of which has a 24-bit length prefix.
  *
- * <p>A length is judged when it arrives, before any memory is taken for the frame; and nobody's length is believed
- * before the first bytes look like those of an RSocket peer, so that an HTTP request or a TLS hello is told from a frame
- * that is too long.
+ * <p>The length is validated on arrival, before memory is allocated for the frame. It is only trusted once the first
+ * bytes look like RSocket, so that an HTTP request or a TLS ClientHello is not reported as an oversized frame.
  */
 final class FrameSplitter extends ByteToMessageDecoder {
 
-    /** In how many buffers an unfinished frame may lie: a peer may send it byte by byte, and each read has one. */
+    /**
+     * The maximum number of buffers per incomplete frame. A peer may send byte by byte, and each read has its own
+     * buffer.
+     */
     private static final int MOST_PIECES = 256;
 
     static final String TLS_HELLO = "a TLS handshake";
@@ -32,11 +34,11 @@ final class FrameSplitter extends ByteToMessageDecoder {
     private boolean done;
 
     /**
-     * A splitter.
+     * Creates a splitter.
      *
-     * @param fromAcceptor whether the bytes come from the side that was dialled
-     * @param limit longest frame at first
-     * @param broken told once if the bytes are no frames; nothing comes out afterwards
+     * @param fromAcceptor whether the bytes come from the accepting side
+     * @param limit the initial maximum frame length
+     * @param broken called once on malformed input, after which no more frames are emitted
      */
     FrameSplitter(boolean fromAcceptor, int limit, BiConsumer<RejectReason, String> broken) {
         this.fromAcceptor = fromAcceptor;
@@ -45,7 +47,7 @@ final class FrameSplitter extends ByteToMessageDecoder {
         setCumulator(FrameSplitter::append);
     }
 
-    /** Puts a read behind what is left of those before it, without a copy of either. */
+    /** Appends a read to the buffered bytes without copying. */
     private static ByteBuf append(ByteBufAllocator allocator, ByteBuf held, ByteBuf read) {
         ByteBuf all = COMPOSITE_CUMULATOR.cumulate(allocator, held, read);
         if (all instanceof CompositeByteBuf pieces && pieces.numComponents() > MOST_PIECES) {
@@ -88,7 +90,7 @@ final class FrameSplitter extends ByteToMessageDecoder {
         }
     }
 
-    /** Whether as much of the first header as is there could be that of SETUP, or of what answers a SETUP. */
+    /** Returns whether the available bytes of the first header match a SETUP frame or a response to one. */
     private boolean looksLikeAPeer(ByteBuf in) {
         int start = in.readerIndex() + RSocketFrame.LENGTH_BYTES;
         int known = Math.min(in.writerIndex() - start, RSocketFrame.HEADER_BYTES);
@@ -119,7 +121,7 @@ final class FrameSplitter extends ByteToMessageDecoder {
         if (in.isReadable()) {
             decode(context, in, out);
         }
-        // Who connects and closes without a word, as a health check does, has done nothing wrong.
+        // Connecting and closing without sending anything, as a health check does, is not an error.
         if (first && !done && in.isReadable()) {
             fail(in, RejectReason.MALFORMED_FRAME, "closed after " + in.readableBytes() + " bytes of a first frame");
         }

@@ -16,10 +16,11 @@ import reactor.core.publisher.MonoSink;
 import reactor.core.scheduler.Schedulers;
 
 /**
- * Resolves host names as the JDK does (hosts file, search domains, whatever the system is set up for), but never on the
- * event loop, since that blocks: on at most {@value #THREADS} daemon threads that end when idle, with at most
- * {@value #MAX_WAITING} names waiting. Further ones fail. Nothing is kept here; the JDK keeps an answer for the time
- * that {@code networkaddress.cache.ttl} states, which is 30 s unless it is set.
+ * Resolves host names with the JDK's resolver, which honours the hosts file, search domains and other system settings.
+ *
+ * <p>Lookups block, so they run off the event loop, on at most {@value #THREADS} daemon threads that exit when idle. At
+ * most {@value #MAX_WAITING} lookups are queued, and further ones fail. This class does not cache; the JDK caches
+ * results for {@code networkaddress.cache.ttl}, which is 30 s by default.
  */
 final class HostResolver {
 
@@ -27,7 +28,7 @@ final class HostResolver {
     private static final int MAX_WAITING = 256;
     private static final long IDLE_SECONDS = 5;
 
-    /** Which servers are asked: those that the system is set up for. */
+    /** The JNDI provider URL for the system's DNS servers. */
     private static final String SYSTEM_DNS = "dns:";
 
     private final EventLoop loop;
@@ -38,7 +39,7 @@ final class HostResolver {
         this(loop, name, SYSTEM_DNS);
     }
 
-    /** Asks a server of its own for services: {@code dns://host:port}. */
+    /** Creates a resolver that sends SRV queries to the given server, {@code dns://host:port}. */
     HostResolver(EventLoop loop, String name, String dns) {
         this.loop = loop;
         this.dns = dns;
@@ -52,14 +53,14 @@ final class HostResolver {
     }
 
     /**
-     * The addresses of a host.
+     * Resolves the addresses of a host.
      *
-     * @param host a name or a literal address
-     * @return at least one address, on the event loop, or {@link UnknownHostException}
+     * @param host a host name or literal address
+     * @return at least one address, emitted on the event loop, or an {@link UnknownHostException}
      */
     Mono<List<InetAddress>> resolve(String host) {
         byte[] literal = NetUtil.createByteArrayFromIpAddressString(host);
-        boolean scoped = host.indexOf('%') >= 0; // the bytes say nothing of the interface, which the JDK looks up
+        boolean scoped = host.indexOf('%') >= 0; // the bytes omit the scope's interface, which the JDK looks up
         if (literal != null && !scoped) {
             return Mono.fromCallable(() -> List.of(InetAddress.getByAddress(host, literal)));
         }
@@ -67,20 +68,20 @@ final class HostResolver {
     }
 
     /**
-     * The hosts of a service.
+     * Resolves the SRV records of a service.
      *
-     * @param service its full name
-     * @return host and port of each SRV record, at least one, on the event loop, or an error
+     * @param service the fully qualified service name
+     * @return the host and port of at least one record, emitted on the event loop, or an error
      */
     Mono<List<Address>> services(String service) {
         return onThreads(service, () -> ServiceRecords.lookUp(service, dns));
     }
 
     /**
-     * Does what may block.
+     * Runs a blocking task on the resolver's threads.
      *
-     * @param name what it is about, for people
-     * @return what is found, on the event loop, or an error
+     * @param name the subject of the task, for error messages
+     * @return the result or error, emitted on the event loop
      */
     <T> Mono<T> onThreads(String name, Callable<T> lookup) {
         return Mono.create(sink -> {
@@ -93,11 +94,11 @@ final class HostResolver {
     }
 
     /**
-     * An address to bind.
+     * Resolves an address to bind to.
      *
-     * @param host a name or a literal address
-     * @return the address on a thread of the resolver, which may block: the first server socket of a process makes the
-     *     JDK read a file
+     * @param host a host name or literal address
+     * @return the address, emitted on a resolver thread because binding may block: the JDK reads a file when it creates
+     *     the first server socket of a process
      */
     Mono<InetAddress> resolveToBind(String host) {
         return Mono.fromCallable(() -> InetAddress.getByName(host)).subscribeOn(Schedulers.fromExecutor(threads));
@@ -108,18 +109,18 @@ final class HostResolver {
         try {
             T found = lookup.call();
             answer = () -> sink.success(found);
-        } catch (Throwable e) { // whatever it is, somebody waits for an answer
+        } catch (Throwable e) { // the subscriber must be signalled whatever is thrown
             answer = () -> sink.error(e);
         }
         try {
             loop.execute(answer);
         } catch (RejectedExecutionException e) {
-            // The transport was disposed while the name was looked up: nobody waits for it any more.
+            // The transport was disposed during the lookup, so the result is not needed.
             sink.success();
         }
     }
 
-    /** Ends the threads; one that the system holds in a lookup ends when that returns. */
+    /** Stops the threads. A thread that is blocked in a system lookup exits when the lookup returns. */
     void dispose() {
         threads.shutdownNow();
     }

@@ -8,7 +8,10 @@ import reactor.core.Exceptions;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Operators;
 
-/** Frames for RSocket-Java, which asks for all of them; lent for the time of the call. For one subscriber. */
+/**
+ * The stream of inbound frames for its single subscriber, RSocket-Java, which requests an unbounded number. A buffer is
+ * valid only during {@code onNext}.
+ */
 final class InboundFrames extends Flux<ByteBuf> implements Subscription {
 
     private @Nullable CoreSubscriber<? super ByteBuf> actual;
@@ -39,7 +42,7 @@ final class InboundFrames extends Flux<ByteBuf> implements Subscription {
         }
     }
 
-    /** How much may come is bounded by the credit of the lanes, not here. */
+    /** Ignores demand, because lane credit already bounds the inbound frames. */
     @Override
     public void request(long n) {
         if (n <= 0 && actual != null && !completed) {

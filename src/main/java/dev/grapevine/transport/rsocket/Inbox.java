@@ -17,11 +17,13 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Operators;
 
 /**
- * What arrived on the lanes of a link, merged for its one consumer. While there is demand a batch is handed on at once;
- * else it waits, and with it the peer's credit, so no more than {@code framesInFlight} batches of a lane ever wait. When
- * demand comes back, control and critical messages go first and the other lanes take turns.
+ * Merges the inbound batches of a link's lanes for its single subscriber.
  *
- * <p>Signals come on the event loop; demand may come from any thread.
+ * <p>With demand, a batch is emitted immediately. Without demand, it is queued and the peer's credit is withheld, so at
+ * most {@code framesInFlight} batches are queued per lane. When demand resumes, the control and critical lanes drain
+ * first and the other lanes alternate.
+ *
+ * <p>Signals are emitted on the event loop; demand may come from any thread.
  */
 final class Inbox extends Flux<List<Frame>> implements Subscription {
 
@@ -67,7 +69,7 @@ final class Inbox extends Flux<List<Frame>> implements Subscription {
         drain();
     }
 
-    /** The link has ended: what still waits is dropped. */
+    /** Completes the stream when the link closes, and drops any queued batches. */
     void complete() {
         if (completed) {
             return;
@@ -95,7 +97,7 @@ final class Inbox extends Flux<List<Frame>> implements Subscription {
         }
     }
 
-    /** Nobody takes anything any more: the peer gets no more credit. */
+    /** Stops consuming, so that the peer gets no more credit. */
     @Override
     public void cancel() {
         link.onLoop(

@@ -11,10 +11,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds out whether a silent peer still lives.
+ * Probes an idle connection, and closes it if the peer stays silent.
  *
- * <p>Silence is counted in intervals of this process's own event loop, not by a clock: while this process itself stands
- * still no interval passes, so a pause here is not held against the peer.
+ * <p>Silence is counted in timer ticks of the local event loop rather than in elapsed time. No ticks occur while this
+ * process is paused, so a local pause is not blamed on the peer.
  */
 final class KeepAlive {
 
@@ -29,11 +29,11 @@ final class KeepAlive {
     private int quiet;
 
     /**
-     * A keep-alive, stopped.
+     * Creates a keep-alive that is not started yet.
      *
-     * @param channel where the peer is, for its event loop and for people
-     * @param ask sends the peer a question that it must answer
-     * @param close called once the peer has been silent for too long, or cannot be asked
+     * @param channel the connection, for its event loop and for logging
+     * @param ask sends a probe that the peer must answer
+     * @param close called once when the silence timeout expires or a probe cannot be sent
      */
     KeepAlive(LinkLimits limits, Channel channel, Runnable ask, Consumer<LinkLoss> close) {
         this.intervalNanos = limits.keepAliveInterval().toNanos();
@@ -55,7 +55,7 @@ final class KeepAlive {
         }
     }
 
-    /** Something came from the peer. */
+    /** Records inbound traffic from the peer. */
     void heard() {
         quiet = -1;
     }
@@ -69,7 +69,7 @@ final class KeepAlive {
         }
     }
 
-    /** What is thrown on would end the timer and nothing else, and a silent peer be taken for alive. */
+    /** Catches all errors: an uncaught one would only cancel the timer, and a silent peer would then appear alive. */
     private void ask() {
         try {
             ask.run();

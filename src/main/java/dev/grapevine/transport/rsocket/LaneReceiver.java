@@ -14,11 +14,11 @@ import org.reactivestreams.Subscription;
 import reactor.core.CoreSubscriber;
 
 /**
- * The peer's direction of a lane: decodes on arrival, and grants the peer new credit for what was consumed.
+ * The inbound half of a lane: decodes wire frames on arrival, and grants the peer credit as they are consumed.
  *
- * <p>At most {@code framesInFlight} wire frames are on their way or wait to be consumed; credit is given back when three
- * quarters of it are used up, so that the peer need not pause, or {@link LaneScheduler#GRANT_BYTES} were consumed: the peer
- * counts what it was not told of as being on its way.
+ * <p>At most {@code framesInFlight} wire frames are in flight or queued. Credit is replenished when three quarters of
+ * it are consumed, so that the peer need not pause. It is also replenished after {@link LaneScheduler#GRANT_BYTES}
+ * bytes, because the peer counts unacknowledged bytes as in flight.
  */
 final class LaneReceiver implements CoreSubscriber<Payload> {
 
@@ -32,9 +32,9 @@ final class LaneReceiver implements CoreSubscriber<Payload> {
     private final ArrayDeque<Integer> lengths = new ArrayDeque<>();
 
     /**
-     * A lane's receiving half.
+     * Creates a receiver.
      *
-     * @param opening whether the peer opens the lane, with a first payload that names it
+     * @param opening whether the peer opens the lane, with a first payload that identifies it
      */
     LaneReceiver(RSocketLink link, Lane lane, boolean opening, int framesInFlight) {
         this.link = link;
@@ -46,7 +46,7 @@ final class LaneReceiver implements CoreSubscriber<Payload> {
 
     @Override
     public void onSubscribe(Subscription subscription) {
-        // Not what the peer is told: see PeerConnection.
+        // This demand is not sent to the peer: see PeerConnection.
         subscription.request(Long.MAX_VALUE);
     }
 
@@ -89,14 +89,14 @@ final class LaneReceiver implements CoreSubscriber<Payload> {
         }
     }
 
-    /** One wire frame was taken. */
+    /** Records that one wire frame was consumed. */
     void consumed() {
         consumed++;
         consumedBytes += lengths.remove();
         grant();
     }
 
-    /** Grants what is due, unless the socket is full: it is merged with what comes until there is room. */
+    /** Grants any credit that is due. While the socket is not writable, grants are coalesced. */
     void grant() {
         if ((consumed >= threshold || consumedBytes >= LaneScheduler.GRANT_BYTES) && link.isWritable()) {
             credit += consumed;
@@ -106,7 +106,10 @@ final class LaneReceiver implements CoreSubscriber<Payload> {
         }
     }
 
-    /** RSocket ends the lane: when the connection has ended, which {@link RSocketLink} hears for itself. */
+    /**
+     * Treats an error as the end of the lane. It means that the connection has closed, which {@link RSocketLink}
+     * observes itself.
+     */
     @Override
     public void onError(Throwable error) {
         onComplete();

@@ -17,16 +17,15 @@ import reactor.core.publisher.MonoSink;
 import reactor.core.publisher.SignalType;
 
 /**
- * This side's direction of a lane: what RSocket subscribes to, and what subscribes to the publisher of batches.
+ * The outbound half of a lane: the publisher that RSocket subscribes to, and the subscriber of the batch source.
  *
- * <p>The publisher is asked for one batch at a time, when the link's scheduler gives the lane its turn. A batch
- * is therefore encoded at the last moment, and a publisher that collects until it is asked batches the more the slower
- * the peer is.
+ * <p>It requests one batch at a time, when the link's scheduler selects the lane. Batches are therefore encoded as late
+ * as possible, and a source that accumulates frames until they are requested produces larger batches for a slower peer.
  *
- * <p>A batch does not pass through RSocket-Java, which would frame the same bytes anew for each peer; what it keeps count of, the
- * streams and the credit, is not touched by it.
+ * <p>Batches bypass RSocket-Java, which would frame the same bytes again for each peer. Its stream and credit state is
+ * unaffected.
  *
- * <p>Everything happens on the event loop; a batch that comes on another thread is brought there.
+ * <p>Confined to the event loop; a batch emitted on another thread is handed over to it.
  */
 final class LaneSender extends Flux<Payload> implements Subscription {
 
@@ -38,9 +37,9 @@ final class LaneSender extends Flux<Payload> implements Subscription {
     private @Nullable Batches batches;
 
     /**
-     * A lane's sending half.
+     * Creates a sender.
      *
-     * @param opening whether this side opens the lane, with a first payload that names it
+     * @param opening whether this side opens the lane, with a first payload that identifies it
      */
     LaneSender(RSocketLink link, Lane lane, boolean opening) {
         this.link = link;
@@ -71,7 +70,7 @@ final class LaneSender extends Flux<Payload> implements Subscription {
         subscriber.onSubscribe(this);
     }
 
-    /** The peer grants credit. */
+    /** Receives credit from the peer. */
     @Override
     public void request(long n) {
         if (n <= 0) {
@@ -92,13 +91,13 @@ final class LaneSender extends Flux<Payload> implements Subscription {
         }
     }
 
-    /** RSocket ends the lane. */
+    /** Called by RSocket when it terminates the lane. */
     @Override
     public void cancel() {
         end();
     }
 
-    /** The link has ended. */
+    /** Stops sending, because the lane or link has closed. */
     void end() {
         ended = true;
         if (batches != null) {
@@ -106,12 +105,12 @@ final class LaneSender extends Flux<Payload> implements Subscription {
         }
     }
 
-    /** Whether the publisher can be asked for a batch, and has not been. */
+    /** Returns whether the source is subscribed and has no outstanding request. */
     boolean isReady() {
         return !ended && batches != null && batches.isReady();
     }
 
-    /** Asks for a batch, which may come at once or later. */
+    /** Requests one batch, which may arrive synchronously or later. */
     void ask() {
         if (batches != null) {
             batches.ask();
@@ -124,7 +123,7 @@ final class LaneSender extends Flux<Payload> implements Subscription {
         }
     }
 
-    /** What subscribes to the publisher. */
+    /** The subscriber of the batch source. */
     private final class Batches extends BaseSubscriber<List<Frame>> {
 
         private final MonoSink<Void> done;

@@ -20,7 +20,7 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 
-/** One version of the key and certificates of a transport, checked and ready to secure connections. */
+/** One validated version of a transport's key and certificates, with the TLS contexts built from it. */
 final class LinkSecurity {
 
     private final Tls tls;
@@ -34,10 +34,10 @@ final class LinkSecurity {
     private final Instant warnsFrom;
 
     /**
-     * TLS with a key and certificates.
+     * Validates the material and builds the contexts.
      *
-     * @param timeout how long a handshake may take
-     * @throws IllegalArgumentException if key or certificates cannot be used
+     * @param timeout the TLS handshake timeout
+     * @throws IllegalArgumentException if the key or certificates are unusable
      */
     LinkSecurity(Tls tls, TlsMaterial material, Duration timeout, Supplier<Instant> clock) {
         this.clock = clock;
@@ -66,7 +66,10 @@ final class LinkSecurity {
         }
     }
 
-    /** Why peers with the same configuration refuse this member; empty if they accept it. */
+    /**
+     * Returns the reason why peers with the same configuration would reject this member, or empty if they would accept
+     * it.
+     */
     Optional<String> fault() {
         return faults.stream().map(TlsFailure::detail).reduce((one, other) -> one + "; " + other);
     }
@@ -87,7 +90,7 @@ final class LinkSecurity {
         return tls.mode();
     }
 
-    /** From when on it is to be said that this member's certificate ends. */
+    /** Returns the time from which to warn that this member's certificate expires. */
     Instant warnsFrom() {
         return warnsFrom;
     }
@@ -96,11 +99,11 @@ final class LinkSecurity {
         return tls.mode() == Tls.Mode.REQUIRED;
     }
 
-    /** What secures a connection; the handshake begins when the connection is active. */
+    /** Creates the TLS handler for a connection. The handshake starts when the channel becomes active. */
     SslHandler handler(boolean dialled, ByteBufAllocator alloc) {
         SslHandler handler = (dialled ? contexts.client() : contexts.server()).newHandler(alloc);
         handler.setHandshakeTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS);
-        // A batch is many records: one by one, each would have buffers and a write of its own.
+        // A batch spans many TLS records. Wrapped one by one, each would need its own buffers and write.
         handler.setWrapDataSize(RSocketTransport.WRITE_HIGH_WATER);
         if (contexts.provider() == SslProvider.JDK) {
             handler.setCumulator(LinkSecurity::inArray);
@@ -112,7 +115,7 @@ final class LinkSecurity {
         return handler;
     }
 
-    /** Puts a read behind what is left of those before it, in an array: the JDK deciphers that in two thirds of the time. */
+    /** Cumulates reads in a heap array, which the JDK decrypts in two thirds of the time. */
     private static ByteBuf inArray(ByteBufAllocator allocator, ByteBuf held, ByteBuf read) {
         try {
             ByteBuf all = allocator.heapBuffer(held.readableBytes() + read.readableBytes());
@@ -125,10 +128,10 @@ final class LinkSecurity {
     }
 
     /**
-     * Reads key and certificates again. It may block.
+     * Reloads the key and certificates. This method may block.
      *
-     * @return empty if they are the same
-     * @throws IllegalArgumentException if what is there now cannot be used
+     * @return the new version, or empty if nothing changed
+     * @throws IllegalArgumentException if the new material is unusable
      */
     Optional<LinkSecurity> renewed(Instant now) {
         TlsMaterial fresh = tls.material();
@@ -153,7 +156,7 @@ final class LinkSecurity {
         return material;
     }
 
-    /** Whether the user's rule lets a peer in. */
+    /** Returns whether the admission rule admits a peer. */
     boolean admits(Set<String> names, Member peer) {
         return tls.admits(names, peer);
     }

@@ -11,9 +11,10 @@ import java.time.Duration;
 import java.util.concurrent.RejectedExecutionException;
 
 /**
- * What goes over a connection: each frame behind its length, with the numbers that are meant where RSocket-Java asks for
- * everything and knows of no keep-alive, flushed once for all that is written in a turn of the event loop, but for its first
- * message. On the event loop.
+ * Writes length-prefixed frames to a connection. Confined to the event loop.
+ *
+ * <p>It replaces RSocket-Java's unbounded demand and disabled keep-alive with the real values. Writes are flushed once
+ * per event loop iteration, except that the first message of an iteration is flushed immediately.
  */
 final class OutboundFrames {
 
@@ -28,13 +29,16 @@ final class OutboundFrames {
         this.limits = limits;
     }
 
-    /** Writes a frame, which is used up. */
+    /** Writes a frame and takes ownership of its buffer. */
     void write(ByteBuf frame) {
         var unused = channel.write(behindLength(frame), channel.voidPromise());
         flushSoon();
     }
 
-    /** As one buffer: of two writes one could fail, and the peer would take for a frame what is none. RSocket's own frames are short. */
+    /**
+     * Copies length and frame into one buffer: if one of two separate writes failed, the peer would lose the framing.
+     * RSocket's own frames are short, so the copy is cheap.
+     */
     private ByteBuf behindLength(ByteBuf frame) {
         try {
             adapt(frame);
@@ -47,10 +51,11 @@ final class OutboundFrames {
     }
 
     /**
-     * Writes a frame that has its length in front, which is used up.
+     * Writes a frame that already has its length prefix, and takes ownership of its buffer.
      *
-     * @param isWaitedFor whether it is flushed at once if it is the first such in a turn of the event loop, so that the peer is
-     *     at work on it while this side goes on; more of them in the same turn are a burst, and are gathered
+     * @param isWaitedFor whether the frame is latency-sensitive. The first such frame of an event loop iteration is
+     *     flushed immediately, so that the peer can process it while this side continues; later ones are a burst and
+     *     are flushed together
      */
     void payload(ByteBuf frame, boolean isWaitedFor) {
         var unused = channel.write(frame, channel.voidPromise());
@@ -86,7 +91,7 @@ final class OutboundFrames {
         return (int) Math.min(Integer.MAX_VALUE, duration.toMillis());
     }
 
-    /** Flushes at the end of this turn of the event loop what was not flushed by then. */
+    /** Schedules a flush of all pending writes for the end of this event loop iteration. */
     private void flushSoon() {
         unflushed = true;
         if (flushing) {
@@ -100,24 +105,27 @@ final class OutboundFrames {
                 flush();
             });
         } catch (RejectedExecutionException e) {
-            // The transport was disposed: its connections are closed.
+            // The transport was disposed, so its connections are closed.
             flushing = false;
         }
     }
 
-    /** The peer has to answer. */
+    /** Returns a KEEPALIVE frame that the peer must answer. */
     ByteBuf question() {
         return KeepAliveFrameCodec.encode(alloc(), true, 0, Unpooled.EMPTY_BUFFER);
     }
 
-    /** In a buffer of its own: the question's is a whole read, which would be kept for as long as the answer waits. */
+    /**
+     * Returns the response to a KEEPALIVE frame. The data is copied, because a slice would pin the whole read buffer
+     * while the response is queued.
+     */
     ByteBuf answer(ByteBuf question) {
         ByteBuf data = KeepAliveFrameCodec.data(question);
         ByteBuf copy = alloc().buffer(data.readableBytes()).writeBytes(data);
         return KeepAliveFrameCodec.encode(alloc(), false, 0, copy);
     }
 
-    /** Closes this direction once what was written has gone out. */
+    /** Half-closes the connection after the pending writes. */
     void end() {
         channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(done -> {
             var unused = ((DuplexChannel) channel).shutdownOutput();

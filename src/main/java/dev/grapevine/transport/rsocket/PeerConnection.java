@@ -31,34 +31,31 @@ import reactor.core.publisher.Mono;
 import reactor.netty.NettyPipeline;
 
 /**
- * One TCP connection, between Netty and RSocket-Java. It stands in for the {@code TcpDuplexConnection} of RSocket-Java
- * in order to
+ * The adapter between Netty and RSocket-Java for one TCP connection. It replaces RSocket-Java's
+ * {@code TcpDuplexConnection} in order to:
  *
  * <ul>
- *   <li>let only frames through that the protocol has, see {@link ProtocolGuard};
- *   <li>know when the socket is full, so that no publisher is asked for what could not be sent: RSocket-Java's own
- *       connection queues without bound;
- *   <li>flush the first message in a turn of the event loop at once, and once for all else that is written in it;
- *   <li>keep itself alive on the event loop: RSocket-Java would run a timer for each connection on a shared thread, and
- *       end streams from there;
- *   <li>grant credit itself: RSocket-Java adds up what it requests of a stream over its whole life and falls silent
- *       after 2<sup>31</sup>−1 frames (rsocket-java issue 1110). RSocket-Java is asked for everything, and what goes
- *       over the wire is the credit of {@link LaneReceiver}.
+ *   <li>admit only the frames that the protocol uses, see {@link ProtocolGuard};
+ *   <li>expose the socket's writability for backpressure, whereas RSocket-Java's connection queues without bound;
+ *   <li>flush the first message of an event loop iteration immediately, and all other writes of that iteration
+ *       together;
+ *   <li>run the keep-alive on the event loop, whereas RSocket-Java runs a timer per connection on a shared thread and
+ *       terminates streams from there;
+ *   <li>manage credit itself. RSocket-Java sums the demand of a stream over its whole lifetime and stalls after
+ *       2<sup>31</sup>−1 frames (rsocket-java issue 1110). It is therefore given unbounded demand, and the credit on
+ *       the wire comes from {@link LaneReceiver}.
  * </ul>
  *
- * <p>Everything happens on the event loop, unless a method says otherwise.
+ * <p>Confined to the event loop, unless a method states otherwise.
  */
 final class PeerConnection extends ChannelInboundHandlerAdapter implements DuplexConnection {
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerConnection.class);
 
-    /** Room for a hello and what RSocket puts around it. */
+    /** The maximum frame size during the handshake: a hello plus RSocket's framing. */
     private static final int HANDSHAKE_LIMIT = HelloCodec.MAX_HELLO_BYTES + 1024;
 
-    /**
-     * How much is read at once: at most so much that several full batches fit. With reads of one batch links carry a tenth
-     * less.
-     */
+    /** Sizes reads to hold up to several full batches. Reading one batch at a time lowers throughput by a tenth. */
     private static final RecvByteBufAllocator READS = new AdaptiveRecvByteBufAllocator(64, 2 << 10, 256 << 10);
 
     private final Channel channel;
@@ -78,11 +75,11 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
     private Runnable writable = () -> {};
 
     /**
-     * A connection, to be installed before the channel is active.
+     * Creates a connection, which must be installed before the channel becomes active.
      *
-     * @param dialled whether this side opened it
-     * @param rejected told of what is refused
-     * @param opened called when the channel is active
+     * @param dialled whether this side opened the connection
+     * @param rejected receives each rejection
+     * @param opened called when the channel becomes active
      */
     PeerConnection(
             Channel channel,
@@ -111,15 +108,15 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
         pipeline.addBefore(NettyPipeline.ReactiveBridge, "grapevine.peer", this);
     }
 
-    /** TLS on this connection, if there is any. */
+    /** Returns the TLS state of this connection, which may be plaintext. */
     TlsSession tls() {
         return tls;
     }
 
     /**
-     * The handshake of TLS has failed, by which the peer hears of it too.
+     * Records a failed TLS handshake. The peer learns of the failure from TLS itself.
      *
-     * @return false if the connection is over for another reason
+     * @return false if the connection has already ended for another reason
      */
     boolean untrusted(String detail) {
         boolean isNews = end.refusal() == null && !end.isDone();
@@ -130,7 +127,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
         return isNews;
     }
 
-    /** Tells the peer that it is not trusted, and closes. */
+    /** Sends a {@code NOT_TRUSTED} refusal to the peer and closes the connection. */
     void refuse(String problem) {
         rejected(RejectReason.NOT_TRUSTED, problem);
         Refusal refusal = new Refusal(DialFailure.NOT_TRUSTED, problem);
@@ -142,7 +139,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
         return dialled;
     }
 
-    /** The peer's network address, for people. */
+    /** Returns the peer's network address, for messages. */
     String peer() {
         return peer;
     }
@@ -151,17 +148,17 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
         return channel;
     }
 
-    /** What is to be done when the first frame, a SETUP, has come from the dialler. */
+    /** Sets the action to run when the dialler's SETUP frame arrives. */
     void onSetup(Runnable action) {
         begin = action;
     }
 
-    /** What is to be done when there is room for writing again. */
+    /** Sets the action to run when the socket becomes writable again. */
     void onWritable(Runnable action) {
         writable = action;
     }
 
-    /** The handshake went well so far: frames of full length are expected from now on. */
+    /** Raises the frame size limit to its full value, once the peer's hello is accepted. */
     void admit() {
         splitter.limit(limits.maxFrameBytes() + RSocketLink.HEADER_ALLOWANCE);
     }
@@ -182,12 +179,12 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
         return !end.isDone() && channel.isActive();
     }
 
-    /** Why it ends, and what then is to be done. */
+    /** Returns the close state and its listeners. */
     ConnectionEnd end() {
         return end;
     }
 
-    /** Closes at once; the first cause given is the one that counts. From any thread. */
+    /** Closes the connection immediately. Only the first cause is recorded. Safe to call from any thread. */
     void close(LinkLoss cause) {
         if (!channel.eventLoop().inEventLoop()) {
             onLoop(() -> close(cause));
@@ -197,7 +194,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
         var unused = channel.close();
     }
 
-    /** The peer broke the protocol: counts it and closes. */
+    /** Counts a protocol violation by the peer and closes the connection. */
     void breakOff(RejectReason reason, String detail) {
         if (!end.isDone()) {
             rejected.accept(reason, detail + " from " + peer);
@@ -208,7 +205,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
         }
     }
 
-    /** Counts something of the peer's that was refused or skipped. */
+    /** Counts input from the peer that was refused or skipped. */
     void rejected(RejectReason reason, String detail) {
         rejected.accept(reason, detail + " from " + peer);
     }
@@ -218,8 +215,8 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
         peer = String.valueOf(channel.remoteAddress());
         opened.accept(this);
         context.fireChannelActive();
-        // Reactor Netty's operations, made by the line above, would read only on demand; here all is read and the
-        // credit of the lanes bounds what may come.
+        // The line above creates Reactor Netty's channel operations, which would read only on demand. Read continuously
+        // instead: lane credit bounds the inbound data.
         channel.config().setAutoRead(true);
     }
 
@@ -246,7 +243,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
         }
         int type = RSocketFrame.type(frame);
         if (type == RSocketFrame.KEEPALIVE) {
-            // Who asks without reading the answers is not answered: what waits for the socket stays bounded.
+            // Do not answer a peer that is not reading, so that the write queue stays bounded.
             if (RSocketFrame.flags(frame) == RSocketFrame.RESPOND && channel.isWritable()) {
                 write(output.answer(frame));
             }
@@ -284,7 +281,10 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
         context.fireChannelInactive();
     }
 
-    /** A reset, or a write after the peer closed, is the same as a close, which follows; anything else is no everyday thing. */
+    /**
+     * Closes the connection. A reset or a write after the peer closed counts as a normal close; other errors are
+     * logged.
+     */
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
         if (!tls.failed(cause) && !(cause instanceof IOException)) {
@@ -293,7 +293,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
         close(LinkLoss.LOST);
     }
 
-    /** From any thread. */
+    /** Safe to call from any thread. */
     @Override
     public void sendFrame(int streamId, ByteBuf frame) {
         if (channel.eventLoop().inEventLoop()) {
@@ -303,7 +303,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
         }
     }
 
-    /** On the event loop; see {@link OutboundFrames#payload}. */
+    /** Writes a payload frame, see {@link OutboundFrames#payload}. Must be called on the event loop. */
     void sendPayload(ByteBuf frame, boolean isWaitedFor) {
         if (end.isDone()) {
             frame.release();
@@ -321,9 +321,9 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
     }
 
     /**
-     * Says why, closes this direction, and waits for the peer to close the other: closing both at once, with bytes of
-     * the peer unread, would make the kernel reset the connection and the reason be lost. The deadline of the handshake
-     * closes it if the peer does not.
+     * Sends the error, half-closes the connection, and waits for the peer to close its side. A full close with unread
+     * inbound bytes would make the kernel reset the connection and lose the error. If the peer does not close, the
+     * handshake timeout does.
      */
     @Override
     public void sendErrorAndClose(RSocketErrorException error) {
@@ -337,9 +337,9 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
     }
 
     /**
-     * Ends the connection once what was written has arrived: closes this direction after it, and waits for the peer to
-     * close the other. What the peer still says is not listened to. Closing at once would lose what waits for the
-     * socket, and what waits in the kernel as soon as the peer says anything more.
+     * Closes gracefully: half-closes after the pending writes, ignores further input, and waits for the peer to close
+     * its side. An immediate close would lose the queued writes, and also the kernel's send buffer as soon as the peer
+     * sends anything.
      */
     void finish() {
         if (end.because(LinkLoss.LOCAL) && !end.isRefusing()) {
@@ -352,7 +352,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
             channel.eventLoop().execute(task);
             return true;
         } catch (RejectedExecutionException e) {
-            // The transport was disposed: its connections are closed, and nothing waits for this any more.
+            // The transport was disposed, so its connections are closed and the task is not needed.
             return false;
         }
     }
@@ -367,7 +367,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
         return end.channelClosed();
     }
 
-    /** RSocket-Java gives up. */
+    /** Called by RSocket-Java when it abandons the connection. */
     @Override
     public void dispose() {
         close(LinkLoss.LOST);

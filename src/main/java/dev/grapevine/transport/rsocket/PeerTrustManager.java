@@ -13,10 +13,10 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 
-/** Leaves every decision to the JDK's trust manager, and makes an untrusted chain visible with its issuer. */
+/** Delegates all decisions to the JDK's trust manager, and reports the issuer of an untrusted chain. */
 final class PeerTrustManager extends X509ExtendedTrustManager {
 
-    /** A chain leads to no trusted CA; the message is the issuer at its end. */
+    /** Signals that a chain leads to no trusted CA. The message is the issuer at the end of the chain. */
     static final class UnknownIssuerException extends CertificateException {
         private static final long serialVersionUID = 1;
 

@@ -16,8 +16,9 @@ import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets only those RSocket frames pass that a peer has reason to send at this point: no other stream or interaction, no
- * metadata, fragments, leases or resumption. So a hostile peer meets none of RSocket-Java's less travelled code.
+ * An allowlist for the RSocket frames that a peer may send in the connection's current state. It rejects other streams
+ * and interaction models, metadata, fragmentation, leases and resumption, so that a hostile peer cannot reach
+ * RSocket-Java's rarely used code paths.
  */
 final class ProtocolGuard {
 
@@ -31,22 +32,22 @@ final class ProtocolGuard {
     private boolean welcomed;
     private int openLanes;
 
-    /** For a connection that was dialled from here, or by the peer. */
+    /** Creates the guard for an outbound ({@code dialled}) or inbound connection. */
     ProtocolGuard(boolean dialled) {
         this.dialled = dialled;
         this.setUp = dialled;
     }
 
-    /** This side, which dialled, has opened every lane. */
+    /** Records that this side, the dialler, has opened all lanes. */
     void lanesOpened() {
         openLanes = Lane.values().length;
     }
 
     /**
-     * Judges a frame.
+     * Validates a frame.
      *
-     * @param frame at least a whole header
-     * @return null to let it pass, or what is wrong with it
+     * @param frame a frame with at least a complete header
+     * @return null if the frame is allowed, or a description of the violation
      */
     @Nullable String check(ByteBuf frame) {
         int stream = RSocketFrame.stream(frame);
@@ -69,7 +70,10 @@ final class ProtocolGuard {
                         + Integer.toHexString(flags) + ", " + length + " bytes";
     }
 
-    /** A dialler that refuses the acceptor's certificate sends this in place of SETUP. */
+    /**
+     * Returns whether a frame is a connection error, which a dialler sends instead of SETUP if it rejects the
+     * acceptor's certificate.
+     */
     static boolean isConnectionError(ByteBuf frame) {
         return RSocketFrame.stream(frame) == Streams.CONNECTION
                 && RSocketFrame.type(frame) == ERROR
@@ -93,7 +97,7 @@ final class ProtocolGuard {
         };
     }
 
-    /** The dialler asks once, and is answered once. */
+    /** The welcome stream carries exactly one request from the dialler and one response. */
     private boolean fitsWelcome(int type, int flags, int length) {
         boolean answer = (type == PAYLOAD && flags == (NEXT | COMPLETE))
                 || (type == ERROR && flags == 0 && length >= REQUEST_BYTES);

@@ -39,7 +39,7 @@ import reactor.core.publisher.Sinks;
 import reactor.netty.DisposableServer;
 import reactor.netty.tcp.TcpServer;
 
-/** A bound transport: the server, and the register of all its connections. Everything happens on the event loop. */
+/** A bound transport: the TCP server and the registry of all connections. Confined to the event loop. */
 final class RSocketEndpoint implements Endpoint {
 
     private static final Logger LOG = LoggerFactory.getLogger(RSocketEndpoint.class);
@@ -49,10 +49,10 @@ final class RSocketEndpoint implements Endpoint {
 
     private static final int BACKLOG = 256;
 
-    /** A turn of the event loop's selector, in which it lets go of the sockets that were closed before. */
+    /** The delay for one selector iteration, which is when closed sockets are actually released. */
     private static final Duration SELECTOR_TURN = Duration.ofMillis(1);
 
-    /** For how long peers are waited for to read what was sent last. */
+    /** How long a graceful close waits for peers to read the remaining data. */
     private static final Duration LAST_WORDS = Duration.ofSeconds(2);
 
     private final RSocketTransport transport;
@@ -66,7 +66,7 @@ final class RSocketEndpoint implements Endpoint {
     private final TlsUpkeep upkeep;
     private final TlsView view;
 
-    /** Accepted, and not yet known to be of a member; the oldest first. */
+    /** The accepted connections that have not been admitted yet, oldest first. */
     private final Set<PeerConnection> strangers = new LinkedHashSet<>();
 
     private @Nullable DisposableServer server;
@@ -97,7 +97,9 @@ final class RSocketEndpoint implements Endpoint {
                 });
     }
 
-    /** The host is looked up elsewhere: this endpoint may have been closed, with the transport, before it had a server to close. */
+    /**
+     * Completes the bind. The endpoint may have been closed during the host lookup, before it had a server to close.
+     */
     private Mono<Endpoint> bound(DisposableServer bound) {
         server = bound;
         if (!closed) {
@@ -136,7 +138,7 @@ final class RSocketEndpoint implements Endpoint {
         return own.cluster() + "/" + own.member().name();
     }
 
-    /** Runs when the node subscribes to {@link #accepted()}: at the bind it has no name to log yet. */
+    /** Runs when the node subscribes to {@link #accepted()}, because it has no name to log at bind time. */
     private void begin() {
         setupWarning((InetSocketAddress) Objects.requireNonNull(server).address(), transport.security())
                 .ifPresent(warning -> LOG.warn("{}: {}", node(), warning));
@@ -181,7 +183,7 @@ final class RSocketEndpoint implements Endpoint {
         return connection;
     }
 
-    /** A peer has connected. */
+    /** Handles a new inbound connection. */
     private void opened(PeerConnection connection) {
         if (closed) {
             connection.close(LinkLoss.LOCAL);
@@ -196,8 +198,8 @@ final class RSocketEndpoint implements Endpoint {
     }
 
     /**
-     * The oldest gives way and not the new one: a member says who it is at once, so that it is never the oldest of many
-     * for long, while those that say nothing push out each other.
+     * Evicts the oldest pending connection rather than the new one. A member sends its hello immediately and is never
+     * the oldest for long, whereas silent connections evict each other.
      */
     private void giveWay(PeerConnection oldest) {
         if (!oldest.end().isDone()) {
@@ -209,7 +211,7 @@ final class RSocketEndpoint implements Endpoint {
         turnAway(oldest);
     }
 
-    /** Whoever opened a connection has shown that it is a member: counts it in, unless there are too many. */
+    /** Promotes a pending connection whose hello was accepted, unless the connection limit is reached. */
     boolean admit(PeerConnection connection) {
         boolean admitted = register(connection);
         if (admitted) {
@@ -218,7 +220,7 @@ final class RSocketEndpoint implements Endpoint {
         return admitted;
     }
 
-    /** Counts a connection with a member in, unless there are too many: then that is counted. */
+    /** Registers a member connection. At the connection limit, counts a rejection and returns false. */
     boolean register(PeerConnection connection) {
         if (isFull("a connection with " + connection.peer())) {
             return false;
@@ -238,7 +240,7 @@ final class RSocketEndpoint implements Endpoint {
         return full;
     }
 
-    /** Tells the peer if that is possible at once; nothing of it is kept. */
+    /** Sends a best-effort refusal and closes the connection immediately. */
     private static void turnAway(PeerConnection connection) {
         connection.sendErrorAndClose(
                 new RejectedSetupException(HelloCodec.encodeRefusal(new Refusal(DialFailure.NOT_READY, "full"))));
@@ -249,13 +251,13 @@ final class RSocketEndpoint implements Endpoint {
         return !closed && accepted.currentSubscriberCount() > 0;
     }
 
-    /** A link is open, in either direction. */
+    /** Starts tracking the TLS state of a new inbound or outbound link. */
     void watch(RSocketLink link) {
         upkeep.add(link);
         view.add(link);
     }
 
-    /** Opens another link to the peer of one that was dialled, where that one leads, whatever its name stands for by now. */
+    /** Opens a replacement for a dialled link, to the same IP address even if the host name now resolves to another. */
     private Mono<Link> renew(RSocketLink old) {
         InetSocketAddress remote =
                 (InetSocketAddress) old.connection().channel().remoteAddress();
@@ -294,8 +296,8 @@ final class RSocketEndpoint implements Endpoint {
                 : new Dial(this, transport, handshake, address, transport.security()).connect());
         Mono<Link> end = closing.asMono().then(Mono.error(() -> notReady(address)));
         Mono<Link> dialling = Mono.firstWithSignal(dial, end).subscribeOn(transport.scheduler());
-        // Whoever uses the link cancels when it is done with it. That must not reach the dial, which would close the
-        // connection at once, with what was sent last.
+        // The link's user cancels when it has finished. That cancellation must not reach the dial, which would close
+        // the connection immediately and lose the last writes.
         return Mono.create(sink -> sink.onCancel(dialling.subscribe(sink::success, sink::error)));
     }
 
@@ -306,7 +308,7 @@ final class RSocketEndpoint implements Endpoint {
 
     @Override
     public Mono<Void> close() {
-        // Once the transport is disposed of, nothing of the endpoint is left to close.
+        // If the transport is already disposed, there is nothing left to close.
         return Mono.defer(this::closeOnLoop)
                 .subscribeOn(transport.scheduler())
                 .onErrorResume(RejectedExecutionException.class, disposed -> Mono.empty());
@@ -337,7 +339,7 @@ final class RSocketEndpoint implements Endpoint {
                 .then();
     }
 
-    /** Peers that have not read up to the end in time. */
+    /** Closes the connections whose peers did not read the remaining data in time. */
     private Mono<Void> cutOff(Mono<Void> ended) {
         List.copyOf(connections).forEach(connection -> connection.close(LinkLoss.LOCAL));
         return ended;

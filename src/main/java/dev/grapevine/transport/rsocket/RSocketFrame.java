@@ -2,7 +2,7 @@ package dev.grapevine.transport.rsocket;
 
 import io.netty.buffer.ByteBuf;
 
-/** Where things stand in an RSocket frame, for the little that is read or written below RSocket-Java. (RSocket 1.0.) */
+/** The frame layout of RSocket 1.0, for the few fields that are read or written below RSocket-Java. */
 final class RSocketFrame {
 
     static final int SETUP = 0x01;
@@ -20,13 +20,16 @@ final class RSocketFrame {
     /** Version 1.0. */
     static final int VERSION = 1 << 16;
 
-    /** What stands in front of each frame on TCP. */
+    /** The size of the length prefix of each frame on TCP. */
     static final int LENGTH_BYTES = 3;
 
-    /** Stream id, type and flags. */
+    /** The size of the header: stream id, type and flags. */
     static final int HEADER_BYTES = 6;
 
-    /** First field after the header: the version of SETUP, the count of REQUEST_N and REQUEST_CHANNEL. */
+    /**
+     * The offset of the first field after the header: the version in SETUP, or the count in REQUEST_N and
+     * REQUEST_CHANNEL.
+     */
     static final int FIRST_FIELD = 6;
 
     private static final int KEEPALIVE_INTERVAL = 10;
@@ -47,9 +50,9 @@ final class RSocketFrame {
     }
 
     /**
-     * Makes a PAYLOAD frame behind its length of a buffer that holds the data.
+     * Writes the length prefix and PAYLOAD header in front of the data in a buffer.
      *
-     * @param buffer begins with {@link #LENGTH_BYTES} and {@link #HEADER_BYTES} to fill in
+     * @param buffer a buffer that starts with {@link #LENGTH_BYTES} plus {@link #HEADER_BYTES} reserved bytes
      */
     static void setPayload(ByteBuf buffer, int stream) {
         int at = buffer.readerIndex();

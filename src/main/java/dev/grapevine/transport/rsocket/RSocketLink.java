@@ -24,10 +24,10 @@ import org.slf4j.LoggerFactory;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** A link over one connection: its four lanes, each a request-channel of RSocket that carries both directions. */
+/** A link over one connection. Each of its four lanes is a bidirectional RSocket request-channel. */
 final class RSocketLink implements Link {
 
-    /** What RSocket puts around a wire frame, at most. */
+    /** The maximum RSocket overhead per wire frame, in bytes. */
     static final int HEADER_ALLOWANCE = 16;
 
     private static final Logger LOG = LoggerFactory.getLogger(RSocketLink.class);
@@ -46,9 +46,9 @@ final class RSocketLink implements Link {
     private boolean pumping;
 
     /**
-     * A link whose lanes are not open yet.
+     * Creates a link whose lanes are not open yet.
      *
-     * @param nanos the time in nanoseconds
+     * @param nanos a clock in nanoseconds
      */
     RSocketLink(PeerConnection connection, Hello remote, LinkLimits limits, SharedCodec codec, LongSupplier nanos) {
         this.connection = connection;
@@ -114,7 +114,9 @@ final class RSocketLink implements Link {
         connection.close(LinkLoss.LOCAL);
     }
 
-    /** Runs at once if on the event loop, else soon; or {@code otherwise} at once if the transport was disposed. */
+    /**
+     * Runs a task on the event loop, inline if possible. Runs {@code otherwise} inline if the transport was disposed.
+     */
     void onLoop(Runnable task, Runnable otherwise) {
         if (loop.inEventLoop()) {
             task.run();
@@ -152,7 +154,7 @@ final class RSocketLink implements Link {
         connection.rejected(reason, detail);
     }
 
-    /** Sends a batch as one wire frame, unless no peer would take it, which is counted. */
+    /** Sends a batch as one wire frame. A batch that exceeds the limits is dropped and counted. */
     void send(Lane lane, List<Frame> batch) {
         ByteBuf encoded;
         try {
@@ -176,35 +178,40 @@ final class RSocketLink implements Link {
         connection.sendPayload(encoded, lane == Lane.DATA || lane == Lane.CRITICAL);
     }
 
-    /** What waits for this peer may be why. Thrown on it would end the step of the node that is under way, and so the node. */
+    /**
+     * Closes the link, whose queued data may be the cause. Rethrowing would abort the current step and so stop the
+     * node.
+     */
     private void noBuffer(OutOfMemoryError error) {
         LOG.error("No buffer is to be had for what goes to {}: closing the link", remote.member(), error);
         close();
     }
 
-    /** A publisher of the node's own failed, which it must not. A link without one of its lanes is of no use. */
+    /**
+     * Closes the link after a local batch source failed, which is a bug. A link is useless without one of its lanes.
+     */
     void publisherFailed(Lane lane, Throwable error) {
         LOG.error("The publisher of lane {} to {} failed: closing the link", lane, remote.member(), error);
         close();
     }
 
-    /** RSocket ended a lane: with the connection, or because the peer did what it must not. */
+    /** Handles the end of a lane, which is a protocol violation by the peer unless the connection has closed. */
     void laneEnded(Lane lane) {
         if (connection.isOpen()) {
             broken(RejectReason.MALFORMED_FRAME, "the peer ended lane " + lane);
         }
     }
 
-    /** There is room for writing. */
+    /** Resumes granting credit and sending when the socket becomes writable. */
     private void writable() {
         receivers.values().forEach(LaneReceiver::grant);
         pump();
     }
 
-    /** Asks the lanes for batches for as long as they can be sent, each as often as it has its turn. */
+    /** Requests batches from the lanes, in the scheduler's order, for as long as they can be sent. */
     void pump() {
         if (pumping) {
-            return; // a publisher that answered at once: the loop below asks again
+            return; // reentrant call from a synchronous source; the outer loop continues
         }
         pumping = true;
         try {
@@ -220,7 +227,9 @@ final class RSocketLink implements Link {
         }
     }
 
-    /** The peer grants credit: at first what it takes ahead, then as much as it has taken. */
+    /**
+     * Handles credit from the peer. The first grant is the initial window, and later ones acknowledge consumed frames.
+     */
     void granted(Lane lane, long frames) {
         if (open.add(lane)) {
             scheduler.opened(lane, frames);

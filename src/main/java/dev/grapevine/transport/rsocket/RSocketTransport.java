@@ -18,22 +18,22 @@ import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 
 /**
- * Links as RSocket connections over TCP.
+ * A transport that implements links as RSocket connections over TCP.
  *
- * <p>A transport has one thread: the server, every connection of either direction and {@link #scheduler()} run
- * on its one event loop. Host names are looked up on up to two further daemon threads that end when idle. RSocket-Java
- * also sets and cancels a timer on Reactor's shared {@code parallel} threads while it reads the first frame of a
- * connection; nothing of a link ever runs there.
+ * <p>The server, all inbound and outbound connections and {@link #scheduler()} share one event loop thread. Host names
+ * are resolved on up to two additional daemon threads, which exit when idle. RSocket-Java also sets and cancels a timer
+ * on Reactor's shared {@code parallel} scheduler while it reads the first frame of a connection; no link traffic is
+ * processed there.
  *
- * <p>What a link costs and how it is bounded: {@link LinkLimits}. In the direction to a peer, wire frames are encoded
- * only when the peer has granted credit and less than {@value #WRITE_HIGH_WATER} bytes wait for the socket.
+ * <p>{@link LinkLimits} bounds the resources of a link. Outbound wire frames are encoded only when the peer has granted
+ * credit and fewer than {@value #WRITE_HIGH_WATER} bytes are queued for the socket.
  */
 public final class RSocketTransport implements Transport {
 
-    /** Bytes waiting for a socket from which on no more frames are encoded for it. */
+    /** The number of bytes queued for a socket at which encoding pauses. */
     static final int WRITE_HIGH_WATER = 256 << 10;
 
-    /** Bytes waiting for a socket below which frames are encoded for it again. */
+    /** The number of bytes queued for a socket below which encoding resumes. */
     static final int WRITE_LOW_WATER = 64 << 10;
 
     private final LinkLimits limits;
@@ -55,10 +55,10 @@ public final class RSocketTransport implements Transport {
     }
 
     /**
-     * A transport whose thread is a daemon. It starts with the first use and ends with {@link #dispose()}.
+     * Creates a transport with a daemon thread, which starts on first use and stops on {@link #dispose()}.
      *
-     * @param limits limits of the links; the peers of a cluster are meant to have the same
-     * @param name name of the node: its thread is called {@code grapevine-<name>}
+     * @param limits the link limits, which should be the same on all members
+     * @param name the node name; the thread is named {@code grapevine-<name>}
      * @return the transport
      */
     public static RSocketTransport create(LinkLimits limits, String name) {
@@ -66,11 +66,11 @@ public final class RSocketTransport implements Transport {
     }
 
     /**
-     * A transport. Its thread starts with the first use and ends with {@link #dispose()}.
+     * Creates a transport. Its thread starts on first use and stops on {@link #dispose()}.
      *
-     * @param limits limits of the links; the peers of a cluster are meant to have the same
-     * @param name name of the node: its thread is called {@code grapevine-<name>}
-     * @param daemon whether the JVM may end while the thread runs
+     * @param limits the link limits, which should be the same on all members
+     * @param name the node name; the thread is named {@code grapevine-<name>}
+     * @param daemon whether the thread is a daemon, so that it does not keep the JVM alive
      * @return the transport
      */
     public static RSocketTransport create(LinkLimits limits, String name, boolean daemon) {
@@ -78,12 +78,12 @@ public final class RSocketTransport implements Transport {
     }
 
     /**
-     * A transport whose links are secured. Its thread starts with the first use and ends with {@link #dispose()}.
+     * Creates a transport with optional TLS. Its thread starts on first use and stops on {@link #dispose()}.
      *
-     * @param limits limits of the links; the peers of a cluster are meant to have the same
-     * @param name name of the node: its thread is called {@code grapevine-<name>}
-     * @param daemon whether the JVM may end while the thread runs
-     * @param tls how, or null for links without TLS
+     * @param limits the link limits, which should be the same on all members
+     * @param name the node name; the thread is named {@code grapevine-<name>}
+     * @param daemon whether the thread is a daemon, so that it does not keep the JVM alive
+     * @param tls the TLS configuration, or null for plaintext
      * @return the transport
      */
     public static RSocketTransport create(LinkLimits limits, String name, boolean daemon, @Nullable Tls tls) {
@@ -91,18 +91,18 @@ public final class RSocketTransport implements Transport {
         return new RSocketTransport(limits, name, daemon, tls);
     }
 
-    /** Reads key and certificates, so that what is wrong with them fails the bind. */
+    /** Loads and validates the key and certificates, so that invalid ones fail the bind. */
     void secure() {
         security =
                 tls == null ? null : new LinkSecurity(tls, tls.material(), limits.handshakeTimeout(), this::wallTime);
     }
 
-    /** New connections are secured like this from now on. */
+    /** Replaces the TLS material for new connections. */
     void secure(LinkSecurity fresh) {
         security = fresh;
     }
 
-    /** How connections are secured now, or null. */
+    /** Returns the current TLS material, or null for plaintext. */
     @Nullable LinkSecurity security() {
         return security;
     }
@@ -116,7 +116,7 @@ public final class RSocketTransport implements Transport {
         return scheduler.now(TimeUnit.NANOSECONDS);
     }
 
-    /** The time of the wall clock, by which certificates begin and end. */
+    /** Returns the wall-clock time, against which certificate validity is checked. */
     Instant wallTime() {
         return Instant.ofEpochMilli(scheduler.now(TimeUnit.MILLISECONDS));
     }
@@ -149,7 +149,10 @@ public final class RSocketTransport implements Transport {
         return resolver.services(service).publishOn(scheduler);
     }
 
-    /** Closes an endpoint that is still open: an event loop of Netty 4.2 that stops while busy leaves sockets open. */
+    /**
+     * Closes any open endpoint and stops the threads. A Netty 4.2 event loop that is stopped while busy would leave its
+     * sockets open.
+     */
     @Override
     public Mono<Void> dispose() {
         return Flux.fromIterable(endpoints).flatMap(Endpoint::close).then(Mono.defer(() -> {
@@ -170,7 +173,7 @@ public final class RSocketTransport implements Transport {
         return resolver;
     }
 
-    /** For use on the event loop only. */
+    /** Returns the codec, which must be used only on the event loop. */
     SharedCodec codec() {
         return codec;
     }

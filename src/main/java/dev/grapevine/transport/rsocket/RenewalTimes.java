@@ -4,8 +4,8 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * When a link is renewed, so that its peer shows the certificate that it has by then: before the one that it has shown ends, and
- * more and more often while it shows no other.
+ * Schedules the renewal of a link, which makes the peer present its current certificate. A link is renewed before the
+ * presented certificate expires, and at shrinking intervals while the peer keeps presenting the same one.
  */
 final class RenewalTimes {
 
@@ -18,13 +18,13 @@ final class RenewalTimes {
     private RenewalTimes() {}
 
     /**
-     * When a link is renewed that is open.
+     * Returns when to renew an open link.
      *
-     * @param from when the peer's certificate begins
-     * @param to when it ends
-     * @param now the time
-     * @param chance from 0 to 1: spreads the renewals of links whose certificates were issued together
-     * @return after three quarters or more of the certificate's life; if that is over, after half of what is left of it
+     * @param from the start of the peer certificate's validity
+     * @param to the end of its validity
+     * @param now the current time
+     * @param chance a jitter from 0 to 1, which spreads the renewals of certificates that were issued together
+     * @return a time 75% to 85% through the validity period or, if that has passed, halfway through the remainder
      */
     static Instant next(Instant from, Instant to, Instant now, double chance) {
         long life = Duration.between(from, to).toMillis();
@@ -33,11 +33,11 @@ final class RenewalTimes {
     }
 
     /**
-     * When it is tried again to renew a link.
+     * Returns when to retry a failed renewal.
      *
-     * @param to when the peer's certificate ends
-     * @param now the time, at which it failed
-     * @return a minute later, or earlier if little is left
+     * @param to the end of the peer certificate's validity
+     * @param now the time of the failure
+     * @return a minute later, or sooner if the certificate is about to expire
      */
     static Instant afterFailure(Instant to, Instant now) {
         Duration wait = halfOfTheRest(to, now);

@@ -13,10 +13,10 @@ import javax.naming.directory.Attribute;
 import javax.naming.directory.DirContext;
 import javax.naming.directory.InitialDirContext;
 
-/** SRV records of DNS (RFC 2782), asked for through the JDK's own client, which follows the system's resolver settings. */
+/** Looks up DNS SRV records (RFC 2782) with the JDK's DNS client, which follows the system's resolver settings. */
 final class ServiceRecords {
 
-    /** Most records that are taken from an answer. */
+    /** The maximum number of records read from a response. */
     static final int MAX_RECORDS = 256;
 
     private static final String SRV = "SRV";
@@ -24,16 +24,16 @@ final class ServiceRecords {
     private ServiceRecords() {}
 
     /**
-     * Looks a service up; blocks for up to a few seconds.
+     * Looks up a service. This method blocks for up to a few seconds.
      *
-     * @param service its full name
-     * @param dns which servers to ask: {@code dns:} for the system's
-     * @return host and port of each record, at least one, in the order of hosts and ports: priorities and weights are for
-     *     load, and any seed is as good as another
-     * @throws IOException if there is no such service, or no server answers
+     * @param service the fully qualified service name
+     * @param dns the servers to query; {@code dns:} for the system's
+     * @return the host and port of at least one record, sorted by host and port. Priorities and weights are ignored,
+     *     because any seed is as good as another
+     * @throws IOException if the service does not exist or no server responds
      */
-    // Only the provider for DNS is asked, and only for text: nothing is deserialised. Its signature wants the old
-    // table.
+    // Only the DNS provider is queried, and only for text, so nothing is deserialized. The JNDI API requires a
+    // Hashtable.
     @SuppressWarnings({"BanJNDI", "JdkObsolete"})
     static List<Address> lookUp(String service, String dns) throws IOException {
         Hashtable<String, String> settings = new Hashtable<>();
@@ -73,8 +73,8 @@ final class ServiceRecords {
     }
 
     /**
-     * {@code priority weight port target}. The target is a full name and ends with the dot of the root. The dot stays:
-     * without it a search domain could lead elsewhere.
+     * Parses {@code priority weight port target}. The target's trailing dot is kept, because a search domain could
+     * otherwise resolve it to a different host.
      */
     private static Address record(String service, String text) throws UnknownHostException {
         String[] fields = text.trim().split("\\s+");

@@ -10,19 +10,19 @@ import io.netty.buffer.Unpooled;
 import java.util.List;
 
 /**
- * The codec of all links of a transport. A batch that goes to several of them one after the other, which is what publishing
- * does, is encoded once, with the header that RSocket would put in front of it for each: each link is given the same bytes, which nobody
- * changes. On the event loop.
+ * The codec shared by all links of a transport. It caches the last encoded batch, including its RSocket header, so that
+ * a batch that is fanned out to several links is encoded once and they all share the same read-only bytes. Confined to
+ * the event loop.
  */
 final class SharedCodec {
 
-    /** What is longer is not kept for the next link. */
+    /** The size of the largest batch that is cached. */
     private static final int KEPT_BYTES = 256 << 10;
 
-    /** Even the shortest batch has a buffer of so many bytes, for those after it to use again. */
+    /** The minimum buffer size, so that later batches can reuse the buffer. */
     private static final int SMALLEST_BYTES = 1 << 10;
 
-    /** What comes before the wire frame. */
+    /** The size of the RSocket framing that precedes the wire frame. */
     static final int PREFIX_BYTES = RSocketFrame.LENGTH_BYTES + RSocketFrame.HEADER_BYTES;
 
     private static final Frame[] NONE = {};
@@ -33,13 +33,13 @@ final class SharedCodec {
     private ByteBuf bytes = Unpooled.EMPTY_BUFFER;
 
     /**
-     * The bytes of a batch: a wire frame as an RSocket PAYLOAD frame behind its length.
+     * Encodes a batch as a wire frame inside a length-prefixed RSocket PAYLOAD frame.
      *
-     * @param lane on whose stream it goes
+     * @param lane the lane, which determines the stream id
      * @param batch the frames
-     * @param allocator where the buffer comes from, if they are encoded into another one; the same for all links
-     * @return a buffer that is the caller's to release and not to write to
-     * @throws IllegalArgumentException as {@link FrameCodec#encode}
+     * @param allocator the allocator for a new buffer, if one is needed; the same for all links
+     * @return a buffer that the caller must release and must not modify
+     * @throws IllegalArgumentException as for {@link FrameCodec#encode}
      */
     ByteBuf encode(Lane lane, List<Frame> batch, ByteBufAllocator allocator) {
         if (stream == Streams.of(lane) && isKept(batch)) {
@@ -58,8 +58,8 @@ final class SharedCodec {
     }
 
     /**
-     * The buffer of the batch before, if every link is done with it and it is of the size: a short batch may wait for a socket, which
-     * counts its bytes and not what it would keep of a much larger buffer.
+     * Reuses the previous buffer if all links have released it and it is not much too large. A socket's queue accounts
+     * only for the bytes of a batch, not for the larger buffer that it would pin.
      */
     private ByteBuf buffer(int size, ByteBufAllocator allocator) {
         int largest = Math.max(2 * size, SMALLEST_BYTES);
@@ -71,7 +71,7 @@ final class SharedCodec {
         return allocator.buffer(capacity, capacity);
     }
 
-    /** Whether these very frames, which never change, were encoded last. */
+    /** Returns whether the cached batch consists of the same frame instances. Frames are immutable. */
     @SuppressWarnings("ReferenceEquality")
     private boolean isKept(List<Frame> batch) {
         if (frames.length == 0 || batch.size() != frames.length) {
@@ -90,7 +90,7 @@ final class SharedCodec {
         return codec.decode(buffer);
     }
 
-    /** Lets go of the bytes that were encoded last. */
+    /** Releases the cached batch. */
     void forget() {
         frames = NONE;
         bytes.release();

@@ -4,12 +4,12 @@ import dev.grapevine.protocol.frame.Lane;
 import java.util.List;
 
 /**
- * Which RSocket streams a link consists of. The dialler opens all of them, in this order, and nobody opens any other:
- * one request-response that answers with the acceptor's hello, then one request-channel for each lane.
+ * The RSocket stream ids of a link. The dialler opens all streams, in this order: one request-response for the
+ * acceptor's hello, then one request-channel per lane. No other streams are opened.
  */
 final class Streams {
 
-    /** What SETUP declares: the type of the hello in it and of all that follows. */
+    /** The data MIME type declared in SETUP, for the hello and all later payloads. */
     static final String MIME_TYPE = "application/vnd.grapevine";
 
     static final List<Lane> LANES = List.of(Lane.values());
@@ -31,7 +31,7 @@ final class Streams {
         };
     }
 
-    /** Which lane a stream is, counted in their order, or -1 if the stream is no lane. */
+    /** Returns the index of a stream's lane, or -1 if the stream is not a lane. */
     static int laneOf(int stream) {
         int twice = stream - FIRST_LANE;
         return twice >= 0 && twice % 2 == 0 && twice / 2 < LANES.size() ? twice / 2 : -1;

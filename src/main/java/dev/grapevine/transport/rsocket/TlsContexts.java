@@ -18,7 +18,7 @@ import java.util.Optional;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 
-/** Netty's contexts for both sides of a connection. */
+/** Netty's client and server TLS contexts. */
 record TlsContexts(SslContext client, SslContext server, SslProvider provider) {
     private static final int HANDSHAKE_BYTES = 256 << 10;
     private static final int HANDSHAKE_STEPS = 100;

@@ -6,10 +6,10 @@ import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.ssl.SslHandler;
 import java.util.List;
 
-/** Tells by the first bytes of a connection that was accepted whether it begins with TLS. Nothing else is read of them. */
+/** Detects from the first bytes of an inbound connection whether it uses TLS. It does not interpret them otherwise. */
 final class TlsDetector extends ByteToMessageDecoder {
 
-    /** The header of a TLS record; every RSocket peer begins with more. */
+    /** The size of a TLS record header. The first frame of an RSocket peer is always longer. */
     private static final int HEADER_BYTES = 5;
 
     private final LinkSecurity security;

@@ -16,14 +16,14 @@ import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
 
 /**
- * What went wrong with a handshake of TLS. The JDK and netty-tcnative say some of it by text only.
+ * A classified TLS handshake failure. The JDK and netty-tcnative expose some causes only in their message text.
  *
- * @param cause the kind
- * @param detail for people, to be followed by who the peer is
+ * @param cause the kind of failure
+ * @param detail a human-readable description, to which callers append the peer's address
  */
 record TlsFailure(Distrust cause, String detail) {
 
-    /** The peer has sent an alert, as the JDK says it, or else BoringSSL and OpenSSL. */
+    /** Matches an alert from the peer, as reported by the JDK, BoringSSL or OpenSSL. */
     private static final Pattern ALERT = Pattern.compile(
             "(?:received fatal alert: |(?:sslv3|tlsv13?|ssl/tls)[_ ]alert[_ ])([a-z_ ]+)", Pattern.CASE_INSENSITIVE);
 
@@ -34,7 +34,7 @@ record TlsFailure(Distrust cause, String detail) {
     private static final Pattern CLOSED =
             Pattern.compile("close_notify|user_cancel|SslHandler removed", Pattern.CASE_INSENSITIVE);
 
-    /** Whether a side has rejected the other. A connection that closes or times out says nothing about trust. */
+    /** Returns whether one side rejected the other. A closed or timed-out connection implies nothing about trust. */
     static boolean isRejection(Throwable failure) {
         boolean isOfSocket = failure.getCause() instanceof IOException && !(failure.getCause() instanceof SSLException);
         return failure instanceof SSLException

@@ -21,10 +21,10 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
-/** TLS on one connection, and who the peer is by its certificate. On the event loop. */
+/** The TLS state of one connection, including the peer's authenticated identity. Confined to the event loop. */
 final class TlsSession {
 
-    /** Name of the handler that secures the connection. */
+    /** The name of the TLS handler in the channel pipeline. */
     private static final String HANDLER = "grapevine.tls";
 
     private final Channel channel;
@@ -40,31 +40,31 @@ final class TlsSession {
         this.connection = connection;
     }
 
-    /** What is to be done when the peer is not trusted. */
+    /** Sets the action to run when the peer is rejected as untrusted. */
     void onRefusal(Consumer<TlsFailure> action) {
         refused = action;
     }
 
-    /** Whoever was dialled is to show a certificate; {@link #over} tells how that goes. Before the channel is active. */
+    /** Starts TLS as the client; {@link #over} signals the end of the handshake. Call before the channel is active. */
     void dial(LinkSecurity by) {
         SslHandler handler = by.handler(true, channel.alloc());
         channel.pipeline().addFirst(HANDLER, handler);
         judge(handler, by);
     }
 
-    /** Whoever has dialled may begin with TLS, or has to. Before the channel is active. */
+    /** Accepts TLS, or plaintext if the mode allows it. Call before the channel is active. */
     void accept(LinkSecurity by) {
         channel.pipeline().addFirst(HANDLER, new TlsDetector(by, this));
     }
 
-    /** Whoever has dialled begins with TLS. */
+    /** Starts TLS as the server, after the dialler's first bytes were recognized as TLS. */
     void begin(TlsDetector detector, LinkSecurity by) {
         SslHandler handler = by.handler(false, channel.alloc());
         channel.pipeline().replace(detector, HANDLER, handler);
         judge(handler, by);
     }
 
-    /** The names of the peer are judged when its certificate is known to be trusted, before anything else of it is read. */
+    /** Verifies the peer's names after its certificate is found trusted and before any of its data is read. */
     private void judge(SslHandler handler, LinkSecurity by) {
         handler.handshakeFuture().addListener(handshake -> {
             if (handshake.isSuccess()) {
@@ -109,13 +109,13 @@ final class TlsSession {
         }
     }
 
-    /** The dialled peer has no TLS. */
+    /** Reports that the dialled peer does not use TLS. */
     void isAbsent(String detail) {
         refused.accept(new TlsFailure(Distrust.PLAIN, detail));
         connection.rejected(RejectReason.NOT_TRUSTED, detail);
     }
 
-    /** The peer has begun with TLS, which this member does not have. */
+    /** Reports that the peer started TLS although this member has none configured. */
     void isUnexpected() {
         refused.accept(new TlsFailure(Distrust.OTHER, "it begins with TLS, which is not configured here"));
     }
@@ -129,12 +129,12 @@ final class TlsSession {
         }
     }
 
-    /** The peer has begun without TLS, which is required. */
+    /** Refuses a peer that connected in plaintext although TLS is required. */
     void isMissing() {
         refuse(new TlsFailure(Distrust.PLAIN, "it begins without TLS, which is required here"));
     }
 
-    /** Whoever has signed the peer's certificate is not trusted any more. */
+    /** Closes the connection because the CA of the peer's certificate was removed from the trusted CAs. */
     void isTrustedNoMore() {
         refused.accept(new TlsFailure(
                 Distrust.UNKNOWN_AUTHORITY, "the authority of its certificate was removed from the trusted ones"));
@@ -143,9 +143,9 @@ final class TlsSession {
     }
 
     /**
-     * The peer may find fault with this side's certificate when the handshake is over for this side.
+     * Handles a channel error. The peer can reject this side's certificate after the handshake has completed locally.
      *
-     * @return whether it was TLS that failed
+     * @return whether it was a TLS error
      */
     boolean failed(Throwable cause) {
         boolean isOfTls = cause instanceof SSLException || cause.getCause() instanceof SSLException;
@@ -155,12 +155,12 @@ final class TlsSession {
         return isOfTls;
     }
 
-    /** Completes when the handshake of TLS is over, well or not. */
+    /** Completes when the TLS handshake has succeeded or failed. */
     Mono<Void> over() {
         return over.asMono();
     }
 
-    /** Whether the user's rule lets the peer in; of one without TLS it is not asked. */
+    /** Returns whether the admission rule admits the peer. The rule does not apply to plaintext peers. */
     boolean isLetIn(Member peer) {
         String outcome = "";
         try {
@@ -180,22 +180,22 @@ final class TlsSession {
         return false;
     }
 
-    /** Whether the peer has shown a certificate that is trusted, with an expected name. */
+    /** Returns whether the peer presented a trusted certificate with an expected name. */
     boolean isSecured() {
         return names != null;
     }
 
-    /** The names in the peer's certificate, or null if it has shown none. */
+    /** Returns the names in the peer's certificate, or null if it presented none. */
     @Nullable Set<String> names() {
         return names;
     }
 
-    /** The peer's certificate, and those that it has shown with it; empty if it has shown none. */
+    /** Returns the peer's certificate chain, which is empty if it presented none. */
     List<X509Certificate> chain() {
         return chain;
     }
 
-    /** With which key and authorities of this side it was secured. */
+    /** Returns the local TLS material with which this connection was established. */
     LinkSecurity security() {
         return Objects.requireNonNull(security);
     }

@@ -16,18 +16,21 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * Keeps the TLS of an endpoint up to date while it is bound: takes changed keys and certificates for new links, renews the links
- * that this side has dialled, those without TLS too, and closes those whose authority is trusted no more. On the event loop, but
- * for what may block.
+ * Rotates the TLS material of a bound endpoint. It reloads changed keys and certificates for new links, renews outbound
+ * links (including plaintext ones), and closes links whose CA was removed from the trusted CAs. Confined to the event
+ * loop, except for blocking work.
  */
 final class TlsUpkeep {
 
     private static final Logger LOG = LoggerFactory.getLogger(TlsUpkeep.class);
 
-    /** How often keys and certificates are read, and links looked at. */
+    /** The interval at which the material is reloaded and the links are checked. */
     private static final Duration PERIOD = Duration.ofSeconds(2);
 
-    /** How long links outlive the trust in their authority: by then those are renewed whose peers have another one. */
+    /**
+     * How long links survive the removal of their CA, so that peers with a certificate from another CA can renew them
+     * first.
+     */
     private static final Duration TRUST_GRACE = Duration.ofSeconds(10);
 
     private final RSocketTransport transport;
@@ -41,10 +44,10 @@ final class TlsUpkeep {
     private Instant judgement = Instant.MAX;
 
     /**
-     * Nothing to keep up yet.
+     * Creates a rotator with no links.
      *
-     * @param node the prefix of log lines
-     * @param renewal opens another link to the peer of one that this side has dialled, and hands it over in its place
+     * @param node supplies the prefix of log lines
+     * @param renewal opens and emits a replacement for an outbound link
      */
     TlsUpkeep(RSocketTransport transport, Supplier<String> node, Function<RSocketLink, Mono<?>> renewal) {
         this.transport = transport;
@@ -52,7 +55,7 @@ final class TlsUpkeep {
         this.renewal = renewal;
     }
 
-    /** A link with TLS. */
+    /** A TLS link and its renewal time. */
     private static final class Secured {
         private final RSocketLink link;
         private final TlsSession tls;
@@ -83,8 +86,8 @@ final class TlsUpkeep {
     }
 
     /**
-     * A link that this side has dialled without TLS, because that failed: the peer may have none, but it may also have been too
-     * slow, or have had a wrong certificate. So TLS is tried again whenever the link is twice as old.
+     * An outbound link that fell back to plaintext. The peer may have no TLS, but it may also have been slow or had a
+     * wrong certificate, so TLS is retried each time the link's age doubles.
      */
     private static final class Plain {
         private final RSocketLink link;
@@ -101,7 +104,7 @@ final class TlsUpkeep {
         }
     }
 
-    /** A link is open. */
+    /** Starts tracking a new link. */
     void add(RSocketLink link) {
         if (link.connection().tls().isSecured()) {
             Secured secured = new Secured(link, transport.wallTime());
@@ -114,7 +117,7 @@ final class TlsUpkeep {
         }
     }
 
-    /** Never completes. */
+    /** Runs the periodic tasks; never completes. */
     Mono<Void> life() {
         return Mono.when(every(this::readAgain), every(this::renewLinks));
     }
@@ -173,8 +176,8 @@ final class TlsUpkeep {
         if (!fresh.material().trusted().equals(security().material().trusted())) {
             judgement = transport.wallTime().plus(TRUST_GRACE);
         }
-        // Not refused: the previous certificate may have been the wrong one. Only a link shows that peers accepted its
-        // names.
+        // Only warn, because the previous certificate may have been the wrong one. Only an open link proves that peers
+        // accepted its names.
         TlsFailure renamed = security().verifier().name(fresh.material().chain().get(0));
         if (renamed != null && fresh.fault().isEmpty() && !links.isEmpty()) {
             LOG.warn("{}: TLS: peers with the previous names refuse this member: {}", node.get(), renamed.detail());
@@ -182,7 +185,9 @@ final class TlsUpkeep {
         transport.secure(fresh);
     }
 
-    /** Files that are exchanged one after the other do not fit each other for a moment, so only the second time counts. */
+    /**
+     * Warns only if the same error occurs twice in a row: files that are replaced one by one are briefly inconsistent.
+     */
     private void unusable(Throwable error) {
         String message = String.valueOf(error.getMessage());
         if (message.equals(problem) && !message.equals(told)) {
@@ -208,7 +213,7 @@ final class TlsUpkeep {
                 .then();
     }
 
-    /** One after the other, so that most links are as they were at any time. */
+    /** Renews the links one at a time, so that most of them are undisturbed at any moment. */
     private Mono<Void> renewLinks() {
         return Flux.fromIterable(List.copyOf(links))
                 .concatMap(this::renew)
@@ -221,7 +226,7 @@ final class TlsUpkeep {
         if (!old.isDue(security(), transport.wallTime())) {
             return Mono.empty();
         }
-        // If it is still open by then, there is no new one, or that has broken off.
+        // If the old link is still open at the retry time, the replacement failed or has closed.
         return renew(old.link, () -> old.notBefore = RenewalTimes.afterFailure(old.end(), transport.wallTime()));
     }
 

@@ -14,7 +14,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 
-/** What users see of the TLS of an endpoint. On the event loop. */
+/** Computes the {@link TlsStatus} of an endpoint. Confined to the event loop. */
 final class TlsView {
 
     private static final Duration PERIOD = Duration.ofSeconds(1);
@@ -27,18 +27,18 @@ final class TlsView {
         this.transport = transport;
     }
 
-    /** A link is open. */
+    /** Starts tracking a new link. */
     void add(RSocketLink link) {
         links.add(link);
         link.connection().end().then(() -> links.remove(link));
     }
 
-    /** A peer was not trusted. */
+    /** Counts a peer that was rejected as untrusted. */
     void refused(Distrust cause) {
         refused.merge(cause, 1L, Long::sum);
     }
 
-    /** How it is, and whenever that has changed within a second; empty without TLS. */
+    /** Emits the current status, and then each change within a second. Empty without TLS. */
     Flux<TlsStatus> status() {
         return Flux.defer(() -> {
             LinkSecurity security = transport.security();

@@ -5,22 +5,23 @@ import io.netty.channel.IoHandlerContext;
 import io.netty.channel.IoHandlerFactory;
 
 /**
- * Waits for sockets until the next timer as another handler does, but up to a millisecond past it rather than until just before.
+ * An I/O handler decorator that rounds the select timeout up to the next millisecond, to avoid busy polling.
  *
- * <p>A selector waits for whole milliseconds. Netty 4.2's handler for it rounds what is left until a timer to the nearest, and in the last half
- * a millisecond it asks the sockets again and again without waiting, on a processor that other members, the
- * publisher or a subscriber may need. No timer of a node has to be as exact as that.
+ * <p>A selector waits for whole milliseconds. Netty 4.2 rounds the time until the next timer to the nearest
+ * millisecond, and polls without blocking for the last half millisecond. That wastes a processor that other members,
+ * publishers or subscribers may need. With this handler a timer fires up to a millisecond late, which is precise enough
+ * for all timers of a node.
  */
 final class UnhurriedHandler extends ForwardingIoHandler {
 
-    /** What makes rounding to the nearest millisecond round up. */
+    /** The offset that turns rounding to the nearest millisecond into rounding up. */
     private static final long ROUND_UP_NANOS = 499_999;
 
     private UnhurriedHandler(IoHandler handler) {
         super(handler);
     }
 
-    /** Makes what another factory makes unhurried. */
+    /** Returns a factory that decorates the handlers of the given factory. */
     static IoHandlerFactory factory(IoHandlerFactory handlers) {
         return executor -> new UnhurriedHandler(handlers.newHandler(executor));
     }
@@ -30,7 +31,7 @@ final class UnhurriedHandler extends ForwardingIoHandler {
         return super.run(new Unhurried(context));
     }
 
-    /** The loop as the handler sees it: timers that are not due yet are as much later as makes it round up. */
+    /** A view of the event loop that adds the offset to the delay of timers that are not due yet. */
     private record Unhurried(IoHandlerContext context) implements IoHandlerContext {
 
         @Override

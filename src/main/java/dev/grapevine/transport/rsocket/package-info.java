@@ -1,6 +1,4 @@
-/**
- * Links over RSocket on TCP.
- */
+/** Internal except for {@link dev.grapevine.transport.rsocket.RSocketTransport}: links over RSocket and TCP. */
 @NullMarked
 package dev.grapevine.transport.rsocket;
 
