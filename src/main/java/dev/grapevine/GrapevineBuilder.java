@@ -10,7 +10,6 @@ import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.SystemEnvironment;
-import dev.grapevine.runtime.node.Node;
 import dev.grapevine.runtime.node.NodeConfig;
 import dev.grapevine.tls.Tls;
 import dev.grapevine.transport.LinkLimits;
@@ -359,7 +358,7 @@ public final class GrapevineBuilder {
         MemberId id = memberId != null
                 ? memberId
                 : new MemberId(used.random().nextLong(), used.random().nextLong());
-        return new LiveGrapevine(new Node(new NodeConfig(
+        return new DefaultGrapevine(new NodeConfig(
                 cluster,
                 name,
                 bind,
@@ -378,6 +377,6 @@ public final class GrapevineBuilder {
                 security != null,
                 used,
                 ownEnvironment == null,
-                observer)));
+                observer));
     }
 }

@@ -39,10 +39,10 @@ public final class DataTypeFactory {
     private final LocalMember self;
     private final AtomicLong counterParts = new AtomicLong();
 
-    DataTypeFactory(NodeComponents parts, NodeStatus status, LocalMember self) {
+    public DataTypeFactory(NodeComponents parts) {
         this.parts = parts;
-        this.status = status;
-        this.self = self;
+        this.status = parts.status();
+        this.self = parts.self();
     }
 
     /**

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.scheduler.Scheduler;
 
 /** The topics and maps that this node uses, one a name. Used from any thread. */
-final class HandleRegistry {
+public final class HandleRegistry {
 
     private final NodeViews views;
     private final Ingress submissions;
@@ -67,7 +67,7 @@ final class HandleRegistry {
     }
 
     @SuppressWarnings("unchecked") // the codecs' names are the same, which says that they are interchangeable
-    <T> Topic<T> topic(String name, Codec<T> codec, boolean isCausal) {
+    public <T> Topic<T> topic(String name, Codec<T> codec, boolean isCausal) {
         checkTopic(name);
         TopicChannel<?> channel = views.topics()
                 .of(

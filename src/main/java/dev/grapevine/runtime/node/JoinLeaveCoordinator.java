@@ -11,19 +11,19 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** A bound node's part in its cluster: it joins, says what it is called, and leaves. */
-final class JoinLeaveCoordinator {
+public final class JoinLeaveCoordinator {
 
     private final NodeComponents parts;
     private final NodeStatus status;
     private final LocalMember self;
 
-    JoinLeaveCoordinator(NodeComponents parts, NodeStatus status, LocalMember self) {
+    public JoinLeaveCoordinator(NodeComponents parts) {
         this.parts = parts;
-        this.status = status;
-        this.self = self;
+        this.status = parts.status();
+        this.self = parts.self();
     }
 
-    Mono<Void> join() {
+    public Mono<Void> join() {
         return status.onNodeThread(bound -> joinNow());
     }
 
@@ -51,7 +51,7 @@ final class JoinLeaveCoordinator {
         }
     }
 
-    Mono<Void> leave() {
+    public Mono<Void> leave() {
         return Mono.defer(() -> status.bound() == null ? Mono.<Void>empty() : status.onNodeThread(bound -> leaveNow()))
                 .onErrorComplete(error -> status.state() == NodeState.STOPPED);
     }
@@ -88,7 +88,7 @@ final class JoinLeaveCoordinator {
         }
     }
 
-    Mono<Void> updateMetadata(Map<String, String> labels) {
+    public Mono<Void> updateMetadata(Map<String, String> labels) {
         Member.checkMetadata(labels);
         TreeMap<String, String> copy = new TreeMap<>(labels);
         return Mono.defer(() -> status.beforeBound(() -> self.firstLabels(copy))

@@ -8,7 +8,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** What a node says of itself: known from binding on, since the address belongs to it. Read from any thread. */
-final class LocalMember {
+public final class LocalMember {
 
     private final NodeConfig config;
     private Map<String, String> firstLabels;
@@ -42,7 +42,7 @@ final class LocalMember {
         return relabelled;
     }
 
-    Member member() {
+    public Member member() {
         Member described = self;
         if (described == null) {
             throw new IllegalStateException("The node is not bound: its address is not known yet");

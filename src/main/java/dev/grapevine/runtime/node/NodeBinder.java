@@ -10,33 +10,27 @@ import dev.grapevine.tls.TlsStatus;
 import dev.grapevine.transport.Endpoint;
 import dev.grapevine.transport.Transport;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.function.Function;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Holds the port and starts the node's pipeline. */
-final class NodeBinder {
+public final class NodeBinder {
 
     private final NodeComponents parts;
     private final NodeConfig config;
     private final NodeStatus status;
     private final LocalMember self;
-    private final Function<Throwable, Mono<Void>> failed;
+    private final NodeShutdown shutdown;
 
-    /**
-     * The way to bind a node.
-     *
-     * @param failed what is to be done if the pipeline fails
-     */
-    NodeBinder(NodeComponents parts, NodeStatus status, LocalMember self, Function<Throwable, Mono<Void>> failed) {
+    public NodeBinder(NodeComponents parts, NodeShutdown shutdown) {
         this.parts = parts;
         this.config = parts.config();
-        this.status = status;
-        this.self = self;
-        this.failed = failed;
+        this.status = parts.status();
+        this.self = parts.self();
+        this.shutdown = shutdown;
     }
 
-    Mono<Void> bind() {
+    public Mono<Void> bind() {
         return Mono.defer(() -> status.binding(this::bindNow))
                 .publishOn(config.environment().lifecycle())
                 .onErrorMap(RejectedExecutionException.class, rejected -> StoppedErrors.create())
@@ -88,8 +82,8 @@ final class NodeBinder {
                 .life()
                 .takeUntilOther(status.stopping())
                 // A peer that has been full for too long stops holding up publishers without any event of its own.
-                .subscribe(
-                        step -> admission.resume(), error -> failed.apply(error).subscribe());
+                .subscribe(step -> admission.resume(), error -> shutdown.failed(error)
+                        .subscribe());
         endpoint.tls().subscribe(this::tlsChanged);
         parts.submissions().open(admission);
         parts.views().stores().tracker().run().subscribe();

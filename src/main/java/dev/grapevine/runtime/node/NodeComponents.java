@@ -25,8 +25,10 @@ import java.util.List;
  * @param submissions what its users publish and write
  * @param catalogue the topics and maps that it has opened
  */
-record NodeComponents(
+public record NodeComponents(
         NodeConfig config,
+        NodeStatus status,
+        LocalMember self,
         GrapevineObserver observer,
         NodeHandshake handshake,
         NodeLog log,
@@ -41,7 +43,7 @@ record NodeComponents(
     private static final int MAX_CALLS = 65_536;
     private static final long MAX_CALL_BYTES = 64 << 20;
 
-    static NodeComponents of(NodeConfig config) {
+    public static NodeComponents of(NodeConfig config) {
         GrapevineObserver observer = new SafeObserver(config.observer());
         NodeViews views = new NodeViews(
                 new QuorumView(config.expectedMembers(), config.environment().wallMillis()));
@@ -61,6 +63,8 @@ record NodeComponents(
         Ingress submissions = new Ingress(MAX_CALLS, MAX_CALL_BYTES, commands, config.settings(), config.environment());
         return new NodeComponents(
                 config,
+                new NodeStatus(config.environment().lifecycle()),
+                new LocalMember(config),
                 observer,
                 new NodeHandshake(config.cluster(), observer, log.refusals()),
                 log,

@@ -15,7 +15,7 @@ import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 
 /** Gives back everything that a node has, whether it was stopped or has failed. */
-final class NodeShutdown {
+public final class NodeShutdown {
 
     private static final Logger log = LoggerFactory.getLogger(NodeShutdown.class);
     private static final Duration USERS_GRACE = Duration.ofSeconds(2);
@@ -32,9 +32,9 @@ final class NodeShutdown {
     private final Mono<Void> closed = Mono.defer(this::closeNow).cache();
     private final Sinks.Empty<Void> linksClosed = Sinks.empty();
 
-    NodeShutdown(NodeComponents parts, NodeStatus status, JoinLeaveCoordinator participation) {
+    public NodeShutdown(NodeComponents parts, JoinLeaveCoordinator participation) {
         this.parts = parts;
-        this.status = status;
+        this.status = parts.status();
         this.participation = participation;
     }
 
@@ -42,7 +42,7 @@ final class NodeShutdown {
      * Leaves if need be and gives everything back, once however often it is asked for. Who asks on a thread that the node has for its
      * users may wait there, so he is told before these threads are gone.
      */
-    Mono<Void> stop() {
+    public Mono<Void> stop() {
         return Mono.defer(() -> isOnUsersThread() ? stoppedButForThreads() : stopped);
     }
 

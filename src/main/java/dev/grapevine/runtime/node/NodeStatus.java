@@ -14,7 +14,7 @@ import reactor.core.scheduler.Scheduler;
  * Where a node stands. Its lock is held where binding and stopping meet; everything later is decided on the node's
  * thread. Read from any thread.
  */
-final class NodeStatus {
+public final class NodeStatus {
 
     private final Scheduler lifecycle;
     private final Sinks.Empty<Void> joined = Sinks.empty();
@@ -29,7 +29,7 @@ final class NodeStatus {
         this.lifecycle = lifecycle;
     }
 
-    NodeState state() {
+    public NodeState state() {
         return state;
     }
 

@@ -25,7 +25,7 @@ import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Scheduler;
 
 /** What the outside sees of a node: members, topics, stores, and whether it has found others. */
-final class NodeViews {
+public final class NodeViews {
 
     private final MembershipView members = new MembershipView();
     private final TopicViews topics = new TopicViews();
@@ -53,11 +53,11 @@ final class NodeViews {
         filling.put("", Filling.SEEKING);
     }
 
-    MembershipView members() {
+    public MembershipView members() {
         return members;
     }
 
-    QuorumView quorum() {
+    public QuorumView quorum() {
         return quorum;
     }
 
@@ -105,7 +105,7 @@ final class NodeViews {
         health.put("", changed);
     }
 
-    Flux<NodeHealth> health(Scheduler delivery) {
+    public Flux<NodeHealth> health(Scheduler delivery) {
         return health.changes(delivery).map(ConflatedState.Change::state);
     }
 
@@ -113,20 +113,20 @@ final class NodeViews {
         tuning.put("", changed);
     }
 
-    Flux<Tuning> tuning(Scheduler delivery) {
+    public Flux<Tuning> tuning(Scheduler delivery) {
         return tuning.changes(delivery).map(ConflatedState.Change::state);
     }
 
-    Flux<JoinState> joinStates(Scheduler delivery) {
+    public Flux<JoinState> joinStates(Scheduler delivery) {
         return joinState.changes(delivery).map(ConflatedState.Change::state);
     }
 
-    NodeHealth currentHealth() {
+    public NodeHealth currentHealth() {
         NodeHealth now = health.get("");
         return now == null ? NodeHealth.GOOD : now;
     }
 
-    Optional<JoinState> currentJoinState() {
+    public Optional<JoinState> currentJoinState() {
         return Optional.ofNullable(joinState.get(""));
     }
 
@@ -135,11 +135,11 @@ final class NodeViews {
     }
 
     /** How far the node has been filled with what others hold: the latest, then each change. */
-    Flux<Filling> filling(Scheduler delivery) {
+    public Flux<Filling> filling(Scheduler delivery) {
         return filling.changes(delivery).map(ConflatedState.Change::state);
     }
 
-    Filling currentFilling() {
+    public Filling currentFilling() {
         Filling now = filling.get("");
         return now == null ? Filling.SEEKING : now;
     }
@@ -148,7 +148,7 @@ final class NodeViews {
         tls = changed;
     }
 
-    Optional<TlsStatus> currentTls() {
+    public Optional<TlsStatus> currentTls() {
         return Optional.ofNullable(tls);
     }
 
@@ -166,7 +166,7 @@ final class NodeViews {
         confirming = calls;
     }
 
-    ComparisonView comparisons() {
+    public ComparisonView comparisons() {
         return comparisons;
     }
 

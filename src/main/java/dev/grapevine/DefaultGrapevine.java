@@ -5,6 +5,7 @@ import dev.grapevine.codec.Codecs;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.NodeHealth;
+import dev.grapevine.membership.Origin;
 import dev.grapevine.membership.Quorum;
 import dev.grapevine.observe.NodeState;
 import dev.grapevine.protocol.step.Filling;
@@ -19,7 +20,17 @@ import dev.grapevine.replicated.ReplicatedFlag;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.replicated.ReplicatedRegister;
 import dev.grapevine.replicated.ReplicatedSet;
-import dev.grapevine.runtime.node.Node;
+import dev.grapevine.runtime.node.DataTypeFactory;
+import dev.grapevine.runtime.node.HandleRegistry;
+import dev.grapevine.runtime.node.JoinLeaveCoordinator;
+import dev.grapevine.runtime.node.LocalMember;
+import dev.grapevine.runtime.node.NodeBinder;
+import dev.grapevine.runtime.node.NodeComponents;
+import dev.grapevine.runtime.node.NodeConfig;
+import dev.grapevine.runtime.node.NodeShutdown;
+import dev.grapevine.runtime.node.NodeStatus;
+import dev.grapevine.runtime.node.NodeViews;
+import dev.grapevine.runtime.support.StoppedErrors;
 import dev.grapevine.tls.TlsStatus;
 import dev.grapevine.topic.Order;
 import dev.grapevine.topic.Topic;
@@ -27,21 +38,43 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Scheduler;
 
-/** The door in front of a node. */
-final class LiveGrapevine implements Grapevine {
+/** The {@link Grapevine} implementation: assembles a node and delegates each call to the component that owns it. */
+final class DefaultGrapevine implements Grapevine {
 
-    private final Node node;
+    private final NodeConfig config;
+    private final Scheduler delivery;
+    private final NodeViews views;
+    private final NodeStatus status;
+    private final LocalMember self;
+    private final HandleRegistry handles;
+    private final DataTypeFactory dataTypes;
+    private final JoinLeaveCoordinator joinLeave;
+    private final NodeShutdown shutdown;
+    private final NodeBinder binder;
 
-    LiveGrapevine(Node node) {
-        this.node = node;
+    DefaultGrapevine(NodeConfig config) {
+        NodeComponents node = NodeComponents.of(config);
+        this.config = config;
+        this.delivery = config.environment().delivery();
+        this.views = node.views();
+        this.status = node.status();
+        this.self = node.self();
+        this.handles = node.catalogue();
+        this.dataTypes = new DataTypeFactory(node);
+        this.joinLeave = new JoinLeaveCoordinator(node);
+        this.shutdown = new NodeShutdown(node, joinLeave);
+        this.binder = new NodeBinder(node, shutdown);
     }
 
     @Override
     public String cluster() {
-        return node.cluster();
+        return config.cluster();
     }
 
     @Override
@@ -51,120 +84,125 @@ final class LiveGrapevine implements Grapevine {
 
     @Override
     public Mono<Void> ready() {
-        return node.ready();
+        return views.filling(config.environment().lifecycle())
+                .filter(Filling::isReady)
+                .next()
+                .switchIfEmpty(Mono.error(StoppedErrors::create))
+                .then();
     }
 
     @Override
     public Filling currentFilling() {
-        return node.currentFilling();
+        return views.currentFilling();
     }
 
     @Override
     public Mono<Void> bind() {
-        return node.bind();
+        return binder.bind();
     }
 
     @Override
     public Mono<Void> join() {
-        return node.join();
+        return joinLeave.join();
     }
 
     @Override
     public Mono<Void> leave() {
-        return node.leave();
+        return joinLeave.leave();
     }
 
     @Override
     public Mono<Void> stop() {
-        return node.stop();
+        return shutdown.stop();
     }
 
     @Override
     @Deprecated
     public NodeState state() {
-        return node.state();
+        return status.state();
     }
 
     @Override
     public Member self() {
-        return node.self();
+        return self.member();
     }
 
     @Override
     public Mono<Void> updateMetadata(Map<String, String> metadata) {
-        return node.updateMetadata(metadata);
+        return joinLeave.updateMetadata(metadata);
     }
 
     @Override
     public List<Member> members() {
-        return node.members();
+        return views.members().members();
     }
 
     @Override
     public Flux<List<Member>> views() {
-        return node.views();
+        return views.members().views(delivery);
     }
 
     @Override
     public Flux<JoinState> joinState() {
-        return node.joinState();
+        return views.joinStates(delivery);
     }
 
     @Override
     public Flux<NodeHealth> health() {
-        return node.health();
+        return views.health(delivery);
     }
 
     @Override
     public Flux<Tuning> tuning() {
-        return node.tuning();
+        return views.tuning(delivery);
     }
 
     @Override
     public Flux<Comparison> comparisons() {
-        return node.comparisons();
+        return views.comparisons().all(delivery);
     }
 
     @Override
     public Optional<TlsStatus> currentTls() {
-        return node.currentTls();
+        return views.currentTls();
     }
 
     @Override
     public List<Comparison> latestComparisons() {
-        return node.latestComparisons();
+        Set<Origin> present = members().stream().map(Member::origin).collect(Collectors.toSet());
+        return views.comparisons().latest(present::contains);
     }
 
     @Override
     public Flux<Quorum> quorum() {
-        return node.quorum();
+        return views.quorum().changes(delivery);
     }
 
     @Override
     public Quorum currentQuorum() {
-        return node.currentQuorum();
+        return views.quorum().current();
     }
 
     @Override
     public NodeHealth currentHealth() {
-        return node.currentHealth();
+        return views.currentHealth();
     }
 
     @Override
     @Deprecated
     public Optional<JoinState> currentJoinState() {
-        return node.currentJoinState();
+        return views.currentJoinState();
     }
 
     @Override
     public Flux<MembershipEvent> membership() {
-        return node.membership();
+        return views.members().events(delivery);
     }
 
     @Override
     @Deprecated
     public <T> Topic<T> topic(String name, Codec<T> codec, Order order) {
-        return node.topic(name, codec, order == Order.CAUSAL);
+        return handles.topic(name, codec, order == Order.CAUSAL);
     }
 
     @Override
@@ -179,41 +217,41 @@ final class LiveGrapevine implements Grapevine {
 
     @Override
     public <K, V> ReplicatedMap<K, V> map(String name, Codec<K> keys, Codec<V> values, MapOptions<V> options) {
-        return node.data().map(name, keys, values, options);
+        return dataTypes.map(name, keys, values, options);
     }
 
     @Override
     public <E> ReplicatedSet<E> set(String name, Codec<E> elements) {
-        return node.data().set(name, elements);
+        return dataTypes.set(name, elements);
     }
 
     @Override
     public ReplicatedFlag flag(String name) {
-        return node.data().flag(name);
+        return dataTypes.flag(name);
     }
 
     @Override
     public ReplicatedCounter counter(String name) {
-        return node.data().counter(name);
+        return dataTypes.counter(name);
     }
 
     @Override
     public <K> KeyedCounters<K> counters(String name, Codec<K> keys, Duration timeToLive) {
-        return node.data().counters(name, keys, timeToLive);
+        return dataTypes.counters(name, keys, timeToLive);
     }
 
     @Override
     public <V> ReplicatedRegister<V> register(String name, Codec<V> values) {
-        return node.data().register(name, values);
+        return dataTypes.register(name, values);
     }
 
     @Override
     public <K, V> Presence<K, V> presence(String name, Codec<K> keys, Codec<V> values) {
-        return node.data().presence(name, keys, values);
+        return dataTypes.presence(name, keys, values);
     }
 
     @Override
     public String toString() {
-        return "Grapevine[" + node.cluster() + " " + node.state() + "]";
+        return "Grapevine[" + config.cluster() + " " + status.state() + "]";
     }
 }
