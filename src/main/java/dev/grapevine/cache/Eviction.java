@@ -20,9 +20,11 @@ import org.jspecify.annotations.Nullable;
  * @param history the sender's earlier evictions, for the newcomers. Version 0.2.0 sends and reads none, so they clear the cache
  */
 record Eviction(
-        Keys<Bytes> keys, Set<Origin> newcomers, @Nullable History history) {
+        EvictionKeys<Bytes> keys,
+        Set<Origin> newcomers,
+        @Nullable History history) {
 
-    Eviction(Keys<Bytes> keys, Set<Origin> newcomers) {
+    Eviction(EvictionKeys<Bytes> keys, Set<Origin> newcomers) {
         this(keys, newcomers, null);
     }
 
@@ -35,8 +37,8 @@ record Eviction(
     record History(Map<Bytes, Long> ages, long otherAge) {
 
         /** The evictions that are not older than that. */
-        Keys<Bytes> within(long age) {
-            Keys<Bytes> keys = otherAge <= age ? Keys.all() : new Keys<>();
+        EvictionKeys<Bytes> within(long age) {
+            EvictionKeys<Bytes> keys = otherAge <= age ? EvictionKeys.all() : new EvictionKeys<>();
             ages.forEach((key, keyAge) -> {
                 if (keyAge <= age) {
                     keys.add(key);
@@ -119,7 +121,7 @@ record Eviction(
         @Override
         public Eviction decode(Bytes bytes) {
             ByteBuffer in = bytes.asByteBuffer();
-            Keys<Bytes> keys = new Keys<>();
+            EvictionKeys<Bytes> keys = new EvictionKeys<>();
             int count = in.getInt();
             if (count < 0) {
                 keys.addAll();

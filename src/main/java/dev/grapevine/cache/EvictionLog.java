@@ -15,7 +15,7 @@ final class EvictionLog {
     private final Map<Bytes, Long> evictedAt = new LinkedHashMap<>();
     private long clearedAt = Long.MIN_VALUE;
 
-    void record(Keys<Bytes> keys, long now) {
+    void record(EvictionKeys<Bytes> keys, long now) {
         if (keys.isAll()) {
             evictedAt.clear();
             clearedAt = now;
@@ -25,7 +25,7 @@ final class EvictionLog {
             evictedAt.put(key, now);
         }
         Iterator<Long> oldest = evictedAt.values().iterator();
-        while (evictedAt.size() > Keys.MOST) {
+        while (evictedAt.size() > EvictionKeys.MAX_KEYS) {
             clearedAt = oldest.next();
             oldest.remove();
         }
@@ -36,7 +36,7 @@ final class EvictionLog {
     }
 
     /** Whether one of the keys was evicted after that time. Keys that cannot be named are only ever evicted by a clear. */
-    boolean evictedAfter(long time, Keys<Bytes> keys) {
+    boolean evictedAfter(long time, EvictionKeys<Bytes> keys) {
         return clearedAt > time || keys.named().stream().anyMatch(key -> evictedAt.getOrDefault(key, time) > time);
     }
 

@@ -58,9 +58,9 @@ public final class SharedCache<K> {
     private final Consumer<? super K> evict;
     private final Runnable clear;
     private final Topic<Eviction> topic;
-    private final Tally tally;
-    private final Telling telling;
-    private final Forgetting<K> forgetting;
+    private final CacheStats stats;
+    private final EvictionPublisher publisher;
+    private final LocalEvictor<K> evictor;
     private final Map<String, SharedCache<?>> registered;
 
     /** Local and remote evictions, by {@link #sequence}. Guards both. */
@@ -71,8 +71,8 @@ public final class SharedCache<K> {
     /** When the cache was last known to be empty; no earlier eviction matters. */
     private volatile long clearedAt;
 
-    private Disposable following = Disposables.disposed();
-    private volatile Company company = new Company();
+    private Disposable subscription = Disposables.disposed();
+    private volatile MembershipTracker membership = new MembershipTracker();
 
     SharedCache(
             Grapevine grapevine,
@@ -93,9 +93,9 @@ public final class SharedCache<K> {
         this.clear = clear;
         this.registered = registered;
         this.topic = grapevine.topic("grapevine.cache." + name, Eviction.CODEC);
-        this.tally = new Tally(name);
-        this.telling = new Telling(topic, scheduler, this::isStopped, tally);
-        this.forgetting = new Forgetting<>(scheduler, evict, clear, tally);
+        this.stats = new CacheStats(name);
+        this.publisher = new EvictionPublisher(topic, scheduler, this::isStopped, stats);
+        this.evictor = new LocalEvictor<>(scheduler, evict, clear, stats);
     }
 
     /**
@@ -114,7 +114,7 @@ public final class SharedCache<K> {
      * @return the count
      */
     public long count(Event event) {
-        return tally.count(event);
+        return stats.count(event);
     }
 
     /**
@@ -151,9 +151,9 @@ public final class SharedCache<K> {
             if (cache.sequence == began) {
                 return true;
             }
-            Keys<Bytes> written = cache.written(key, failure -> {});
+            EvictionKeys<Bytes> encoded = cache.encoded(key, failure -> {});
             synchronized (cache.evictions) {
-                return !cache.evictions.evictedAfter(began, written);
+                return !cache.evictions.evictedAfter(began, encoded);
             }
         }
 
@@ -180,15 +180,15 @@ public final class SharedCache<K> {
          * @param put puts the value into the local cache
          */
         public void replace(K key, Runnable put) {
-            Keys<Bytes> written = cache.written(key);
+            EvictionKeys<Bytes> encoded = cache.encoded(key);
             boolean concurrent;
             Load<K> rest;
             synchronized (cache.evictions) {
-                concurrent = cache.evictions.evictedAfter(began, written);
-                cache.invalidateLoads(written);
+                concurrent = cache.evictions.evictedAfter(began, encoded);
+                cache.invalidateLoads(encoded);
                 rest = cache.beginLoad();
             }
-            cache.telling.tell(written);
+            cache.publisher.send(encoded);
             if (concurrent) {
                 cache.evict.accept(key);
             } else {
@@ -203,13 +203,13 @@ public final class SharedCache<K> {
      * @param key the key
      */
     public void evict(K key) {
-        publish(Keys.of(key), written(key));
+        publish(EvictionKeys.of(key), encoded(key));
         evict.accept(key);
     }
 
     /** Clears the cache on all instances, on this one before the call returns. */
     public void clear() {
-        publish(Keys.all(), Keys.all());
+        publish(EvictionKeys.all(), EvictionKeys.all());
         clear.run();
     }
 
@@ -219,12 +219,12 @@ public final class SharedCache<K> {
      * @param key the key
      */
     public void evictElsewhere(K key) {
-        telling.tell(written(key));
+        publisher.send(encoded(key));
     }
 
     /** Clears the cache on the other instances only. Loads in flight here are not affected. */
     public void clearElsewhere() {
-        telling.tell(Keys.all());
+        publisher.send(EvictionKeys.all());
     }
 
     /**
@@ -237,8 +237,8 @@ public final class SharedCache<K> {
      */
     @Deprecated(since = "0.3.0")
     public void changed(K key) {
-        publish(Keys.of(key), written(key));
-        forgetting.again(Keys.of(key));
+        publish(EvictionKeys.of(key), encoded(key));
+        evictor.repeatLater(EvictionKeys.of(key));
     }
 
     /**
@@ -248,26 +248,26 @@ public final class SharedCache<K> {
      */
     public synchronized void close() {
         registered.remove(name, this);
-        following.dispose();
+        subscription.dispose();
     }
 
-    private void publish(Keys<K> keys, Keys<Bytes> written) {
-        beforeEviction(keys, written);
-        telling.tell(written);
+    private void publish(EvictionKeys<K> keys, EvictionKeys<Bytes> encoded) {
+        beforeEviction(keys, encoded);
+        publisher.send(encoded);
     }
 
     /** Must precede the eviction: a put that follows it then sees that its load is stale. */
-    private void beforeEviction(Keys<K> keys, Keys<Bytes> written) {
-        invalidateLoads(keys.isAll() ? Keys.all() : written);
+    private void beforeEviction(EvictionKeys<K> keys, EvictionKeys<Bytes> encoded) {
+        invalidateLoads(keys.isAll() ? EvictionKeys.all() : encoded);
         if (!tracksLoads) {
-            forgetting.again(keys);
+            evictor.repeatLater(keys);
         }
     }
 
-    private void invalidateLoads(Keys<Bytes> written) {
+    private void invalidateLoads(EvictionKeys<Bytes> encoded) {
         synchronized (evictions) {
             long next = sequence + 1;
-            evictions.record(written, next);
+            evictions.record(encoded, next);
             sequence = next;
         }
     }
@@ -276,26 +276,26 @@ public final class SharedCache<K> {
         return scheduler.now(TimeUnit.NANOSECONDS);
     }
 
-    private Keys<Bytes> written(K key) {
-        return written(key, failure -> tally.failed("a key cannot be written, so the others clear it", failure));
+    private EvictionKeys<Bytes> encoded(K key) {
+        return encoded(key, failure -> stats.failed("a key cannot be written, so the others clear it", failure));
     }
 
-    private Keys<Bytes> written(K key, Consumer<Throwable> onFailure) {
+    private EvictionKeys<Bytes> encoded(K key, Consumer<Throwable> onFailure) {
         try {
-            return Keys.of(codec.encode(key));
+            return EvictionKeys.of(codec.encode(key));
         } catch (RuntimeException | LinkageError failure) {
             onFailure.accept(failure);
-            return Keys.all();
+            return EvictionKeys.all();
         }
     }
 
-    private Keys<K> read(Keys<Bytes> written) {
-        Keys<K> keys = written.isAll() ? Keys.all() : new Keys<>();
-        for (Bytes key : written.named()) {
+    private EvictionKeys<K> read(EvictionKeys<Bytes> encoded) {
+        EvictionKeys<K> keys = encoded.isAll() ? EvictionKeys.all() : new EvictionKeys<>();
+        for (Bytes key : encoded.named()) {
             try {
                 keys.add(codec.decode(key));
             } catch (RuntimeException | LinkageError failure) {
-                tally.failed("a key cannot be read, so the cache is cleared", failure);
+                stats.failed("a key cannot be read, so the cache is cleared", failure);
                 keys.addAll();
             }
         }
@@ -303,7 +303,7 @@ public final class SharedCache<K> {
     }
 
     Mono<Void> flush() {
-        return telling.flush();
+        return publisher.flush();
     }
 
     private boolean isStopped() {
@@ -318,13 +318,13 @@ public final class SharedCache<K> {
 
     /** Follows the others for as long as the node runs, unless it does so already. */
     synchronized void follow() {
-        if (following.isDisposed() && !isMocked()) {
-            company = new Company();
-            following = Mono.when(
+        if (subscription.isDisposed() && !isMocked()) {
+            membership = new MembershipTracker();
+            subscription = Mono.when(
                             topic.with(SubscriberOptions.DEFAULT.withOwnMessages(false))
                                     .deliveries()
-                                    .doOnNext(this::heard),
-                            grapevine.membership().doOnNext(company::changed))
+                                    .doOnNext(this::received),
+                            grapevine.membership().doOnNext(membership::changed))
                     .subscribe(nothing -> {}, failure -> LOG.error("Cache {} hears the others no more", name, failure));
         }
     }
@@ -332,48 +332,48 @@ public final class SharedCache<K> {
     /** Clears the cache for the join now, in case the membership event is still on its way to this subscriber. */
     void catchUp() {
         if (grapevine.members().size() > 1) {
-            company.joined();
+            membership.joined();
         }
     }
 
-    private void heard(Delivery<Eviction> delivery) {
+    private void received(Delivery<Eviction> delivery) {
         if (!(delivery instanceof Message<Eviction> message)) {
             missed();
             return;
         }
         Eviction eviction = message.value();
-        Keys<Bytes> written = new Keys<>();
-        written.add(eviction.keys());
+        EvictionKeys<Bytes> encoded = new EvictionKeys<>();
+        encoded.add(eviction.keys());
         if (eviction.newcomers().contains(grapevine.self().origin())) {
             Eviction.History history = eviction.history();
-            written.add(history != null && tracksLoads ? history.within(now() - clearedAt) : Keys.all());
+            encoded.add(history != null && tracksLoads ? history.within(now() - clearedAt) : EvictionKeys.all());
         }
-        Keys<K> keys = read(written);
-        forget(keys, written);
-        tally.add(Event.RECEIVED, keys.count());
+        EvictionKeys<K> keys = read(encoded);
+        evictLocally(keys, encoded);
+        stats.add(Event.RECEIVED, keys.count());
     }
 
     private void missed() {
-        forget(Keys.all(), Keys.all());
+        evictLocally(EvictionKeys.all(), EvictionKeys.all());
     }
 
-    private void forget(Keys<K> keys, Keys<Bytes> written) {
+    private void evictLocally(EvictionKeys<K> keys, EvictionKeys<Bytes> encoded) {
         long began = now();
-        beforeEviction(keys, written);
-        forgetting.now(keys);
+        beforeEviction(keys, encoded);
+        evictor.now(keys);
         if (keys.isAll()) {
             clearedAt = began;
-            tally.add(Event.CLEARED, 1);
+            stats.add(Event.CLEARED, 1);
         }
     }
 
     /** Who else is there, as one subscription sees it. */
-    private final class Company {
+    private final class MembershipTracker {
 
         private final Map<MemberId, Origin> others = new HashMap<>();
 
         /** Whether a member died since the last one joined: this instance may have been cut off. */
-        private boolean apart;
+        private boolean maybePartitioned;
 
         private boolean joined;
 
@@ -394,7 +394,7 @@ public final class SharedCache<K> {
                 case LEFT -> others.remove(origin.id());
                 case DIED -> {
                     others.remove(origin.id());
-                    apart = true;
+                    maybePartitioned = true;
                     missed();
                 }
                 default -> present(origin);
@@ -407,11 +407,11 @@ public final class SharedCache<K> {
                 return;
             }
             joined();
-            if (apart || earlier != null) { // an earlier life ended without a word
-                apart = false;
+            if (maybePartitioned || earlier != null) { // an earlier life ended without a word
+                maybePartitioned = false;
                 missed();
             }
-            telling.greet(origin);
+            publisher.sendHistoryTo(origin);
         }
     }
 }

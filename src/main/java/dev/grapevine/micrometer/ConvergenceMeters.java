@@ -22,24 +22,24 @@ import org.jspecify.annotations.Nullable;
 final class ConvergenceMeters {
 
     /** Most comparisons that are kept; the eldest gives way. */
-    private static final int MOST = 4096;
+    private static final int MAX_COMPARISONS = 4096;
 
-    private record Place(String map, Origin peer) {}
+    private record Key(String map, Origin peer) {}
 
-    private final Map<Place, Comparison> latest = new LinkedHashMap<>();
+    private final Map<Key, Comparison> latest = new LinkedHashMap<>();
     private final List<Timer> lags = new CopyOnWriteArrayList<>();
 
     synchronized void compared(Comparison comparison) {
-        Place place = new Place(comparison.map(), comparison.peer());
-        latest.remove(place);
-        latest.put(place, comparison);
-        if (latest.size() > MOST) {
+        Key key = new Key(comparison.map(), comparison.peer());
+        latest.remove(key);
+        latest.put(key, comparison);
+        if (latest.size() > MAX_COMPARISONS) {
             latest.remove(latest.keySet().iterator().next());
         }
     }
 
     synchronized void memberGone(Origin member) {
-        latest.keySet().removeIf(place -> place.peer.equals(member));
+        latest.keySet().removeIf(key -> key.peer.equals(member));
     }
 
     void writesApplied(int count, Duration lag) {

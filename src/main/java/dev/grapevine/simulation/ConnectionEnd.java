@@ -99,7 +99,7 @@ final class ConnectionEnd {
             }
             List<Frame> carried = network.carried(this, lane, frames);
             if (peer != null) {
-                carried = network.alteredWrites().given(peer.host.index(), carried);
+                carried = network.writeCorruptor().given(peer.host.index(), carried);
             }
             transmit(new Batch(lane, carried, bytes, true));
             if (!carried.isEmpty() && network.conditions().duplicates()) {

@@ -24,7 +24,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** A member as its core alone, driven as the pipelines of a whole node would. */
-final class CoreNode extends SimulatedMember implements NodeDoor {
+final class CoreNode extends SimulatedMember implements Acceptor {
 
     private static final long REPLACED_GRACE = TimeUnit.SECONDS.toNanos(1);
     private static final long CLOCK_SKEW_MILLIS = 5;
@@ -34,7 +34,7 @@ final class CoreNode extends SimulatedMember implements NodeDoor {
     private final TreeMap<Origin, CoreLink> links = new TreeMap<>();
 
     /** To whom something was said since the last flush. */
-    private final TreeSet<Origin> spokenTo = new TreeSet<>();
+    private final TreeSet<Origin> unflushed = new TreeSet<>();
 
     private final Deque<Input> inputs = new ArrayDeque<>();
     private boolean stepping;
@@ -56,17 +56,17 @@ final class CoreNode extends SimulatedMember implements NodeDoor {
     void start(List<Address> seeds) {
         beginLife();
         links.clear();
-        spokenTo.clear();
+        unflushed.clear();
         inputs.clear();
         stepping = false;
         Member member = new Member(origin(), "node-" + index(), host().address(), "", Map.of());
         self = member;
-        SimulationRandom chance = chance();
-        core = new NodeCore(member, settings, chance, now());
+        SimulationRandom random = random();
+        core = new NodeCore(member, settings, random, now());
         host().open(this);
         long tick = settings.tickInterval().toNanos();
         host().thread()
-                .schedulePeriodically(() -> step(new Input.Tick()), chance.nextLong(tick), tick, TimeUnit.NANOSECONDS);
+                .schedulePeriodically(() -> step(new Input.Tick()), random.nextLong(tick), tick, TimeUnit.NANOSECONDS);
         host().thread().schedule(() -> {
             Workload.STORES.forEach(store -> step(new Input.OpenStore(store)));
             step(new Input.Join(seeds, false));
@@ -93,7 +93,7 @@ final class CoreNode extends SimulatedMember implements NodeDoor {
         stepping = true;
         for (Input next = inputs.poll(); next != null; next = inputs.poll()) {
             for (Effect effect : core().step(next, now())) {
-                carryOut(effect);
+                apply(effect);
             }
             flush();
         }
@@ -101,24 +101,24 @@ final class CoreNode extends SimulatedMember implements NodeDoor {
     }
 
     private void flush() {
-        for (Origin peer : spokenTo) {
+        for (Origin peer : unflushed) {
             CoreLink link = links.get(peer);
             if (link != null) {
                 link.flush();
             }
         }
-        spokenTo.clear();
+        unflushed.clear();
     }
 
-    private void carryOut(Effect effect) {
+    private void apply(Effect effect) {
         if (effect instanceof Effect.Send send) {
             CoreLink link = links.get(send.to());
             if (link != null) {
                 link.offer(send.lane(), send.frame());
-                spokenTo.add(send.to());
+                unflushed.add(send.to());
             }
         } else if (effect instanceof Effect.Dial dial) {
-            Dialling.dial(
+            DialAttempt.dial(
                     context().network(),
                     host(),
                     this,
@@ -133,7 +133,7 @@ final class CoreNode extends SimulatedMember implements NodeDoor {
         } else if (effect instanceof Effect.Unfinished) {
             host().thread().schedule(() -> step(new Input.Proceed()));
         } else {
-            observer.told(this, effect);
+            observer.onEffect(this, effect);
         }
     }
 

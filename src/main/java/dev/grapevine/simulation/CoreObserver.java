@@ -6,5 +6,5 @@ import dev.grapevine.protocol.step.Effect;
 @FunctionalInterface
 interface CoreObserver {
 
-    void told(CoreNode node, Effect effect);
+    void onEffect(CoreNode node, Effect effect);
 }

@@ -48,10 +48,10 @@ public final class CoreSimulation {
      */
     public CoreSimulation(long seed, int members, NodeSettings settings, String replay) {
         this.context = new SimulationContext(seed, replay, LinkLimits.DEFAULT, FrameCarrier.BY_REFERENCE);
-        this.faults = new Faults(context.network(), context.log(), new Lives());
+        this.faults = new Faults(context.network(), context.log(), new Nodes());
         this.workload = new Workload(new Target());
         for (int i = 0; i < members; i++) {
-            CoreNode node = new CoreNode(context, context.addHost(), settings, this::told);
+            CoreNode node = new CoreNode(context, context.addHost(), settings, this::onEffect);
             nodes.add(node);
             context.members().add(node);
             if (i < SEEDS) {
@@ -123,7 +123,7 @@ public final class CoreSimulation {
         return context.members().removedAlive();
     }
 
-    private void told(CoreNode node, Effect effect) {
+    private void onEffect(CoreNode node, Effect effect) {
         int index = node.index();
         if (effect instanceof Effect.Noted happened) {
             noted.merge(happened.event(), happened.count(), Long::sum);
@@ -176,7 +176,7 @@ public final class CoreSimulation {
         }
     }
 
-    private final class Lives implements NodeControl {
+    private final class Nodes implements NodeControl {
 
         @Override
         public boolean isRunning(int node) {
@@ -255,7 +255,7 @@ public final class CoreSimulation {
 
         @Override
         public @Nullable String membershipDifference() {
-            return MembershipWatch.difference(
+            return MembershipMonitor.difference(
                     nodes, node -> new TreeSet<>(node.core().present().keySet()));
         }
     }

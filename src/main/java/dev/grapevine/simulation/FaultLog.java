@@ -45,13 +45,13 @@ public final class FaultLog {
      *
      * @param patience for how long that must have gone on before anybody does
      */
-    Cause beginOf(long nanos, int node, Duration patience) {
-        return begin(new Cause(nanos, patience, (observer, subject) -> subject == node, subject -> subject == node));
+    Cause beginOf(long nanos, int node, Duration minDuration) {
+        return begin(new Cause(nanos, minDuration, (observer, subject) -> subject == node, subject -> subject == node));
     }
 
     /** Like {@link #beginOf}, and suspends the grace period for the removals that this member observes. */
-    Cause beginStall(long nanos, int node, Duration patience) {
-        Cause stall = beginOf(nanos, node, patience);
+    Cause beginStall(long nanos, int node, Duration minDuration) {
+        Cause stall = beginOf(nanos, node, minDuration);
         stalls.computeIfAbsent(node, unused -> new ArrayList<>()).add(stall);
         return stall;
     }
@@ -61,12 +61,12 @@ public final class FaultLog {
      *
      * @param patience for how long that must have gone on before anybody does
      */
-    Cause beginBetween(long nanos, Set<Integer> one, Set<Integer> other, Duration patience) {
+    Cause beginBetween(long nanos, Set<Integer> one, Set<Integer> other, Duration minDuration) {
         TreeSet<Integer> here = new TreeSet<>(one);
         TreeSet<Integer> there = new TreeSet<>(other);
         return begin(new Cause(
                 nanos,
-                patience,
+                minDuration,
                 (observer, subject) -> (here.contains(observer) && there.contains(subject))
                         || (there.contains(observer) && here.contains(subject)),
                 subject -> here.contains(subject) || there.contains(subject)));
@@ -139,14 +139,14 @@ public final class FaultLog {
     /** A span of time in which some members were in trouble. */
     static final class Cause {
         private final long from;
-        private final long patience;
+        private final long minDuration;
         private final Blame blame;
         private final IntPredicate touched;
         private long to = Long.MAX_VALUE;
 
-        private Cause(long from, Duration patience, Blame blame, IntPredicate touched) {
+        private Cause(long from, Duration minDuration, Blame blame, IntPredicate touched) {
             this.from = from;
-            this.patience = patience.toNanos();
+            this.minDuration = minDuration.toNanos();
             this.blame = blame;
             this.touched = touched;
         }
@@ -160,7 +160,7 @@ public final class FaultLog {
         }
 
         private boolean hasLasted(long nanos, long grace) {
-            return from <= nanos - patience && to >= nanos - grace;
+            return from <= nanos - minDuration && to >= nanos - grace;
         }
 
         private boolean touches(int subject) {

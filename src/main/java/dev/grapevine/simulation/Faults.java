@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 public final class Faults {
 
     /** A member that only stands still, or is only cut off, for less than this is removed by nobody. */
-    static final Duration PATIENCE = Duration.ofSeconds(3);
+    static final Duration MIN_FAULT_DURATION = Duration.ofSeconds(3);
 
     private final SimulatedNetwork network;
     private final FaultLog log;
@@ -111,7 +111,7 @@ public final class Faults {
      * @return this
      */
     public Faults alterNextWrite(int node) {
-        network.alteredWrites().next(checked(node));
+        network.writeCorruptor().next(checked(node));
         note("alter the next write at node " + node);
         return this;
     }
@@ -174,7 +174,7 @@ public final class Faults {
         touched.addAll(other);
         touched.forEach(this::checked);
         NetworkConditions conditions = network.conditions();
-        FaultLog.Cause cause = log.beginBetween(now(), one, other, rejecting ? Duration.ZERO : PATIENCE);
+        FaultLog.Cause cause = log.beginBetween(now(), one, other, rejecting ? Duration.ZERO : MIN_FAULT_DURATION);
         forEachPair(one, other, both, rejecting ? conditions::reject : conditions::block);
         network.pathsChanged();
         Partition healing = new Partition() {
@@ -216,7 +216,7 @@ public final class Faults {
             return this;
         }
         note("stall node " + node + " for " + duration);
-        stalls.put(node, log.beginStall(now(), node, PATIENCE));
+        stalls.put(node, log.beginStall(now(), node, MIN_FAULT_DURATION));
         process.stall();
         network.pathsChanged();
         FaultLog.Cause cause = stalls.get(node);

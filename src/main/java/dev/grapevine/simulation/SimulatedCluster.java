@@ -45,7 +45,7 @@ public final class SimulatedCluster {
         FrameCarrier carrier = config.encoding ? FrameCarrier.encoding() : FrameCarrier.BY_REFERENCE;
         this.context = new SimulationContext(config.seed, config.replay, config.links, carrier);
         context.network().conditions().latency(config.latency, config.jitter);
-        this.faults = new Faults(context.network(), context.log(), new Lives());
+        this.faults = new Faults(context.network(), context.log(), new Nodes());
         for (int i = 0; i < config.members; i++) {
             SimulatedNode node = new SimulatedNode(context, context.addHost(), config);
             nodes.add(node);
@@ -194,7 +194,7 @@ public final class SimulatedCluster {
     }
 
     @Nullable String membershipDifference() {
-        return MembershipWatch.difference(nodes, SimulatedNode::view);
+        return MembershipMonitor.difference(nodes, SimulatedNode::view);
     }
 
     /**
@@ -358,7 +358,7 @@ public final class SimulatedCluster {
         return context.failure(problem);
     }
 
-    private final class Lives implements NodeControl {
+    private final class Nodes implements NodeControl {
 
         @Override
         public boolean isRunning(int node) {

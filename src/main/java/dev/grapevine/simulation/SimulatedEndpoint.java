@@ -18,7 +18,7 @@ import reactor.core.publisher.MonoSink;
 import reactor.core.publisher.Sinks;
 
 /** A bound {@link SimulatedTransport}. */
-final class SimulatedEndpoint implements Endpoint, NodeDoor {
+final class SimulatedEndpoint implements Endpoint, Acceptor {
 
     private final SimulatedNetwork network;
     private final SimulatedHost host;
@@ -47,11 +47,11 @@ final class SimulatedEndpoint implements Endpoint, NodeDoor {
     }
 
     private Disposable dial(Address address, MonoSink<Link> sink) {
-        if (host.door() != this) {
+        if (host.acceptor() != this) {
             sink.error(new LinkRefusedException(DialFailure.NOT_READY, host.address() + " is closed", null));
             return Disposables.disposed();
         }
-        return Dialling.dial(
+        return DialAttempt.dial(
                 network,
                 host,
                 this,
@@ -63,7 +63,7 @@ final class SimulatedEndpoint implements Endpoint, NodeDoor {
     @Override
     public Mono<Void> close() {
         return Mono.<Void>fromRunnable(() -> {
-                    if (host.door() != this) {
+                    if (host.acceptor() != this) {
                         return;
                     }
                     host.shut();

@@ -14,7 +14,7 @@ final class SimulatedHost {
     private final List<ConnectionEnd> ends = new ArrayList<>();
     private SimulatedProcess process;
     private Scheduler thread;
-    private @Nullable NodeDoor door;
+    private @Nullable Acceptor acceptor;
     private long clockMillis;
 
     SimulatedHost(int index, Address address, SimulatedProcess process) {
@@ -50,16 +50,16 @@ final class SimulatedHost {
         return thread;
     }
 
-    @Nullable NodeDoor door() {
-        return door;
+    @Nullable Acceptor acceptor() {
+        return acceptor;
     }
 
-    void open(NodeDoor listening) {
-        door = listening;
+    void open(Acceptor listening) {
+        acceptor = listening;
     }
 
     void shut() {
-        door = null;
+        acceptor = null;
     }
 
     /** In the order in which they were opened. */
@@ -68,10 +68,10 @@ final class SimulatedHost {
     }
 
     /** A new life at the same address. */
-    void reborn(SimulatedProcess newProcess) {
+    void restart(SimulatedProcess newProcess) {
         process = newProcess;
         thread = newProcess.single();
-        door = null;
+        acceptor = null;
         ends.clear();
     }
 }

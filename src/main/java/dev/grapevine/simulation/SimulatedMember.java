@@ -41,7 +41,7 @@ abstract class SimulatedMember {
     /** A new process, with a higher epoch. */
     final void beginLife() {
         if (host.process().isKilled()) {
-            host.reborn(context.scheduler().process("node " + host.index()));
+            host.restart(context.scheduler().process("node " + host.index()));
         }
         if (lives > 0) {
             context.members().forget(life());
@@ -61,7 +61,7 @@ abstract class SimulatedMember {
     }
 
     /** Chance of this life alone. */
-    final SimulationRandom chance() {
+    final SimulationRandom random() {
         return SimulationRandom.derive(context.seed(), "chance of " + name + " in life " + lives);
     }
 

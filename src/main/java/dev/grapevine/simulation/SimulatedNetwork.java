@@ -30,7 +30,7 @@ final class SimulatedNetwork {
     private final FrameCarrier carrier;
     private final List<SimulatedHost> hosts = new ArrayList<>();
     private final Map<Address, SimulatedHost> byAddress = new LinkedHashMap<>();
-    private final AlteredWrites alteredWrites = new AlteredWrites();
+    private final WriteCorruptor writeCorruptor = new WriteCorruptor();
     private long batches;
     private @Nullable Throwable broken;
 
@@ -77,8 +77,8 @@ final class SimulatedNetwork {
         return limits;
     }
 
-    AlteredWrites alteredWrites() {
-        return alteredWrites;
+    WriteCorruptor writeCorruptor() {
+        return writeCorruptor;
     }
 
     /** How many wire frames were sent. */

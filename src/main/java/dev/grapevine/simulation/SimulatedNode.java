@@ -32,7 +32,7 @@ final class SimulatedNode extends SimulatedMember {
                 host().process().parallel(),
                 context().scheduler()::nanos,
                 this::wallMillis,
-                chance());
+                random());
         GrapevineBuilder builder = Grapevine.builder("simulated");
         if (config.expectedMembers > 0) {
             builder.expectedMembers(config.expectedMembers);

@@ -39,7 +39,7 @@ final class SimulatedTransport implements Transport {
                     if (!address.equals(host.address())) {
                         throw new IOException("Cannot bind " + address + ": this simulated host is " + host.address());
                     }
-                    if (host.door() != null) {
+                    if (host.acceptor() != null) {
                         throw new IOException("Cannot bind " + address + ": the address is in use");
                     }
                     SimulatedEndpoint endpoint = new SimulatedEndpoint(network, host, handshake);

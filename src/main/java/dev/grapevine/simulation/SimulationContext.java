@@ -17,14 +17,14 @@ final class SimulationContext {
     private final SimulationTrace trace = new SimulationTrace();
     private final FaultLog log = new FaultLog();
     private final Violations violations = new Violations();
-    private final MembershipWatch members;
+    private final MembershipMonitor members;
     private final SimulatedNetwork network;
 
     SimulationContext(long seed, String replay, LinkLimits limits, FrameCarrier carrier) {
         this.seed = seed;
         this.replay = replay;
         this.scheduler = new SimulationScheduler(seed);
-        this.members = new MembershipWatch(scheduler, log, violations);
+        this.members = new MembershipMonitor(scheduler, log, violations);
         this.network =
                 new SimulatedNetwork(scheduler, SimulationRandom.derive(seed, "network"), limits, trace, carrier);
     }
@@ -45,7 +45,7 @@ final class SimulationContext {
         return network;
     }
 
-    MembershipWatch members() {
+    MembershipMonitor members() {
         return members;
     }
 

@@ -28,7 +28,7 @@ final class Workload {
     private static final int KEYS = 6;
     private static final int LONGEST_BURST = 5;
     private static final Duration SLICE = Duration.ofMillis(250);
-    private static final Duration PATIENCE = Duration.ofSeconds(2);
+    private static final Duration REPUBLISH_INTERVAL = Duration.ofSeconds(2);
 
     private final WorkloadTarget target;
     private final SimulationContext context;
@@ -37,7 +37,7 @@ final class Workload {
     private final EntryResurrectionChecker entries;
     private final TreeMap<String, Long> published = new TreeMap<>();
     private int operations;
-    private long sayAgain;
+    private long republishAt;
 
     Workload(WorkloadTarget target) {
         this.target = target;
@@ -192,8 +192,8 @@ final class Workload {
         if (got == last) {
             return null;
         }
-        if (got == 0 && context.scheduler().nanos() >= sayAgain) {
-            sayAgain = context.scheduler().nanos() + PATIENCE.toNanos();
+        if (got == 0 && context.scheduler().nanos() >= republishAt) {
+            republishAt = context.scheduler().nanos() + REPUBLISH_INTERVAL.toNanos();
             publish(from, stream, 1);
         }
         return target.life(to) + " got " + got + " of the " + last + " messages of " + target.life(from) + " on '"

@@ -23,7 +23,7 @@ public final class GrapevineJson {
 
     /** Spring's events with type parameters tell their type, which is none of what they say. */
     @SuppressWarnings("UnusedMethod") // Jackson looks at it
-    private interface Untold {
+    private interface IgnoreResolvableType {
         @JsonIgnore
         ResolvableType getResolvableType();
     }
@@ -37,7 +37,7 @@ public final class GrapevineJson {
      */
     public GrapevineJson(JsonMapper mapper) {
         this.mapper = mapper.rebuild()
-                .addMixIn(ResolvableTypeProvider.class, Untold.class)
+                .addMixIn(ResolvableTypeProvider.class, IgnoreResolvableType.class)
                 .disable(
                         DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES,
                         DeserializationFeature.FAIL_ON_IGNORED_PROPERTIES,

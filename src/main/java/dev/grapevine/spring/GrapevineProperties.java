@@ -138,12 +138,13 @@ public record GrapevineProperties(
          *     interval, or the interval is shorter than 200 ms
          */
         public Membership {
-            Checks.atLeast(MEMBERSHIP + "probe-interval", probeInterval, SHORTEST_PROBE_INTERVAL);
-            Checks.positive(MEMBERSHIP + "probe-timeout", probeTimeout);
-            Checks.positive(MEMBERSHIP + "leave-timeout", leaveTimeout);
-            Checks.atLeast(MEMBERSHIP + "indirect-probes", indirectProbes, 0);
-            Checks.atLeast(MEMBERSHIP + "suspicion-multiplier", suspicionMultiplier, 1);
-            Checks.shorter(MEMBERSHIP + "probe-timeout", probeTimeout, MEMBERSHIP + "probe-interval", probeInterval);
+            PropertyValidator.atLeast(MEMBERSHIP + "probe-interval", probeInterval, SHORTEST_PROBE_INTERVAL);
+            PropertyValidator.positive(MEMBERSHIP + "probe-timeout", probeTimeout);
+            PropertyValidator.positive(MEMBERSHIP + "leave-timeout", leaveTimeout);
+            PropertyValidator.atLeast(MEMBERSHIP + "indirect-probes", indirectProbes, 0);
+            PropertyValidator.atLeast(MEMBERSHIP + "suspicion-multiplier", suspicionMultiplier, 1);
+            PropertyValidator.shorter(
+                    MEMBERSHIP + "probe-timeout", probeTimeout, MEMBERSHIP + "probe-interval", probeInterval);
         }
 
         MembershipSettings toSettings() {
@@ -180,21 +181,23 @@ public record GrapevineProperties(
 
         LinkLimits toLimits() {
             LinkLimits defaults = LinkLimits.DEFAULT;
-            Checks.shorter(LINKS + "keep-alive-interval", keepAliveInterval, LINKS + "silence-timeout", silenceTimeout);
+            PropertyValidator.shorter(
+                    LINKS + "keep-alive-interval", keepAliveInterval, LINKS + "silence-timeout", silenceTimeout);
             return new LinkLimits(
-                    Checks.between(
+                    PropertyValidator.between(
                             LINKS + "max-frame",
                             maxFrame,
                             2L * defaults.maxBatchBytes(),
                             LinkLimits.LARGEST_FRAME_BYTES),
                     defaults.maxBatchBytes(),
                     defaults.framesInFlight(),
-                    Checks.between(LINKS + "max-in-flight", maxInFlight, MIN_IN_FLIGHT, LinkLimits.LARGEST_FRAME_BYTES),
+                    PropertyValidator.between(
+                            LINKS + "max-in-flight", maxInFlight, MIN_IN_FLIGHT, LinkLimits.LARGEST_FRAME_BYTES),
                     weights.toWeights(),
-                    Checks.atLeast(LINKS + "max-connections", maxConnections, 1),
+                    PropertyValidator.atLeast(LINKS + "max-connections", maxConnections, 1),
                     defaults.maxHandshakes(),
-                    Checks.positive(LINKS + "handshake-timeout", handshakeTimeout),
-                    Checks.positive(LINKS + "keep-alive-interval", keepAliveInterval),
+                    PropertyValidator.positive(LINKS + "handshake-timeout", handshakeTimeout),
+                    PropertyValidator.positive(LINKS + "keep-alive-interval", keepAliveInterval),
                     silenceTimeout);
         }
     }
@@ -214,7 +217,7 @@ public record GrapevineProperties(
             @DefaultValue("1") int bulk) {
 
         LaneWeights toWeights() {
-            Checks.valid(LINKS + "weights", this, () -> new LaneWeights(control, critical, data, bulk));
+            PropertyValidator.valid(LINKS + "weights", this, () -> new LaneWeights(control, critical, data, bulk));
             return new LaneWeights(control, critical, data, bulk);
         }
     }
@@ -246,13 +249,13 @@ public record GrapevineProperties(
         }
 
         /** Two of the longest messages that go as one have to fit into a frame. */
-        DisseminationSettings toSettings(int mostBytes) {
-            int most = mostBytes < DisseminationFrame.MAX_CHUNK_BYTES
-                    ? mostBytes
+        DisseminationSettings toSettings(int maxBytes) {
+            int max = maxBytes < DisseminationFrame.MAX_CHUNK_BYTES
+                    ? maxBytes
                     : DisseminationSettings.LARGEST_PAYLOAD_BYTES;
             return DisseminationSettings.DEFAULT
-                    .withMaxPayloadBytes(Checks.between("grapevine.topics.max-payload", maxPayload, 1, most))
-                    .withRetainedBytes(Checks.positive("grapevine.topics.retained", retained));
+                    .withMaxPayloadBytes(PropertyValidator.between("grapevine.topics.max-payload", maxPayload, 1, max))
+                    .withRetainedBytes(PropertyValidator.positive("grapevine.topics.retained", retained));
         }
     }
 
@@ -311,13 +314,13 @@ public record GrapevineProperties(
                     AntiEntropySettings.DEFAULT.handOverTimeout());
         }
 
-        AntiEntropySettings toSettings(int mostBytes) {
-            Checks.atLeast("grapevine.maps.max-maps", maxMaps, 1);
-            Checks.positive("grapevine.maps.ready-timeout", readyTimeout);
-            Checks.atLeast("grapevine.maps.hand-over-timeout", handOverTimeout, Duration.ZERO);
-            Checks.atLeast("grapevine.maps.ready-grace-period", readyGracePeriod, Duration.ZERO);
+        AntiEntropySettings toSettings(int maxBytes) {
+            PropertyValidator.atLeast("grapevine.maps.max-maps", maxMaps, 1);
+            PropertyValidator.positive("grapevine.maps.ready-timeout", readyTimeout);
+            PropertyValidator.atLeast("grapevine.maps.hand-over-timeout", handOverTimeout, Duration.ZERO);
+            PropertyValidator.atLeast("grapevine.maps.ready-grace-period", readyGracePeriod, Duration.ZERO);
             return AntiEntropySettings.DEFAULT
-                    .withMaxEntryBytes(Checks.between("grapevine.maps.max-entry", maxEntry, 1, mostBytes))
+                    .withMaxEntryBytes(PropertyValidator.between("grapevine.maps.max-entry", maxEntry, 1, maxBytes))
                     .withMaxStores(maxMaps)
                     .withReadyTimeout(readyTimeout)
                     .withReadyGracePeriod(readyGracePeriod)
@@ -339,15 +342,15 @@ public record GrapevineProperties(
             @DefaultValue("0") DataSize topicBytesPerSecond) {
 
         TuningSettings toSettings() {
-            long budget = Checks.warnIfTiny("grapevine.gossip.bytes-per-second", bytesPerSecond)
+            long budget = PropertyValidator.warnIfTiny("grapevine.gossip.bytes-per-second", bytesPerSecond)
                     .toBytes();
-            Checks.valid(
+            PropertyValidator.valid(
                     "grapevine.gossip.bytes-per-second",
                     bytesPerSecond,
                     () -> TuningSettings.DEFAULT.withBytesPerSecond(budget));
-            long topics = Checks.warnIfTiny("grapevine.gossip.topic-bytes-per-second", topicBytesPerSecond)
+            long topics = PropertyValidator.warnIfTiny("grapevine.gossip.topic-bytes-per-second", topicBytesPerSecond)
                     .toBytes();
-            Checks.valid(
+            PropertyValidator.valid(
                     "grapevine.gossip.topic-bytes-per-second",
                     topicBytesPerSecond,
                     () -> TuningSettings.DEFAULT.withTopicBytesPerSecond(topics));
@@ -356,11 +359,11 @@ public record GrapevineProperties(
     }
 
     NodeSettings toSettings() {
-        int mostBytes = links.toLimits().maxFrameBytes() / 2;
+        int maxBytes = links.toLimits().maxFrameBytes() / 2;
         return NodeSettings.DEFAULT
                 .withMembership(defaults -> membership.toSettings())
-                .withDissemination(defaults -> topics.toSettings(mostBytes))
-                .withAntiEntropy(defaults -> maps.toSettings(mostBytes))
+                .withDissemination(defaults -> topics.toSettings(maxBytes))
+                .withAntiEntropy(defaults -> maps.toSettings(maxBytes))
                 .withTuning(defaults -> gossip.toSettings());
     }
 }

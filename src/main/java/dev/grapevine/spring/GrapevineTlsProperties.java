@@ -71,11 +71,11 @@ record GrapevineTlsProperties(
                 .withMode(mode == null ? Tls.Mode.REQUIRED : mode)
                 .withPeerNames(peerNames)
                 .withAdmission((names, peer) -> all.stream().allMatch(rule -> rule.admits(names, peer)));
-        Checks.valid(BUNDLE, name, () -> {
+        PropertyValidator.valid(BUNDLE, name, () -> {
             tls.withPeerNames(List.of()).checkNames(tls.material());
             restrict(tls, known.getBundle(name).getOptions());
         });
-        Checks.valid("grapevine.tls.peer-names", peerNames, () -> tls.checkNames(tls.material()));
+        PropertyValidator.valid("grapevine.tls.peer-names", peerNames, () -> tls.checkNames(tls.material()));
         // The node asks by itself; where nobody wants to hear of updates, Spring Boot warns at each that they may not
         // be taken.
         known.addBundleUpdateHandler(name, updated -> {});

@@ -4,7 +4,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.GrapevineBuilder;
 import dev.grapevine.discovery.SeedProvider;
 import dev.grapevine.observe.GrapevineObserver;
-import dev.grapevine.spring.support.Written;
+import dev.grapevine.spring.support.PropertyText;
 import dev.grapevine.tls.Tls;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -39,44 +39,45 @@ final class NodeFactory {
             @Nullable SeedProvider seedProvider,
             GrapevineObserver observer,
             Iterable<GrapevineBuilderCustomizer> customizers) {
-        Misnomers.check(environment);
+        UnknownPropertyDetector.check(environment);
         GrapevineBuilder builder = Grapevine.builder(cluster()).observer(observer);
-        Checks.valid("grapevine.metadata", properties.metadata(), () -> builder.metadata(properties.metadata()));
+        PropertyValidator.valid(
+                "grapevine.metadata", properties.metadata(), () -> builder.metadata(properties.metadata()));
         builder.links(properties.links().toLimits())
                 .settings(properties.toSettings())
                 .tls(tls);
         DataSize backlog = properties.topics().backlog();
         if (backlog != null) {
-            Checks.valid("grapevine.topics.backlog", backlog, () -> builder.backlogBytes(backlog.toBytes()));
+            PropertyValidator.valid("grapevine.topics.backlog", backlog, () -> builder.backlogBytes(backlog.toBytes()));
         }
         describe(builder);
-        seek(builder, Written.list(seeds), seedProvider);
+        seek(builder, PropertyText.list(seeds), seedProvider);
         customizers.forEach(customizer -> customizer.customize(builder));
         return builder.build();
     }
 
     private void describe(GrapevineBuilder builder) {
-        String bind = Written.text(properties.bind());
-        Checks.valid("grapevine.bind", bind, () -> {
-            Addresses.check(bind, "0.0.0.0");
+        String bind = PropertyText.text(properties.bind());
+        PropertyValidator.valid("grapevine.bind", bind, () -> {
+            AddressValidator.check(bind, "0.0.0.0");
             builder.bind(bind);
         });
-        String advertise = Written.text(properties.advertise());
+        String advertise = PropertyText.text(properties.advertise());
         if (!advertise.isEmpty()) {
-            Checks.valid("grapevine.advertise", advertise, () -> {
-                Addresses.check(advertise, "host");
+            PropertyValidator.valid("grapevine.advertise", advertise, () -> {
+                AddressValidator.check(advertise, "host");
                 builder.advertise(advertise);
             });
         }
-        String name = Written.text(properties.name());
+        String name = PropertyText.text(properties.name());
         if (!name.isEmpty()) {
-            Checks.valid("grapevine.name", name, () -> builder.name(name));
+            PropertyValidator.valid("grapevine.name", name, () -> builder.name(name));
         }
-        String zone = Written.text(properties.zone());
-        Checks.valid("grapevine.zone", zone, () -> builder.zone(zone));
+        String zone = PropertyText.text(properties.zone());
+        PropertyValidator.valid("grapevine.zone", zone, () -> builder.zone(zone));
         @Nullable Integer expected = properties.expectedMembers();
         if (expected != null) {
-            Checks.valid("grapevine.expected-members", expected, () -> builder.expectedMembers(expected));
+            PropertyValidator.valid("grapevine.expected-members", expected, () -> builder.expectedMembers(expected));
         }
     }
 
@@ -88,8 +89,8 @@ final class NodeFactory {
         List<String> hosts = seeds.stream()
                 .filter(seed -> !seed.startsWith(ServiceSeeds.PREFIX))
                 .toList();
-        Addresses.checkSeeds(hosts);
-        Checks.valid(SEEDS, seeds.size() + " seeds", () -> builder.seeds(hosts));
+        AddressValidator.checkSeeds(hosts);
+        PropertyValidator.valid(SEEDS, seeds.size() + " seeds", () -> builder.seeds(hosts));
         @Nullable SeedProvider provider = services.isEmpty() ? own : new ServiceSeeds(registry(services), services, own);
         if (provider != null) {
             builder.seedProvider(provider);
@@ -109,9 +110,9 @@ final class NodeFactory {
     }
 
     private String cluster() {
-        String cluster = Written.text(properties.cluster());
+        String cluster = PropertyText.text(properties.cluster());
         if (cluster.isEmpty()) {
-            cluster = Written.text(environment.getProperty("spring.application.name"));
+            cluster = PropertyText.text(environment.getProperty("spring.application.name"));
         }
         if (cluster.isEmpty()) {
             throw new InvalidConfigurationPropertyValueException(
@@ -121,8 +122,8 @@ final class NodeFactory {
                             + "Set 'grapevine.cluster' or 'spring.application.name'.");
         }
         String named = cluster;
-        Checks.resolved("grapevine.cluster", named);
-        Checks.valid("grapevine.cluster", named, () -> Grapevine.builder(named));
+        PropertyValidator.resolved("grapevine.cluster", named);
+        PropertyValidator.valid("grapevine.cluster", named, () -> Grapevine.builder(named));
         return named;
     }
 }

@@ -38,12 +38,12 @@ final class RestartableGrapevine implements Grapevine {
 
     private final Supplier<Grapevine> nodes;
     private volatile Grapevine node;
-    private final PerNode<Grapevine> streams;
+    private final NodeScoped<Grapevine> streams;
 
     RestartableGrapevine(Supplier<Grapevine> nodes) {
         this.nodes = nodes;
         this.node = nodes.get();
-        this.streams = new PerNode<>(() -> node, now -> now);
+        this.streams = new NodeScoped<>(() -> node, now -> now);
     }
 
     /** Before the node is bound: puts another one in its place if it has stopped. */
@@ -182,63 +182,63 @@ final class RestartableGrapevine implements Grapevine {
 
     @Override
     public <T> Topic<T> topic(String name, Codec<T> codec) {
-        return new RestartableTopic<>(new PerNode<>(() -> node, now -> now.topic(name, codec)));
+        return new RestartableTopic<>(new NodeScoped<>(() -> node, now -> now.topic(name, codec)));
     }
 
     @Override
     public <T> Topic<T> causalTopic(String name, Codec<T> codec) {
-        return new RestartableTopic<>(new PerNode<>(() -> node, now -> now.causalTopic(name, codec)));
+        return new RestartableTopic<>(new NodeScoped<>(() -> node, now -> now.causalTopic(name, codec)));
     }
 
     @Override
     @Deprecated
     public <T> Topic<T> topic(String name, Codec<T> codec, Order order) {
-        return new RestartableTopic<>(new PerNode<>(() -> node, now -> now.topic(name, codec, order)));
+        return new RestartableTopic<>(new NodeScoped<>(() -> node, now -> now.topic(name, codec, order)));
     }
 
     @Override
     public <V> ReplicatedMap<String, V> map(String name, Codec<V> values) {
-        return new RestartableMap<>(new PerNode<>(() -> node, now -> now.map(name, values)));
+        return new RestartableMap<>(new NodeScoped<>(() -> node, now -> now.map(name, values)));
     }
 
     @Override
     public <K, V> ReplicatedMap<K, V> map(String name, Codec<K> keys, Codec<V> values) {
-        return new RestartableMap<>(new PerNode<>(() -> node, now -> now.map(name, keys, values)));
+        return new RestartableMap<>(new NodeScoped<>(() -> node, now -> now.map(name, keys, values)));
     }
 
     @Override
     public <K, V> ReplicatedMap<K, V> map(String name, Codec<K> keys, Codec<V> values, MapOptions<V> options) {
-        return new RestartableMap<>(new PerNode<>(() -> node, now -> now.map(name, keys, values, options)));
+        return new RestartableMap<>(new NodeScoped<>(() -> node, now -> now.map(name, keys, values, options)));
     }
 
     @Override
     public <E> ReplicatedSet<E> set(String name, Codec<E> elements) {
-        return new RestartableType.OfSet<>(new PerNode<>(() -> node, now -> now.set(name, elements)));
+        return new RestartableType.OfSet<>(new NodeScoped<>(() -> node, now -> now.set(name, elements)));
     }
 
     @Override
     public ReplicatedFlag flag(String name) {
-        return new RestartableType.OfFlag(new PerNode<>(() -> node, now -> now.flag(name)));
+        return new RestartableType.OfFlag(new NodeScoped<>(() -> node, now -> now.flag(name)));
     }
 
     @Override
     public ReplicatedCounter counter(String name) {
-        return new RestartableType.OfCounter(new PerNode<>(() -> node, now -> now.counter(name)));
+        return new RestartableType.OfCounter(new NodeScoped<>(() -> node, now -> now.counter(name)));
     }
 
     @Override
     public <K> KeyedCounters<K> counters(String name, Codec<K> keys, Duration timeToLive) {
         return new RestartableType.OfKeyedCounters<>(
-                new PerNode<>(() -> node, now -> now.counters(name, keys, timeToLive)));
+                new NodeScoped<>(() -> node, now -> now.counters(name, keys, timeToLive)));
     }
 
     @Override
     public <V> ReplicatedRegister<V> register(String name, Codec<V> values) {
-        return new RestartableType.OfRegister<>(new PerNode<>(() -> node, now -> now.register(name, values)));
+        return new RestartableType.OfRegister<>(new NodeScoped<>(() -> node, now -> now.register(name, values)));
     }
 
     @Override
     public <K, V> Presence<K, V> presence(String name, Codec<K> keys, Codec<V> values) {
-        return new RestartableType.OfPresences<>(new PerNode<>(() -> node, now -> now.presence(name, keys, values)));
+        return new RestartableType.OfPresence<>(new NodeScoped<>(() -> node, now -> now.presence(name, keys, values)));
     }
 }

@@ -15,7 +15,7 @@ import reactor.core.publisher.Mono;
 /** A replicated map of whichever node the application has. */
 final class RestartableMap<K, V> extends RestartableType<ReplicatedMap<K, V>> implements ReplicatedMap<K, V> {
 
-    RestartableMap(PerNode<ReplicatedMap<K, V>> map) {
+    RestartableMap(NodeScoped<ReplicatedMap<K, V>> map) {
         super(map);
     }
 

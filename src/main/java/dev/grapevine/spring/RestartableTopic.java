@@ -18,7 +18,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
 /** A topic of whichever node the application has. */
-record RestartableTopic<T>(PerNode<Topic<T>> topic) implements Topic<T> {
+record RestartableTopic<T>(NodeScoped<Topic<T>> topic) implements Topic<T> {
 
     @Override
     public String name() {

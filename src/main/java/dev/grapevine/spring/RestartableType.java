@@ -22,9 +22,9 @@ import reactor.core.publisher.Mono;
 /** Data types of whichever node the application has. */
 abstract class RestartableType<T extends Replicated> implements Replicated {
 
-    final PerNode<T> type;
+    final NodeScoped<T> type;
 
-    RestartableType(PerNode<T> type) {
+    RestartableType(NodeScoped<T> type) {
         this.type = type;
     }
 
@@ -44,7 +44,7 @@ abstract class RestartableType<T extends Replicated> implements Replicated {
     }
 
     static final class OfSet<E> extends RestartableType<ReplicatedSet<E>> implements ReplicatedSet<E> {
-        OfSet(PerNode<ReplicatedSet<E>> type) {
+        OfSet(NodeScoped<ReplicatedSet<E>> type) {
             super(type);
         }
 
@@ -80,7 +80,7 @@ abstract class RestartableType<T extends Replicated> implements Replicated {
     }
 
     static final class OfFlag extends RestartableType<ReplicatedFlag> implements ReplicatedFlag {
-        OfFlag(PerNode<ReplicatedFlag> type) {
+        OfFlag(NodeScoped<ReplicatedFlag> type) {
             super(type);
         }
 
@@ -106,7 +106,7 @@ abstract class RestartableType<T extends Replicated> implements Replicated {
     }
 
     static final class OfCounter extends RestartableType<ReplicatedCounter> implements ReplicatedCounter {
-        OfCounter(PerNode<ReplicatedCounter> type) {
+        OfCounter(NodeScoped<ReplicatedCounter> type) {
             super(type);
         }
 
@@ -133,7 +133,7 @@ abstract class RestartableType<T extends Replicated> implements Replicated {
 
     static final class OfKeyedCounters<K> extends RestartableType<KeyedCounters<K>> implements KeyedCounters<K> {
 
-        OfKeyedCounters(PerNode<KeyedCounters<K>> type) {
+        OfKeyedCounters(NodeScoped<KeyedCounters<K>> type) {
             super(type);
         }
 
@@ -164,7 +164,7 @@ abstract class RestartableType<T extends Replicated> implements Replicated {
     }
 
     static final class OfRegister<V> extends RestartableType<ReplicatedRegister<V>> implements ReplicatedRegister<V> {
-        OfRegister(PerNode<ReplicatedRegister<V>> type) {
+        OfRegister(NodeScoped<ReplicatedRegister<V>> type) {
             super(type);
         }
 
@@ -194,8 +194,8 @@ abstract class RestartableType<T extends Replicated> implements Replicated {
         }
     }
 
-    static final class OfPresences<K, V> extends RestartableType<Presence<K, V>> implements Presence<K, V> {
-        OfPresences(PerNode<Presence<K, V>> type) {
+    static final class OfPresence<K, V> extends RestartableType<Presence<K, V>> implements Presence<K, V> {
+        OfPresence(NodeScoped<Presence<K, V>> type) {
             super(type);
         }
 

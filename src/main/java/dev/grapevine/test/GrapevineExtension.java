@@ -15,7 +15,7 @@ import org.junit.platform.commons.support.AnnotationSupport;
 final class GrapevineExtension implements ParameterResolver {
 
     private static final String SPRING = "org.springframework.test.context.junit.jupiter.SpringExtension";
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     GrapevineExtension() {}
 
@@ -56,7 +56,7 @@ final class GrapevineExtension implements ParameterResolver {
 
     private static SimulatedCluster simulated(int members) {
         SimulatedCluster cluster = SimulatedCluster.builder().members(members).start();
-        cluster.awaitMembership(PATIENCE);
+        cluster.awaitMembership(TIMEOUT);
         return cluster;
     }
 }

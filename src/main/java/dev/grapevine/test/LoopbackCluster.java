@@ -26,7 +26,7 @@ import reactor.core.publisher.Flux;
  */
 public final class LoopbackCluster implements AutoCloseable {
 
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final AtomicInteger CLUSTERS = new AtomicInteger();
 
     private final Supplier<GrapevineBuilder> builders;
@@ -92,10 +92,10 @@ public final class LoopbackCluster implements AutoCloseable {
             }
             Grapevine node = builder.build();
             started.add(node);
-            node.start().block(PATIENCE);
+            node.start().block(TIMEOUT);
             nodes.add(node);
         }
-        awaitMembership(PATIENCE);
+        awaitMembership(TIMEOUT);
     }
 
     /**
@@ -155,6 +155,6 @@ public final class LoopbackCluster implements AutoCloseable {
     /** Stops the members that this cluster has started. */
     @Override
     public void close() {
-        Flux.fromIterable(started).flatMap(Grapevine::stop).blockLast(PATIENCE);
+        Flux.fromIterable(started).flatMap(Grapevine::stop).blockLast(TIMEOUT);
     }
 }

@@ -21,7 +21,7 @@ class EvictionTest {
 
     @Test
     void keysAndNewcomersComeBackInTheirOrder() {
-        Keys<Bytes> keys = Keys.of(Bytes.utf8("pear"));
+        EvictionKeys<Bytes> keys = EvictionKeys.of(Bytes.utf8("pear"));
         keys.add(Bytes.EMPTY);
         keys.add(Bytes.utf8("apple"));
         Eviction read = Eviction.CODEC.decode(Eviction.CODEC.encode(new Eviction(keys, Set.of(NEWCOMER))));
@@ -32,7 +32,7 @@ class EvictionTest {
 
     @Test
     void allKeysComeBackAsAll() {
-        Bytes written = Eviction.CODEC.encode(new Eviction(Keys.all(), Set.of()));
+        Bytes written = Eviction.CODEC.encode(new Eviction(EvictionKeys.all(), Set.of()));
         assertThat(written.length()).isEqualTo(8);
         assertThat(Eviction.CODEC.decode(written).keys().isAll()).isTrue();
     }
@@ -40,7 +40,7 @@ class EvictionTest {
     @Test
     void whatALaterVersionAppendsIsIgnored() {
         byte[] written = Eviction.CODEC
-                .encode(new Eviction(Keys.of(Bytes.utf8("a")), Set.of()))
+                .encode(new Eviction(EvictionKeys.of(Bytes.utf8("a")), Set.of()))
                 .toArray();
         byte[] longer = ByteBuffer.allocate(written.length + 5).put(written).array();
         assertThat(Eviction.CODEC.decode(Bytes.wrap(longer)).keys().named()).containsExactly(Bytes.utf8("a"));
@@ -56,14 +56,14 @@ class EvictionTest {
 
     @Test
     void tooManyKeysAreAll() {
-        Keys<Integer> keys = new Keys<>();
-        IntStream.range(0, Keys.MOST).forEach(keys::add);
-        assertThat(List.of(keys.isAll(), keys.count())).containsExactly(false, Keys.MOST);
+        EvictionKeys<Integer> keys = new EvictionKeys<>();
+        IntStream.range(0, EvictionKeys.MAX_KEYS).forEach(keys::add);
+        assertThat(List.of(keys.isAll(), keys.count())).containsExactly(false, EvictionKeys.MAX_KEYS);
         keys.add(0);
         assertThat(keys.isAll()).isFalse();
-        keys.add(Keys.MOST);
+        keys.add(EvictionKeys.MAX_KEYS);
         assertThat(List.of(keys.isAll(), keys.count(), keys.named().size())).containsExactly(true, 1, 0);
-        keys.add(Keys.of(5));
+        keys.add(EvictionKeys.of(5));
         assertThat(keys.named()).isEmpty();
     }
 }

@@ -109,7 +109,8 @@ class TrackedCacheTest {
     @Test
     void anEvictionThatHasLeftTheLogStillDiscardsTheLoad() {
         Load<String> load = at(0).shared.beginLoad();
-        IntStream.rangeClosed(0, Keys.MOST).forEach(key -> at(0).shared.evict("key " + key));
+        IntStream.rangeClosed(0, EvictionKeys.MAX_KEYS)
+                .forEach(key -> at(0).shared.evict("key " + key));
         assertThat(load.isCurrent("key 0")).isFalse();
         assertThat(at(0).shared.beginLoad().isCurrent("key 0")).isTrue();
     }
@@ -197,7 +198,7 @@ class TrackedCacheTest {
 
     private void greet(Eviction.History history) {
         Eviction greeting =
-                new Eviction(new Keys<>(), Set.of(cluster.node(1).self().origin()), history);
+                new Eviction(new EvictionKeys<>(), Set.of(cluster.node(1).self().origin()), history);
         cluster.await(
                 cluster.node(0).topic("grapevine.cache.prices", Eviction.CODEC).publish(greeting), LONG);
         cluster.advance(DELIVERY);
@@ -206,10 +207,10 @@ class TrackedCacheTest {
     @Test
     void theHistoryListsRecentKeysAndSummarizesTheRest() {
         EvictionLog log = new EvictionLog();
-        log.record(Keys.all(), 10);
-        log.record(Keys.of(Bytes.utf8("tea")), 20);
-        log.record(Keys.of(Bytes.utf8("rice")), 30);
-        log.record(Keys.of(Bytes.utf8("tea")), 95);
+        log.record(EvictionKeys.all(), 10);
+        log.record(EvictionKeys.of(Bytes.utf8("tea")), 20);
+        log.record(EvictionKeys.of(Bytes.utf8("rice")), 30);
+        log.record(EvictionKeys.of(Bytes.utf8("tea")), 95);
         assertThat(log.history(100, 10)).isEqualTo(new Eviction.History(Map.of(Bytes.utf8("tea"), 5L), 70));
     }
 }

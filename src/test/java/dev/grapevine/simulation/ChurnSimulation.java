@@ -297,7 +297,7 @@ final class ChurnSimulation {
     }
 
     private String difference() {
-        return MembershipWatch.difference(
+        return MembershipMonitor.difference(
                 List.of(slots), node -> new TreeSet<>(node.core().present().keySet()));
     }
 

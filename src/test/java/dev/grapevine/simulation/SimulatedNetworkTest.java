@@ -287,7 +287,7 @@ class SimulatedNetworkTest {
 
     private Object dial(int from, Address to) {
         int before = dialled.size();
-        Endpoint endpoint = (Endpoint) network.hosts().get(from).door();
+        Endpoint endpoint = (Endpoint) network.hosts().get(from).acceptor();
         endpoint.connect(to).subscribe(dialled::add, dialled::add);
         scheduler.advanceBy(Duration.ofMillis(5_500));
         assertThat(dialled).hasSize(before + 1);
@@ -348,7 +348,7 @@ class SimulatedNetworkTest {
 
         @Override
         public void restart(int node) {
-            network.hosts().get(node).reborn(scheduler.process("node " + node));
+            network.hosts().get(node).restart(scheduler.process("node " + node));
         }
     }
 }

@@ -133,7 +133,7 @@ class StartupReadinessTest {
     void refusedNodesStayUnreadyPastTheTimeoutAndSyncOnceAccepted(DialFailure cause) {
         startHolder();
         SimulatedHost holder = context.network().hosts().get(0);
-        NodeDoor accepting = holder.door();
+        Acceptor accepting = holder.acceptor();
         holder.open(new Refusing(cause));
         Grapevine one = start(builder().seeds("node-0", "node-1", "node-2"));
         Grapevine other = start(builder().seeds("node-0", "node-1", "node-2"));
@@ -150,7 +150,7 @@ class StartupReadinessTest {
     void nodesBehindARefusedPeerStayUnreadyWithItAndSyncOnceAccepted() {
         startHolder();
         SimulatedHost holder = context.network().hosts().get(0);
-        NodeDoor accepting = holder.door();
+        Acceptor accepting = holder.acceptor();
         holder.open(new Refusing(DialFailure.NOT_TRUSTED));
         Grapevine refused = start(builder().seeds("node-0"));
         assertThat(isReadyWithin(refused, LIMIT)).isFalse();
@@ -300,7 +300,7 @@ class StartupReadinessTest {
         return node.map("m", Codecs.utf8());
     }
 
-    private record Refusing(DialFailure cause) implements NodeDoor {
+    private record Refusing(DialFailure cause) implements Acceptor {
         @Override
         public DialFailure judge(Hello remote, boolean dialled) {
             return cause;

@@ -173,7 +173,7 @@ class AsWrittenTest {
                 "orders-0"
             })
     void addressesThatAreClearAreTaken(String address) {
-        Addresses.checkSeeds(List.of(address));
+        AddressValidator.checkSeeds(List.of(address));
     }
 
     @Test

@@ -29,7 +29,7 @@ class RestartableTest {
                         Arguments.of(ReplicatedFlag.class, RestartableType.OfFlag.class),
                         Arguments.of(ReplicatedCounter.class, RestartableType.OfCounter.class),
                         Arguments.of(ReplicatedRegister.class, RestartableType.OfRegister.class),
-                        Arguments.of(Presence.class, RestartableType.OfPresences.class))
+                        Arguments.of(Presence.class, RestartableType.OfPresence.class))
                 .flatMap(pair -> Stream.of(((Class<?>) pair.get()[0]).getMethods())
                         .filter(method -> !Modifier.isStatic(method.getModifiers()))
                         .map(method -> Arguments.of(method, pair.get()[1])));

@@ -5,12 +5,12 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
 import org.springframework.cache.transaction.TransactionAwareCacheDecorator;
 
-/** Puts an {@link EverywhereCache} around a cache, and takes it off again. Optional classes are recognized by name. */
+/** Puts an {@link SharedCacheDecorator} around a cache, and takes it off again. Optional classes are recognized by name. */
 final class CacheDecorators {
 
-    /** A cache that stands in for an {@link EverywhereCache}. */
+    /** A cache that stands in for an {@link SharedCacheDecorator}. */
     interface Facade {
-        EverywhereCache decorator();
+        SharedCacheDecorator decorator();
     }
 
     private static final String CAFFEINE = "org.springframework.cache.caffeine.CaffeineCache";
@@ -31,22 +31,22 @@ final class CacheDecorators {
 
     /** The cache that applies writes immediately, and to this instance only. */
     static Cache unwrap(Cache cache) {
-        EverywhereCache decorator = decoratorOf(cache);
+        SharedCacheDecorator decorator = decoratorOf(cache);
         if (decorator != null) {
             return decorator.target;
         }
         return isTransactionAware(cache) ? unwrap(TransactionAware.target(cache)) : cache;
     }
 
-    static @Nullable EverywhereCache decoratorOf(Cache cache) {
+    static @Nullable SharedCacheDecorator decoratorOf(Cache cache) {
         if (cache instanceof Facade facade) {
             return facade.decorator();
         }
-        return cache instanceof EverywhereCache decorator ? decorator : null;
+        return cache instanceof SharedCacheDecorator decorator ? decorator : null;
     }
 
     /** The decorator as the application gets it: a {@code CaffeineCache} if its target is one. */
-    static Cache facade(EverywhereCache decorator) {
+    static Cache facade(SharedCacheDecorator decorator) {
         for (Class<?> type = decorator.target.getClass(); type != null; type = type.getSuperclass()) {
             if (type.getName().equals(CAFFEINE)) {
                 return CaffeineFacade.of(decorator);

@@ -11,19 +11,19 @@ import org.springframework.cache.caffeine.CaffeineCache;
 /** Lets applications cast a decorated cache to {@code CaffeineCache}. Its getters are final, which rules out a proxy. */
 final class CaffeineFacade extends CaffeineCache implements CacheDecorators.Facade {
 
-    private final EverywhereCache decorator;
+    private final SharedCacheDecorator decorator;
 
-    private CaffeineFacade(EverywhereCache decorator, CaffeineCache target) {
+    private CaffeineFacade(SharedCacheDecorator decorator, CaffeineCache target) {
         super(target.getName(), target.getNativeCache(), target.isAllowNullValues());
         this.decorator = decorator;
     }
 
-    private CaffeineFacade(EverywhereCache decorator, CaffeineCache target, AsyncCache<Object, Object> async) {
+    private CaffeineFacade(SharedCacheDecorator decorator, CaffeineCache target, AsyncCache<Object, Object> async) {
         super(target.getName(), async, target.isAllowNullValues());
         this.decorator = decorator;
     }
 
-    static Cache of(EverywhereCache decorator) {
+    static Cache of(SharedCacheDecorator decorator) {
         CaffeineCache target = (CaffeineCache) decorator.target;
         try {
             return new CaffeineFacade(decorator, target, target.getAsyncCache());
@@ -33,7 +33,7 @@ final class CaffeineFacade extends CaffeineCache implements CacheDecorators.Faca
     }
 
     @Override
-    public EverywhereCache decorator() {
+    public SharedCacheDecorator decorator() {
         return decorator;
     }
 

@@ -199,8 +199,8 @@ public class GrapevineCacheAutoConfiguration {
     static class SpringMetersConfiguration {
 
         @Bean
-        EverywhereCacheMeters grapevineEverywhereCacheMeters(ObjectProvider<CacheMeterBinderProvider<?>> providers) {
-            return new EverywhereCacheMeters(providers);
+        DecoratedCacheMeters grapevineEverywhereCacheMeters(ObjectProvider<CacheMeterBinderProvider<?>> providers) {
+            return new DecoratedCacheMeters(providers);
         }
     }
 

@@ -1,6 +1,6 @@
 package dev.grapevine.spring.cache;
 
-import dev.grapevine.spring.support.Written;
+import dev.grapevine.spring.support.PropertyText;
 import java.util.List;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
@@ -13,8 +13,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 @ConfigurationProperties("grapevine")
 public record GrapevineCacheProperties(@DefaultValue List<String> caches) {
 
-    /** Leaves out what is none of the names, see {@link Written}. */
+    /** Leaves out what is none of the names, see {@link PropertyText}. */
     public GrapevineCacheProperties {
-        caches = Written.list(caches);
+        caches = PropertyText.list(caches);
     }
 }

@@ -58,7 +58,7 @@ final class NamedCaches {
                 } else {
                     named.local().add(target);
                 }
-                return CacheDecorators.facade(new EverywhereCache(named, target));
+                return CacheDecorators.facade(new SharedCacheDecorator(named, target));
             });
         });
     }
@@ -70,7 +70,7 @@ final class NamedCaches {
             return cache;
         }
         named.local().add(cache);
-        Cache decorator = CacheDecorators.facade(new EverywhereCache(named, cache));
+        Cache decorator = CacheDecorators.facade(new SharedCacheDecorator(named, cache));
         return cache.getClass().isInstance(decorator) ? decorator : cache;
     }
 
@@ -81,7 +81,7 @@ final class NamedCaches {
             return cache;
         }
         return CacheDecorators.decorate(cache, inner -> {
-            EverywhereCache decorator = CacheDecorators.decoratorOf(inner);
+            SharedCacheDecorator decorator = CacheDecorators.decoratorOf(inner);
             if (decorator == null || !decorator.named.equals(named)) {
                 named.local().add(inner);
             }

@@ -8,7 +8,7 @@ import org.springframework.cache.interceptor.CacheOperation;
 import org.springframework.cache.interceptor.CachePutOperation;
 
 /** The view of a cache that one caching annotation uses during one method call. */
-final class OperationCache extends EverywhereCache {
+final class OperationCache extends SharedCacheDecorator {
 
     private final CacheOperation operation;
     private final CachingCall call;

@@ -64,7 +64,7 @@ final class EventCounts {
      * @param kind what happened, for people; may have names in it that came from others
      * @param cause whose class is part of the kind
      */
-    void trouble(Outcome outcome, long events, String kind, @Nullable Throwable cause) {
+    void problem(Outcome outcome, long events, String kind, @Nullable Throwable cause) {
         Tally tally = tally(outcome);
         tally.count.add(events);
         String key = cause == null ? kind : kind + cause.getClass().getName();

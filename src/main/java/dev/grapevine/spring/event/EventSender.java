@@ -44,7 +44,7 @@ final class EventSender {
 
     synchronized void send(EventFrame event) {
         if (bytes + size(event) > MAX_BYTES) {
-            counts.trouble(Outcome.NOT_SENT, 1, "An event was not sent: 64 MiB of events are already waiting", null);
+            counts.problem(Outcome.NOT_SENT, 1, "An event was not sent: 64 MiB of events are already waiting", null);
             return;
         }
         bytes += size(event);
@@ -85,7 +85,7 @@ final class EventSender {
                 .doFinally(end -> completed(size))
                 .subscribe(
                         nothing -> {},
-                        failure -> counts.trouble(Outcome.NOT_SENT, 1, "An event '" + name + "' was not sent", failure),
+                        failure -> counts.problem(Outcome.NOT_SENT, 1, "An event '" + name + "' was not sent", failure),
                         () -> counts.add(Outcome.SENT));
     }
 

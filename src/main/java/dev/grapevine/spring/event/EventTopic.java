@@ -31,7 +31,7 @@ import reactor.core.scheduler.Scheduler;
  * A topic by which instances tell each other Spring's events. Listeners are called for one event after the other, on threads of their
  * own, from when the node is bound until it stops.
  *
- * <p>Events wait in the node's backlog, which is bounded. Listeners that take longer than {@link #PATIENCE} go on, and the next event
+ * <p>Events wait in the node's backlog, which is bounded. Listeners that take longer than {@link #LISTENER_TIMEOUT} go on, and the next event
  * does not wait for them; once they hold all threads each event is given up when it has waited as long.
  */
 final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClosedEvent> {
@@ -49,17 +49,17 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
     }
 
     /** For an application that has nothing to do with such events: the topic is not even opened. */
-    static final Reader NOBODY = (event, origin) -> null;
+    static final Reader UNUSED = (event, origin) -> null;
 
     /** How long an event may hold up the next one. */
-    static final Duration PATIENCE = Duration.ofSeconds(10);
+    static final Duration LISTENER_TIMEOUT = Duration.ofSeconds(10);
 
     /** How long a shutdown waits for listeners, as the node does for other subscribers. */
-    private static final Duration FAREWELL = Duration.ofSeconds(2);
+    private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(2);
 
     private static final AcknowledgeOptions ONE_BY_ONE = AcknowledgeOptions.DEFAULT
             .withMaxUnacknowledged(1)
-            .withTimeout(PATIENCE)
+            .withTimeout(LISTENER_TIMEOUT)
             .withRedelivery(Duration.ZERO, 1, Duration.ZERO);
 
     /** Listeners at work. */
@@ -133,7 +133,7 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
 
     @Override
     public void start() {
-        if (reader == NOBODY || Mocks.isMock(grapevine)) {
+        if (reader == UNUSED || Mocks.isMock(grapevine)) {
             return;
         }
 
@@ -156,7 +156,7 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
     private void reportAbandoned() {
         long events = abandoned.getAndSet(0);
         if (events > 0) {
-            counts.trouble(
+            counts.problem(
                     Outcome.LOST,
                     events,
                     "The application stopped before its listeners received " + events + " events on topic " + name,
@@ -171,41 +171,41 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
         Call last = latest;
         if (last != null && last.thread != Thread.currentThread()) {
             try {
-                last.done.await(FAREWELL.toMillis(), TimeUnit.MILLISECONDS);
+                last.done.await(SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
         }
     }
 
-    private void next(Acknowledgeable<Bytes> given) {
-        if (given.delivery() instanceof Gap<Bytes> gap) {
+    private void next(Acknowledgeable<Bytes> item) {
+        if (item.delivery() instanceof Gap<Bytes> gap) {
             missed(gap);
         } else if (!running) {
             abandoned.incrementAndGet();
-            given.acknowledge();
-        } else if (given.delivery() instanceof Message<Bytes> message) {
+            item.acknowledge();
+        } else if (item.delivery() instanceof Message<Bytes> message) {
 
             try {
-                threads.schedule(() -> call(given, message));
+                threads.schedule(() -> call(item, message));
             } catch (RejectedExecutionException held) {
-                given.reject(); // comes back as a gap
+                item.reject(); // comes back as a gap
             }
         }
     }
 
     private void missed(Gap<Bytes> gap) {
         if (gap.reason() == Gap.Reason.GIVEN_UP) {
-            counts.trouble(
+            counts.problem(
                     Outcome.LISTENER_STUCK,
                     gap.count(),
-                    "Listeners of an event on topic " + gap.topic() + " have not returned within " + PATIENCE,
+                    "Listeners of an event on topic " + gap.topic() + " have not returned within " + LISTENER_TIMEOUT,
                     null);
         } else if (gap.count() > 0) {
             String remedy = gap.reason() == Gap.Reason.OVERFLOW
                     ? "speed up the listeners, or raise grapevine.topics.backlog"
                     : "check the network, or raise grapevine.topics.retained";
-            counts.trouble(
+            counts.problem(
                     Outcome.LOST,
                     gap.count(),
                     "Events were lost on topic " + gap.topic() + " (" + gap.reason() + "): " + remedy,
@@ -213,7 +213,7 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
         }
     }
 
-    private void call(Acknowledgeable<Bytes> given, Message<Bytes> message) {
+    private void call(Acknowledgeable<Bytes> item, Message<Bytes> message) {
         Call call = new Call(Thread.currentThread(), new CountDownLatch(1));
         latest = call;
         Mono<Void> listeners = Mono.empty();
@@ -227,7 +227,7 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
             listeners
                     .doFinally(end -> {
                         call.done.countDown();
-                        given.acknowledge();
+                        item.acknowledge();
                     })
                     .subscribe();
         }
@@ -245,7 +245,7 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
             return failed(Outcome.UNREADABLE, "An event '" + name + "' cannot be read", thrown);
         }
         if (listeners == null) {
-            counts.trouble(Outcome.UNKNOWN, 1, "Nothing here knows events named '" + name + "'", null);
+            counts.problem(Outcome.UNKNOWN, 1, "Nothing here knows events named '" + name + "'", null);
             return Mono.empty();
         }
         String event = name;
@@ -260,7 +260,7 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
             throw memory;
         }
         if (isRunning()) { // else a listener has stopped the application, and whatever comes behind it fails
-            counts.trouble(outcome, 1, what, thrown);
+            counts.problem(outcome, 1, what, thrown);
         }
         return Mono.empty();
     }

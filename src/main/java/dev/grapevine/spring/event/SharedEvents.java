@@ -55,7 +55,7 @@ final class SharedEvents implements ApplicationListener<PayloadApplicationEvent<
     /** Reads events of other instances for the listeners here. */
     static EventTopic.Reader reader(SharedTypes types, ApplicationEventPublisher publisher) {
         return types.isEmpty()
-                ? EventTopic.NOBODY
+                ? EventTopic.UNUSED
                 : (event, origin) -> read(types.named(event.name()), event, origin, publisher);
     }
 

@@ -36,6 +36,6 @@ public final class OnEnabled extends SpringBootCondition {
      * @return true if the property says no
      */
     public static boolean isOff(Environment environment) {
-        return NO.contains(Written.text(environment.getProperty(PROPERTY)).toLowerCase(Locale.ROOT));
+        return NO.contains(PropertyText.text(environment.getProperty(PROPERTY)).toLowerCase(Locale.ROOT));
     }
 }

@@ -21,7 +21,7 @@ import reactor.core.scheduler.Scheduler;
 final class SimulatedApplication {
 
     /** Virtual, so it costs nothing. */
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private final int members;
 
@@ -55,7 +55,7 @@ final class SimulatedApplication {
             public Object postProcessAfterInitialization(Object bean, String name) {
                 return bean instanceof GrapevineLifecycle lifecycle
                         ? lifecycle.waiting(step ->
-                                Mono.fromRunnable(() -> cluster.getObject().await(step, PATIENCE)))
+                                Mono.fromRunnable(() -> cluster.getObject().await(step, TIMEOUT)))
                         : bean;
             }
         };
@@ -64,8 +64,8 @@ final class SimulatedApplication {
     @Bean
     ApplicationListener<ContextRefreshedEvent> grapevineMeeting(SimulatedCluster cluster) {
         return started -> {
-            cluster.awaitMembership(PATIENCE);
-            cluster.await(cluster.node(0).ready(), PATIENCE);
+            cluster.awaitMembership(TIMEOUT);
+            cluster.await(cluster.node(0).ready(), TIMEOUT);
         };
     }
 }

@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
  * Finds addresses that could be read, as something that nobody means: a port alone as a host of this name, and {@code ::1:7946} as a
  * longer IPv6 address.
  */
-final class Addresses {
+final class AddressValidator {
 
     private static final int ANY_PORT = 1;
     private static final Pattern PORT_ALONE = Pattern.compile(":?(\\d+)");
@@ -18,7 +18,7 @@ final class Addresses {
             Pattern.compile("([0-9A-Fa-f:.]*:[0-9A-Fa-f:.]*[0-9A-Fa-f]):(\\d{4,5})");
     private static final int GROUPS = 8;
 
-    private Addresses() {}
+    private AddressValidator() {}
 
     /**
      * Checks the seeds and names the one that is wrong.
@@ -27,8 +27,8 @@ final class Addresses {
      */
     static void checkSeeds(List<String> seeds) {
         for (String seed : seeds) {
-            Checks.resolved("grapevine.seeds", seed);
-            Checks.valid("grapevine.seeds", seed, () -> {
+            PropertyValidator.resolved("grapevine.seeds", seed);
+            PropertyValidator.valid("grapevine.seeds", seed, () -> {
                 check(seed, "localhost");
                 Seed.parse(seed, ANY_PORT);
             });

@@ -21,15 +21,15 @@ import org.springframework.boot.context.properties.source.InvalidConfigurationPr
 import org.springframework.core.env.Environment;
 
 /** Finds properties that do not exist and that people write all the same. Nothing would say that they are ignored. */
-final class Misnomers {
+final class UnknownPropertyDetector {
 
-    private static final Logger log = LoggerFactory.getLogger(Misnomers.class);
+    private static final Logger log = LoggerFactory.getLogger(UnknownPropertyDetector.class);
 
     /** These are read elsewhere. Kubernetes sets the last two for a service that is named grapevine. */
     private static final List<String> OTHERS =
             List.of("grapevine.tls", "grapevine.caches", "grapevine.service", "grapevine.port");
 
-    private Misnomers() {}
+    private UnknownPropertyDetector() {}
 
     /**
      * Fails if there is one whose meaning is known, and warns of others.

@@ -17,7 +17,7 @@ import reactor.core.scheduler.Scheduler;
  * Tells the other instances what to evict: a lone key at once, and what follows within some milliseconds together. What cannot
  * be told is told as all keys a second later.
  */
-final class Telling {
+final class EvictionPublisher {
 
     private static final Duration BURST = Duration.ofMillis(5);
     private static final Duration RETRY = Duration.ofSeconds(1);
@@ -28,21 +28,21 @@ final class Telling {
     private final Topic<Eviction> topic;
     private final Scheduler scheduler;
     private final BooleanSupplier stopped;
-    private final Tally tally;
+    private final CacheStats stats;
     private final EvictionLog published = new EvictionLog();
-    private Keys<Bytes> keys = new Keys<>();
+    private EvictionKeys<Bytes> keys = new EvictionKeys<>();
     private Set<Origin> newcomers = new LinkedHashSet<>();
     private boolean waiting;
 
     /** While the node is stopped nothing is told. It waits for the next start, whose newcomers are told then. */
-    Telling(Topic<Eviction> topic, Scheduler scheduler, BooleanSupplier stopped, Tally tally) {
+    EvictionPublisher(Topic<Eviction> topic, Scheduler scheduler, BooleanSupplier stopped, CacheStats stats) {
         this.topic = topic;
         this.scheduler = scheduler;
         this.stopped = stopped;
-        this.tally = tally;
+        this.stats = stats;
     }
 
-    void tell(Keys<Bytes> more) {
+    void send(EvictionKeys<Bytes> more) {
         synchronized (this) {
             keys.add(more);
             published.record(more, scheduler.now(TimeUnit.NANOSECONDS));
@@ -51,7 +51,7 @@ final class Telling {
     }
 
     /** Sends a new member the evictions that it may have missed. */
-    void greet(Origin newcomer) {
+    void sendHistoryTo(Origin newcomer) {
         synchronized (this) {
             if (!published.isEmpty()) {
                 newcomers.add(newcomer);
@@ -79,7 +79,7 @@ final class Telling {
     }
 
     private Mono<Duration> failed(Throwable failure) {
-        tally.failed("the others could not be told, and will be to clear it", failure);
+        stats.failed("the others could not be told, and will be to clear it", failure);
         synchronized (this) {
             keys.addAll();
         }
@@ -94,22 +94,22 @@ final class Telling {
         });
     }
 
-    private synchronized @Nullable Eviction take(boolean atOnce) {
+    private synchronized @Nullable Eviction take(boolean immediately) {
         boolean nothing = keys.isEmpty() && newcomers.isEmpty();
-        if (nothing || stopped.getAsBoolean() || (waiting && !atOnce)) {
+        if (nothing || stopped.getAsBoolean() || (waiting && !immediately)) {
             return null;
         }
-        waiting |= !atOnce;
+        waiting |= !immediately;
         Eviction.History history =
                 newcomers.isEmpty() ? null : published.history(scheduler.now(TimeUnit.NANOSECONDS), HISTORY.toNanos());
         Eviction next = new Eviction(keys, newcomers, history);
-        keys = new Keys<>();
+        keys = new EvictionKeys<>();
         newcomers = new LinkedHashSet<>();
         return next;
     }
 
     private Mono<Void> publish(Eviction eviction) {
         return topic.publish(eviction)
-                .doOnSuccess(done -> tally.add(Event.SENT, eviction.keys().count()));
+                .doOnSuccess(done -> stats.add(Event.SENT, eviction.keys().count()));
     }
 }

@@ -13,7 +13,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Hands what the members see of each other to the checkers of membership. */
-final class MembershipWatch {
+final class MembershipMonitor {
 
     private final TreeMap<Address, SimulatedMember> byAddress = new TreeMap<>();
     private final SimulationScheduler scheduler;
@@ -23,7 +23,7 @@ final class MembershipWatch {
     private BiConsumer<SimulatedMember, SimulatedMember> removed = (observer, subject) -> {};
     private long removedAlive;
 
-    MembershipWatch(SimulationScheduler scheduler, FaultLog log, Violations violations) {
+    MembershipMonitor(SimulationScheduler scheduler, FaultLog log, Violations violations) {
         this.scheduler = scheduler;
         this.violations = violations;
         this.removals = new RemovalChecker(log, RemovalChecker.DEFAULT_GRACE, violations);

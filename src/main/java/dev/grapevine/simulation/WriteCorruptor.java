@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.TreeSet;
 
 /** Members that are to store another value than was written: the next write on its way to each of them is altered. */
-final class AlteredWrites {
+final class WriteCorruptor {
 
     private final TreeSet<Integer> members = new TreeSet<>();
 

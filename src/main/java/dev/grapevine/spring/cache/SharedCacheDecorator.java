@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
 
 /** Decorates a cache so that its evictions reach all instances, and loads that an eviction overtook are not stored. */
-class EverywhereCache implements Cache {
+class SharedCacheDecorator implements Cache {
 
     /** Whether a hit may really be a load: Caffeine and Guava with a loader, and JCache with read-through. */
     private static final ClassValue<Boolean> LOADS_ON_READ = new ClassValue<>() {
@@ -29,7 +29,7 @@ class EverywhereCache implements Cache {
     final NamedCache named;
     final Cache target;
 
-    EverywhereCache(NamedCache named, Cache target) {
+    SharedCacheDecorator(NamedCache named, Cache target) {
         this.named = named;
         this.target = target;
     }

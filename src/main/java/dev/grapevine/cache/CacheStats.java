@@ -11,7 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Counts what happens to a cache, and logs each kind of failure once. */
-final class Tally {
+final class CacheStats {
 
     private static final Logger LOG = LoggerFactory.getLogger(SharedCache.class);
 
@@ -19,7 +19,7 @@ final class Tally {
     private final Map<Event, LongAdder> counts = new EnumMap<>(Event.class);
     private final Set<String> logged = ConcurrentHashMap.newKeySet();
 
-    Tally(String cache) {
+    CacheStats(String cache) {
         this.cache = cache;
         for (Event event : Event.values()) {
             counts.put(event, new LongAdder());

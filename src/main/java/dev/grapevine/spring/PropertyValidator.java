@@ -7,11 +7,11 @@ import org.springframework.boot.context.properties.source.InvalidConfigurationPr
 import org.springframework.util.unit.DataSize;
 
 /** Checks of properties. The errors name the property in full, and Spring Boot shows them without a stack trace. */
-final class Checks {
+final class PropertyValidator {
 
-    private static final Logger log = LoggerFactory.getLogger(Checks.class);
+    private static final Logger log = LoggerFactory.getLogger(PropertyValidator.class);
 
-    private Checks() {}
+    private PropertyValidator() {}
 
     static Duration positive(String property, Duration value) {
         if (value.isZero() || value.isNegative()) {
@@ -20,9 +20,9 @@ final class Checks {
         return value;
     }
 
-    static Duration atLeast(String property, Duration value, Duration least) {
-        if (value.compareTo(least) < 0) {
-            throw invalid(property, value, "It must be at least " + least + ".");
+    static Duration atLeast(String property, Duration value, Duration min) {
+        if (value.compareTo(min) < 0) {
+            throw invalid(property, value, "It must be at least " + min + ".");
         }
         return value;
     }
@@ -34,9 +34,9 @@ final class Checks {
         return value;
     }
 
-    static int atLeast(String property, int value, int least) {
-        if (value < least) {
-            throw invalid(property, value, "It must be at least " + least + ".");
+    static int atLeast(String property, int value, int min) {
+        if (value < min) {
+            throw invalid(property, value, "It must be at least " + min + ".");
         }
         return value;
     }
@@ -57,9 +57,9 @@ final class Checks {
         return value.toBytes();
     }
 
-    static int between(String property, DataSize value, long least, long most) {
-        if (warnIfTiny(property, value).toBytes() < least || value.toBytes() > most) {
-            throw invalid(property, value, "It must be at least " + least + " and at most " + most + " bytes.");
+    static int between(String property, DataSize value, long min, long max) {
+        if (warnIfTiny(property, value).toBytes() < min || value.toBytes() > max) {
+            throw invalid(property, value, "It must be at least " + min + " and at most " + max + " bytes.");
         }
         return (int) value.toBytes();
     }

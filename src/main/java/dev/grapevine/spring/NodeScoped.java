@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 
 /** What was opened at a node, and is opened again at the node that takes its place. */
-final class PerNode<T> {
+final class NodeScoped<T> {
 
     private record Opened<T>(Grapevine node, T what) {}
 
@@ -16,7 +16,7 @@ final class PerNode<T> {
     private volatile @Nullable Opened<T> latest;
 
     /** Opens it at once, so that what is wrong with the call fails the call. */
-    PerNode(Supplier<Grapevine> node, Function<Grapevine, T> open) {
+    NodeScoped(Supplier<Grapevine> node, Function<Grapevine, T> open) {
         this.node = node;
         this.open = open;
         get();
@@ -33,8 +33,8 @@ final class PerNode<T> {
     }
 
     /** Something that is made of this. */
-    <R> PerNode<R> then(Function<T, R> next) {
-        return new PerNode<>(node, now -> next.apply(open.apply(now)));
+    <R> NodeScoped<R> then(Function<T, R> next) {
+        return new NodeScoped<>(node, now -> next.apply(open.apply(now)));
     }
 
     /** A stream that each subscriber gets from the node that is there then. */

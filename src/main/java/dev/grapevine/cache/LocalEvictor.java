@@ -8,58 +8,58 @@ import reactor.core.scheduler.Scheduler;
  * Evicts from the cache of this instance. If the cache does not report its loads, evictions are repeated a second or two later: a
  * load that began before the change may have put the old value back.
  */
-final class Forgetting<K> {
+final class LocalEvictor<K> {
 
     /** What was evicted in one such time is evicted again at the end of the next. */
-    private static final long AGAIN_MILLIS = 1000;
+    private static final long REPEAT_MILLIS = 1000;
 
     private final Scheduler scheduler;
     private final Consumer<? super K> evict;
     private final Runnable clear;
-    private final Tally tally;
-    private Keys<K> lately = new Keys<>();
-    private Keys<K> earlier = new Keys<>();
+    private final CacheStats stats;
+    private EvictionKeys<K> recent = new EvictionKeys<>();
+    private EvictionKeys<K> earlier = new EvictionKeys<>();
     private boolean ticking;
 
-    Forgetting(Scheduler scheduler, Consumer<? super K> evict, Runnable clear, Tally tally) {
+    LocalEvictor(Scheduler scheduler, Consumer<? super K> evict, Runnable clear, CacheStats stats) {
         this.scheduler = scheduler;
         this.evict = evict;
         this.clear = clear;
-        this.tally = tally;
+        this.stats = stats;
     }
 
     /** Evicts later only. */
-    synchronized void again(Keys<K> keys) {
-        lately.add(keys);
-        if (!ticking && !lately.isEmpty()) {
+    synchronized void repeatLater(EvictionKeys<K> keys) {
+        recent.add(keys);
+        if (!ticking && !recent.isEmpty()) {
             ticking = true;
             tickLater();
         }
     }
 
     private void tickLater() {
-        scheduler.schedule(this::tick, AGAIN_MILLIS, TimeUnit.MILLISECONDS);
+        scheduler.schedule(this::tick, REPEAT_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private void tick() {
         now(turn());
         synchronized (this) {
-            ticking = !lately.isEmpty() || !earlier.isEmpty();
+            ticking = !recent.isEmpty() || !earlier.isEmpty();
             if (ticking) {
                 tickLater();
             }
         }
     }
 
-    private synchronized Keys<K> turn() {
-        Keys<K> due = earlier;
-        earlier = lately;
-        lately = new Keys<>();
+    private synchronized EvictionKeys<K> turn() {
+        EvictionKeys<K> due = earlier;
+        earlier = recent;
+        recent = new EvictionKeys<>();
         return due;
     }
 
     /** May take as long as a load of one of the keys, which a cache may wait for. */
-    void now(Keys<K> keys) {
+    void now(EvictionKeys<K> keys) {
         if (keys.isAll()) {
             attempt(clear);
         }
@@ -70,7 +70,7 @@ final class Forgetting<K> {
         try {
             eviction.run();
         } catch (RuntimeException failure) {
-            tally.failed("an eviction failed", failure);
+            stats.failed("an eviction failed", failure);
         }
     }
 }

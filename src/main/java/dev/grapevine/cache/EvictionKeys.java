@@ -5,22 +5,22 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /** Keys that are to be evicted, or simply all once there are too many to name. Not for several threads at once. */
-final class Keys<K> {
+final class EvictionKeys<K> {
 
     /** Most keys that are named. */
-    static final int MOST = 10_000;
+    static final int MAX_KEYS = 10_000;
 
     private final Set<K> named = new LinkedHashSet<>();
     private boolean all;
 
-    static <K> Keys<K> of(K key) {
-        Keys<K> keys = new Keys<>();
+    static <K> EvictionKeys<K> of(K key) {
+        EvictionKeys<K> keys = new EvictionKeys<>();
         keys.add(key);
         return keys;
     }
 
-    static <K> Keys<K> all() {
-        Keys<K> keys = new Keys<>();
+    static <K> EvictionKeys<K> all() {
+        EvictionKeys<K> keys = new EvictionKeys<>();
         keys.addAll();
         return keys;
     }
@@ -28,7 +28,7 @@ final class Keys<K> {
     void add(K key) {
         if (!all) {
             named.add(key);
-            if (named.size() > MOST) {
+            if (named.size() > MAX_KEYS) {
                 addAll();
             }
         }
@@ -39,7 +39,7 @@ final class Keys<K> {
         named.clear();
     }
 
-    void add(Keys<K> others) {
+    void add(EvictionKeys<K> others) {
         if (others.all) {
             addAll();
         }

@@ -17,7 +17,7 @@ import reactor.core.scheduler.Scheduler;
  * One attempt to open a connection: hello there, hello back, and the peer is handed the connection when the first frame
  * after the handshake reaches it. Every step is judged on the thread of the node that it reaches.
  */
-final class Dialling {
+final class DialAttempt {
 
     private static final Map<DialFailure, RejectReason> COUNTED = Map.of(
             DialFailure.FOREIGN_CLUSTER, RejectReason.FOREIGN_CLUSTER,
@@ -30,24 +30,24 @@ final class Dialling {
     private final SimulatedNetwork network;
     private final SimulatedHost from;
     private final Scheduler fromThread;
-    private final NodeDoor fromDoor;
+    private final Acceptor fromAcceptor;
     private final Address address;
     private final Consumer<ConnectionEnd> opened;
     private final BiConsumer<DialFailure, String> failed;
     private final Disposable deadline;
     private boolean over;
 
-    private Dialling(
+    private DialAttempt(
             SimulatedNetwork network,
             SimulatedHost from,
-            NodeDoor fromDoor,
+            Acceptor fromAcceptor,
             Address address,
             Consumer<ConnectionEnd> opened,
             BiConsumer<DialFailure, String> failed) {
         this.network = network;
         this.from = from;
         this.fromThread = from.thread();
-        this.fromDoor = fromDoor;
+        this.fromAcceptor = fromAcceptor;
         this.address = address;
         this.opened = opened;
         this.failed = failed;
@@ -66,21 +66,21 @@ final class Dialling {
     static Disposable dial(
             SimulatedNetwork network,
             SimulatedHost from,
-            NodeDoor fromDoor,
+            Acceptor fromAcceptor,
             Address address,
             Consumer<ConnectionEnd> opened,
             BiConsumer<DialFailure, String> failed) {
-        Dialling dialling = new Dialling(network, from, fromDoor, address, opened, failed);
+        DialAttempt attempt = new DialAttempt(network, from, fromAcceptor, address, opened, failed);
         SimulatedHost to = network.at(address);
         if (to == null) {
             network.post(
-                    dialling.fromThread,
+                    attempt.fromThread,
                     network.conditions().draw(),
-                    () -> dialling.fail(DialFailure.UNREACHABLE, "no such host"));
+                    () -> attempt.fail(DialFailure.UNREACHABLE, "no such host"));
         } else {
-            dialling.knock(to, fromDoor.hello());
+            attempt.sendHello(to, fromAcceptor.hello());
         }
-        return dialling::giveUp;
+        return attempt::giveUp;
     }
 
     private void giveUp() {
@@ -95,13 +95,13 @@ final class Dialling {
         }
     }
 
-    private void knock(SimulatedHost to, Hello hello) {
+    private void sendHello(SimulatedHost to, Hello hello) {
         if (network.isBlocked(from, to)) {
             return; // the deadline ends it
         }
         long travel = network.conditions().draw();
-        if (to.door() == null || network.isRejected(from, to)) {
-            answer(to, travel + network.conditions().draw(), () -> refusedByMachine(to));
+        if (to.acceptor() == null || network.isRejected(from, to)) {
+            answer(to, travel + network.conditions().draw(), () -> refusedByHost(to));
         } else {
             network.post(to.thread(), travel, () -> arrived(to, hello));
         }
@@ -114,42 +114,42 @@ final class Dialling {
         }
     }
 
-    private void refusedByMachine(SimulatedHost to) {
+    private void refusedByHost(SimulatedHost to) {
         if (!network.isBlocked(to, from)) {
             fail(DialFailure.CONNECTION_REFUSED, "nothing listens there");
         }
     }
 
     private void arrived(SimulatedHost to, Hello hello) {
-        NodeDoor door = to.door();
-        if (door == null) {
-            answer(to, network.conditions().draw(), () -> refusedByMachine(to));
+        Acceptor acceptor = to.acceptor();
+        if (acceptor == null) {
+            answer(to, network.conditions().draw(), () -> refusedByHost(to));
             return;
         }
-        DialFailure refusal = judge(to, door, hello);
+        DialFailure refusal = judge(to, acceptor, hello);
         if (refusal != null) {
-            door.rejected(COUNTED.getOrDefault(refusal, RejectReason.NOT_READY), "hello of " + hello.member());
+            acceptor.rejected(COUNTED.getOrDefault(refusal, RejectReason.NOT_READY), "hello of " + hello.member());
             answer(to, network.conditions().draw(), () -> fail(refusal, "refused by the peer"));
             return;
         }
-        Hello reply = door.hello();
+        Hello reply = acceptor.hello();
         Scheduler toThread = to.thread();
         answer(to, network.conditions().draw(), () -> replied(to, toThread, hello, reply));
     }
 
-    private @Nullable DialFailure judge(SimulatedHost to, NodeDoor door, Hello hello) {
+    private @Nullable DialFailure judge(SimulatedHost to, Acceptor acceptor, Hello hello) {
         if (to.ends().size() >= network.limits().maxConnections()) {
-            door.rejected(RejectReason.TOO_MANY_CONNECTIONS, "connection of " + hello.member());
+            acceptor.rejected(RejectReason.TOO_MANY_CONNECTIONS, "connection of " + hello.member());
             return DialFailure.NOT_READY;
         }
-        return door.judge(hello, false);
+        return acceptor.judge(hello, false);
     }
 
     private void replied(SimulatedHost to, Scheduler toThread, Hello hello, Hello reply) {
         if (over || from.thread() != fromThread || network.isBlocked(to, from)) {
             return;
         }
-        DialFailure refusal = fromDoor.judge(reply, true);
+        DialFailure refusal = fromAcceptor.judge(reply, true);
         if (refusal != null) {
             fail(refusal, "refused by the dialler");
             return;
@@ -159,7 +159,7 @@ final class Dialling {
         ConnectionEnd far = new ConnectionEnd(network, to, hello, false);
         ConnectionEnd.join(near, far);
         near.host().ends().add(near);
-        if (to.thread() == toThread && to.door() != null) {
+        if (to.thread() == toThread && to.acceptor() != null) {
             to.ends().add(far);
             network.post(toThread, network.conditions().draw(), () -> handOver(to, far));
         } else {
@@ -170,8 +170,8 @@ final class Dialling {
     }
 
     private static void handOver(SimulatedHost to, ConnectionEnd far) {
-        NodeDoor door = to.door();
-        if (far.isOpen() && (door == null || !door.accepted(far))) {
+        Acceptor acceptor = to.acceptor();
+        if (far.isOpen() && (acceptor == null || !acceptor.accepted(far))) {
             far.close();
         }
     }

@@ -8,12 +8,12 @@ import org.jspecify.annotations.Nullable;
  * Text of properties without what got around it by the way: quotes that an env file keeps, a space at the end of a line, a comma too
  * many. Two instances with the same setting would not meet because of it.
  */
-public final class Written {
+public final class PropertyText {
 
     private static final Pattern AROUND =
             Pattern.compile("^[\\s\\p{Z}\\p{Pi}\\p{Pf}\"']+|[\\s\\p{Z}\\p{Pi}\\p{Pf}\"']+$");
 
-    private Written() {}
+    private PropertyText() {}
 
     /**
      * The text itself.
@@ -33,7 +33,7 @@ public final class Written {
      */
     public static List<String> list(List<String> entries) {
         return entries.stream()
-                .map(Written::text)
+                .map(PropertyText::text)
                 .filter(entry -> !entry.isEmpty())
                 .distinct()
                 .toList();

@@ -6,7 +6,7 @@ import dev.grapevine.wire.Hello;
 import org.jspecify.annotations.Nullable;
 
 /** What listens at a simulated host. Called on the thread of its node. */
-interface NodeDoor {
+interface Acceptor {
 
     Hello hello();
 

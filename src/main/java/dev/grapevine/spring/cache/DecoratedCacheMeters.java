@@ -9,16 +9,16 @@ import org.springframework.boot.cache.metrics.CacheMeterBinderProvider;
 import org.springframework.boot.cache.metrics.CacheMetricsRegistrar;
 
 /** Spring Boot's meters for a cache that forgets everywhere: those of the cache itself. */
-final class EverywhereCacheMeters implements CacheMeterBinderProvider<EverywhereCache> {
+final class DecoratedCacheMeters implements CacheMeterBinderProvider<SharedCacheDecorator> {
 
     private final ObjectProvider<CacheMeterBinderProvider<?>> providers;
 
-    EverywhereCacheMeters(ObjectProvider<CacheMeterBinderProvider<?>> providers) {
+    DecoratedCacheMeters(ObjectProvider<CacheMeterBinderProvider<?>> providers) {
         this.providers = providers;
     }
 
     @Override
-    public MeterBinder getMeterBinder(EverywhereCache cache, Iterable<Tag> tags) {
+    public MeterBinder getMeterBinder(SharedCacheDecorator cache, Iterable<Tag> tags) {
         return registry -> {
             List<CacheMeterBinderProvider<?>> all = providers.orderedStream().toList();
             new CacheMetricsRegistrar(registry, all)
