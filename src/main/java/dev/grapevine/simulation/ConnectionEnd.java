@@ -27,7 +27,7 @@ final class ConnectionEnd {
 
     private final SimulatedNetwork network;
     private final SimulatedHost host;
-    private final SimulatedProcess life;
+    private final HostProcess process;
     private final Scheduler thread;
     private final Hello remote;
     private final boolean dialled;
@@ -45,7 +45,7 @@ final class ConnectionEnd {
     ConnectionEnd(SimulatedNetwork network, SimulatedHost host, Hello remote, boolean dialled) {
         this.network = network;
         this.host = host;
-        this.life = host.process();
+        this.process = host.process();
         this.thread = host.thread();
         this.remote = remote;
         this.dialled = dialled;
@@ -161,7 +161,7 @@ final class ConnectionEnd {
 
     private void transmit(Segment segment) {
         ConnectionEnd target = peer();
-        long now = network.scheduler().nanos();
+        long now = network.nanos();
         wireFree = Math.max(now, wireFree) + network.conditions().onTheWire(segment.bytes());
         long arrival = wireFree + network.conditions().draw();
         if (segment instanceof Batch && network.conditions().reorders()) {
@@ -212,7 +212,7 @@ final class ConnectionEnd {
         if (!blocked && !frozen.isEmpty()) {
             network.post(thread, network.conditions().draw(), this::thaw);
         }
-        boolean hears = !blocked && !peer().life.isStalled();
+        boolean hears = !blocked && !peer().process.isStalled();
         if (hears && silence != null) {
             silence.dispose();
             silence = null;

@@ -211,7 +211,7 @@ public final class Faults {
      * @return this
      */
     public Faults stall(int node, Duration duration) {
-        SimulatedProcess process = host(node).process();
+        HostProcess process = host(node).process();
         if (stalls.containsKey(node) || process.isKilled()) {
             return this;
         }
@@ -319,7 +319,7 @@ public final class Faults {
     }
 
     private long now() {
-        return network.scheduler().nanos();
+        return network.nanos();
     }
 
     private void note(String what) {

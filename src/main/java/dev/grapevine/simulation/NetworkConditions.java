@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.random.RandomGenerator;
 
 /** How the simulated network behaves now. Hosts are numbered from 0. */
 final class NetworkConditions {
@@ -12,7 +13,7 @@ final class NetworkConditions {
 
     private static final Duration LONGEST = Duration.ofMinutes(1);
 
-    private final SimulationRandom random;
+    private final RandomGenerator random;
     private final Map<Long, Long> sent = new HashMap<>();
     private final TreeMap<Long, Integer> blocked = new TreeMap<>();
     private final TreeMap<Long, Integer> rejected = new TreeMap<>();
@@ -23,7 +24,7 @@ final class NetworkConditions {
     private double duplication;
     private double reordering;
 
-    NetworkConditions(SimulationRandom random) {
+    NetworkConditions(RandomGenerator random) {
         this.random = random;
     }
 

@@ -12,12 +12,12 @@ final class SimulatedHost {
     private final int index;
     private final Address address;
     private final List<ConnectionEnd> ends = new ArrayList<>();
-    private SimulatedProcess process;
+    private HostProcess process;
     private Scheduler thread;
     private @Nullable Acceptor acceptor;
     private long clockMillis;
 
-    SimulatedHost(int index, Address address, SimulatedProcess process) {
+    SimulatedHost(int index, Address address, HostProcess process) {
         this.index = index;
         this.address = address;
         this.process = process;
@@ -41,7 +41,7 @@ final class SimulatedHost {
         return address;
     }
 
-    SimulatedProcess process() {
+    HostProcess process() {
         return process;
     }
 
@@ -68,7 +68,7 @@ final class SimulatedHost {
     }
 
     /** A new life at the same address. */
-    void restart(SimulatedProcess newProcess) {
+    void restart(HostProcess newProcess) {
         process = newProcess;
         thread = newProcess.single();
         acceptor = null;

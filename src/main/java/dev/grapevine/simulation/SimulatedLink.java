@@ -110,7 +110,7 @@ final class SimulatedLink implements Link, ConnectionListener {
     }
 
     private long now() {
-        return network.scheduler().nanos();
+        return network.nanos();
     }
 
     /** Asks the lanes for batches for as long as they can be sent, each as often as it has its turn. */

@@ -41,7 +41,7 @@ abstract class SimulatedMember {
     /** A new process, with a higher epoch. */
     final void beginLife() {
         if (host.process().isKilled()) {
-            host.restart(context.scheduler().process("node " + host.index()));
+            host.restart(context.scheduler().hostProcess(host.index()));
         }
         if (lives > 0) {
             context.members().forget(life());

@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import reactor.core.Disposable;
 import reactor.core.Disposables;
@@ -23,10 +24,10 @@ final class SimulatedNetwork {
     /** Most hosts of a network. */
     static final int MAX_HOSTS = 65_536;
 
-    private final SimulationScheduler scheduler;
+    private final Scheduler scheduler;
     private final NetworkConditions conditions;
     private final LinkLimits limits;
-    private final SimulationTrace trace;
+    private final Tracer trace;
     private final FrameCarrier carrier;
     private final List<SimulatedHost> hosts = new ArrayList<>();
     private final Map<Address, SimulatedHost> byAddress = new LinkedHashMap<>();
@@ -35,11 +36,7 @@ final class SimulatedNetwork {
     private @Nullable Throwable broken;
 
     SimulatedNetwork(
-            SimulationScheduler scheduler,
-            SimulationRandom random,
-            LinkLimits limits,
-            SimulationTrace trace,
-            FrameCarrier carrier) {
+            Scheduler scheduler, RandomGenerator random, LinkLimits limits, Tracer trace, FrameCarrier carrier) {
         this.scheduler = scheduler;
         this.conditions = new NetworkConditions(random);
         this.limits = limits;
@@ -47,11 +44,11 @@ final class SimulatedNetwork {
         this.carrier = carrier;
     }
 
-    SimulatedHost addHost(Address address) {
+    SimulatedHost addHost(Address address, HostProcess process) {
         if (hosts.size() >= MAX_HOSTS) {
             throw new IllegalStateException("A simulated network has at most " + MAX_HOSTS + " hosts");
         }
-        SimulatedHost host = new SimulatedHost(hosts.size(), address, scheduler.process("node " + hosts.size()));
+        SimulatedHost host = new SimulatedHost(hosts.size(), address, process);
         hosts.add(host);
         byAddress.put(address, host);
         return host;
@@ -65,8 +62,12 @@ final class SimulatedNetwork {
         return byAddress.get(address);
     }
 
-    SimulationScheduler scheduler() {
+    Scheduler scheduler() {
         return scheduler;
+    }
+
+    long nanos() {
+        return scheduler.now(TimeUnit.NANOSECONDS);
     }
 
     NetworkConditions conditions() {
@@ -120,7 +121,7 @@ final class SimulatedNetwork {
                 }
             }
         }
-        trace.sent(scheduler.nanos(), from.host().index(), lane, frames, frames.size() - kept.size());
+        trace.sent(nanos(), from.host().index(), lane, frames, frames.size() - kept.size());
         return kept.isEmpty() ? kept : carrier.carry(kept);
     }
 
@@ -140,5 +141,11 @@ final class SimulatedNetwork {
         host.shut();
         host.ends().clear();
         broken.forEach(ConnectionEnd::crashed);
+    }
+
+    /** Records each wire frame that is sent, and how many of its frames were lost. */
+    @FunctionalInterface
+    interface Tracer {
+        void sent(long nanos, int from, Lane lane, List<Frame> frames, int lost);
     }
 }

@@ -119,6 +119,46 @@ public final class SimulatedProcess {
         }
     }
 
+    /** Adapts this process rather than implementing the interface, which must stay out of the public API. */
+    HostProcess asHostProcess() {
+        return new HostProcess() {
+            @Override
+            public Scheduler single() {
+                return SimulatedProcess.this.single();
+            }
+
+            @Override
+            public Scheduler parallel() {
+                return SimulatedProcess.this.parallel();
+            }
+
+            @Override
+            public void stall() {
+                SimulatedProcess.this.stall();
+            }
+
+            @Override
+            public void resume() {
+                SimulatedProcess.this.resume();
+            }
+
+            @Override
+            public void kill() {
+                SimulatedProcess.this.kill();
+            }
+
+            @Override
+            public boolean isStalled() {
+                return SimulatedProcess.this.isStalled();
+            }
+
+            @Override
+            public boolean isKilled() {
+                return SimulatedProcess.this.isKilled();
+            }
+        };
+    }
+
     private enum State {
         RUNNING,
         STALLED,

@@ -26,11 +26,12 @@ final class SimulationContext {
         this.scheduler = new SimulationScheduler(seed);
         this.members = new MembershipMonitor(scheduler, log, violations);
         this.network =
-                new SimulatedNetwork(scheduler, SimulationRandom.derive(seed, "network"), limits, trace, carrier);
+                new SimulatedNetwork(scheduler, SimulationRandom.derive(seed, "network"), limits, trace::sent, carrier);
     }
 
     SimulatedHost addHost() {
-        return network.addHost(new Address("node-" + network.hosts().size(), PORT));
+        int index = network.hosts().size();
+        return network.addHost(new Address("node-" + index, PORT), scheduler.hostProcess(index));
     }
 
     long seed() {

@@ -165,6 +165,10 @@ public final class SimulationScheduler implements Scheduler {
         return null;
     }
 
+    HostProcess hostProcess(int host) {
+        return process("node " + host).asHostProcess();
+    }
+
     long nextLane() {
         return lanes++;
     }

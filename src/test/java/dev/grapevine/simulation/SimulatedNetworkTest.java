@@ -49,7 +49,7 @@ class SimulatedNetworkTest {
 
     private final SimulationScheduler scheduler = new SimulationScheduler(7);
     private final SimulatedNetwork network = new SimulatedNetwork(
-            scheduler, new SimulationRandom(7), LIMITS, new SimulationTrace(), FrameCarrier.encoding());
+            scheduler, new SimulationRandom(7), LIMITS, new SimulationTrace()::sent, FrameCarrier.encoding());
     private final Faults faults = new Faults(network, new FaultLog(), new Nodes());
     private final List<Link> accepted = new ArrayList<>();
     private final List<Object> dialled = new ArrayList<>();
@@ -115,7 +115,7 @@ class SimulatedNetworkTest {
     @Test
     void nothingListeningIsRefusedAndNoSuchHostIsUnreachable() {
         bind(0);
-        network.addHost(address(1));
+        network.addHost(address(1), scheduler.hostProcess(1));
         assertThat(dialFailure(0, address(1))).isEqualTo(DialFailure.CONNECTION_REFUSED);
         assertThat(dialFailure(0, address(9))).isEqualTo(DialFailure.UNREACHABLE);
     }
@@ -295,7 +295,7 @@ class SimulatedNetworkTest {
     }
 
     private void bind(int node) {
-        SimulatedHost host = network.addHost(address(node));
+        SimulatedHost host = network.addHost(address(node), scheduler.hostProcess(node));
         new SimulatedTransport(network, host)
                 .bind(host.address(), new Door(node))
                 .flatMapMany(Endpoint::accepted)
@@ -348,7 +348,7 @@ class SimulatedNetworkTest {
 
         @Override
         public void restart(int node) {
-            network.hosts().get(node).restart(scheduler.process("node " + node));
+            network.hosts().get(node).restart(scheduler.hostProcess(node));
         }
     }
 }

@@ -1,0 +1,23 @@
+package dev.grapevine.simulation;
+
+import reactor.core.scheduler.Scheduler;
+
+/** The process that runs on a {@link SimulatedHost}. */
+interface HostProcess {
+
+    /** Creates a single-threaded scheduler. */
+    Scheduler single();
+
+    /** Creates a scheduler whose workers run independently of each other. */
+    Scheduler parallel();
+
+    void stall();
+
+    void resume();
+
+    void kill();
+
+    boolean isStalled();
+
+    boolean isKilled();
+}
