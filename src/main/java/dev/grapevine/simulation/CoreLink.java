@@ -4,6 +4,8 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.step.LinkLoss;
+import dev.grapevine.simulation.network.ConnectionEnd;
+import dev.grapevine.simulation.network.ConnectionListener;
 import dev.grapevine.transport.LaneScheduler;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

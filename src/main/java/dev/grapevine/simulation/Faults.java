@@ -1,5 +1,9 @@
 package dev.grapevine.simulation;
 
+import dev.grapevine.simulation.network.HostProcess;
+import dev.grapevine.simulation.network.NetworkConditions;
+import dev.grapevine.simulation.network.SimulatedHost;
+import dev.grapevine.simulation.network.SimulatedNetwork;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

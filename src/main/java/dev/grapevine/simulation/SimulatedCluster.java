@@ -2,6 +2,7 @@ package dev.grapevine.simulation;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.simulation.network.FrameCarrier;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,6 +2,7 @@ package dev.grapevine.simulation;
 
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.simulation.network.SimulatedHost;
 import java.util.concurrent.TimeUnit;
 
 /** Who a simulated member is over all its lives: the same id, another process and epoch each time. */

@@ -4,6 +4,8 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.GrapevineBuilder;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.runtime.Environment;
+import dev.grapevine.simulation.network.SimulatedHost;
+import dev.grapevine.simulation.network.SimulatedTransport;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;

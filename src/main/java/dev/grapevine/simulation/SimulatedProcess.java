@@ -1,5 +1,6 @@
 package dev.grapevine.simulation;
 
+import dev.grapevine.simulation.network.HostProcess;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,9 @@
 package dev.grapevine.simulation;
 
 import dev.grapevine.membership.Address;
+import dev.grapevine.simulation.network.FrameCarrier;
+import dev.grapevine.simulation.network.SimulatedHost;
+import dev.grapevine.simulation.network.SimulatedNetwork;
 import dev.grapevine.transport.LinkLimits;
 import java.time.Duration;
 import java.util.List;

@@ -1,5 +1,6 @@
 package dev.grapevine.simulation;
 
+import dev.grapevine.simulation.network.HostProcess;
 import java.time.Duration;
 import java.util.PriorityQueue;
 import java.util.concurrent.TimeUnit;

@@ -3,6 +3,7 @@ package dev.grapevine.spring;
 import dev.grapevine.Grapevine;
 import dev.grapevine.discovery.SeedProvider;
 import dev.grapevine.observe.GrapevineObserver;
+import dev.grapevine.spring.restart.RestartableGrapevine;
 import dev.grapevine.spring.support.Mocks;
 import dev.grapevine.spring.support.OnEnabled;
 import org.springframework.beans.factory.ObjectProvider;

@@ -1,6 +1,7 @@
 package dev.grapevine.spring;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.spring.restart.RestartableGrapevine;
 import dev.grapevine.spring.support.Mocks;
 import java.time.Duration;
 import java.util.function.Supplier;

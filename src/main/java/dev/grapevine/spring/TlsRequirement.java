@@ -1,6 +1,7 @@
 package dev.grapevine.spring;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.spring.restart.RestartableGrapevine;
 import dev.grapevine.tls.Tls;
 import dev.grapevine.tls.TlsStatus;
 import java.util.Locale;

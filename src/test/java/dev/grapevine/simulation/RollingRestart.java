@@ -5,6 +5,7 @@ import dev.grapevine.membership.Address;
 import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.simulation.network.FrameCarrier;
 import dev.grapevine.transport.LinkLimits;
 import java.time.Duration;
 import java.util.ArrayList;

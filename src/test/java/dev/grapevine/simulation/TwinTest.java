@@ -8,6 +8,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.JoinState;
+import dev.grapevine.simulation.network.FrameCarrier;
 import dev.grapevine.transport.LinkLimits;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,4 +1,4 @@
-package dev.grapevine.simulation;
+package dev.grapevine.simulation.network;
 
 import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.Lane;
@@ -20,7 +20,7 @@ import reactor.core.scheduler.Scheduler;
  * network was told to lose, duplicate or reorder; what meets a partition freezes and goes on when that is healed, or is
  * lost when either side gives the connection up.
  */
-final class ConnectionEnd {
+public final class ConnectionEnd {
 
     /** A frame of RSocket that carries no payload. */
     private static final int SMALL_BYTES = 13;
@@ -56,11 +56,11 @@ final class ConnectionEnd {
         other.peer = one;
     }
 
-    Hello remote() {
+    public Hello remote() {
         return remote;
     }
 
-    boolean dialled() {
+    public boolean dialled() {
         return dialled;
     }
 
@@ -73,7 +73,7 @@ final class ConnectionEnd {
     }
 
     /** Takes what arrives; at once after the connection was handed over. */
-    void listen(ConnectionListener taker) {
+    public void listen(ConnectionListener taker) {
         listener = taker;
         for (Segment segment = early.poll(); segment != null; segment = early.poll()) {
             take(segment);
@@ -88,7 +88,7 @@ final class ConnectionEnd {
      *
      * @return its length in bytes
      */
-    int send(Lane lane, List<Frame> frames) {
+    public int send(Lane lane, List<Frame> frames) {
         int bytes = 0;
         for (Frame frame : frames) {
             bytes += frame.size();
@@ -110,7 +110,7 @@ final class ConnectionEnd {
     }
 
     /** A wire frame was taken by the node: grants another one, some at a time. */
-    void consumed(Lane lane, int bytes) {
+    public void consumed(Lane lane, int bytes) {
         int owed = ungranted.merge(lane, 1, Integer::sum);
         int owedBytes = ungrantedBytes.merge(lane, bytes, Integer::sum);
         boolean due =
@@ -122,7 +122,7 @@ final class ConnectionEnd {
         }
     }
 
-    void close() {
+    public void close() {
         end(LinkLoss.LOCAL);
     }
 

@@ -1,4 +1,4 @@
-package dev.grapevine.simulation;
+package dev.grapevine.simulation.network;
 
 import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.Lane;
@@ -6,7 +6,7 @@ import dev.grapevine.protocol.step.LinkLoss;
 import java.util.List;
 
 /** What one side of a connection is told. Called on the thread of that side's node. */
-interface ConnectionListener {
+public interface ConnectionListener {
 
     /**
      * A wire frame arrived.

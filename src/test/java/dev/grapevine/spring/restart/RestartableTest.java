@@ -1,4 +1,4 @@
-package dev.grapevine.spring;
+package dev.grapevine.spring.restart;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

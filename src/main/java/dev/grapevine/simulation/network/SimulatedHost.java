@@ -1,4 +1,4 @@
-package dev.grapevine.simulation;
+package dev.grapevine.simulation.network;
 
 import dev.grapevine.membership.Address;
 import java.util.ArrayList;
@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.scheduler.Scheduler;
 
 /** A place in the simulated network: an address, the process that lives there now, and its connections. */
-final class SimulatedHost {
+public final class SimulatedHost {
 
     private final int index;
     private final Address address;
@@ -25,50 +25,50 @@ final class SimulatedHost {
     }
 
     /** How far its wall clock is ahead. */
-    long clockMillis() {
+    public long clockMillis() {
         return clockMillis;
     }
 
-    void setClock(long aheadMillis) {
+    public void setClock(long aheadMillis) {
         clockMillis = aheadMillis;
     }
 
-    int index() {
+    public int index() {
         return index;
     }
 
-    Address address() {
+    public Address address() {
         return address;
     }
 
-    HostProcess process() {
+    public HostProcess process() {
         return process;
     }
 
     /** The node's one network thread; another one after a restart. */
-    Scheduler thread() {
+    public Scheduler thread() {
         return thread;
     }
 
-    @Nullable Acceptor acceptor() {
+    public @Nullable Acceptor acceptor() {
         return acceptor;
     }
 
-    void open(Acceptor listening) {
+    public void open(Acceptor listening) {
         acceptor = listening;
     }
 
-    void shut() {
+    public void shut() {
         acceptor = null;
     }
 
     /** In the order in which they were opened. */
-    List<ConnectionEnd> ends() {
+    public List<ConnectionEnd> ends() {
         return ends;
     }
 
     /** A new life at the same address. */
-    void restart(HostProcess newProcess) {
+    public void restart(HostProcess newProcess) {
         process = newProcess;
         thread = newProcess.single();
         acceptor = null;

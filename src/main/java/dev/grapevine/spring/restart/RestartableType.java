@@ -1,4 +1,4 @@
-package dev.grapevine.spring;
+package dev.grapevine.spring.restart;
 
 import dev.grapevine.replicated.KeyedCounters;
 import dev.grapevine.replicated.Presence;

@@ -1,4 +1,4 @@
-package dev.grapevine.simulation;
+package dev.grapevine.simulation.network;
 
 import dev.grapevine.membership.Address;
 import dev.grapevine.protocol.step.DialFailure;
@@ -17,7 +17,7 @@ import reactor.core.scheduler.Scheduler;
  * One attempt to open a connection: hello there, hello back, and the peer is handed the connection when the first frame
  * after the handshake reaches it. Every step is judged on the thread of the node that it reaches.
  */
-final class DialAttempt {
+public final class DialAttempt {
 
     private static final Map<DialFailure, RejectReason> COUNTED = Map.of(
             DialFailure.FOREIGN_CLUSTER, RejectReason.FOREIGN_CLUSTER,
@@ -63,7 +63,7 @@ final class DialAttempt {
      *
      * @return gives up
      */
-    static Disposable dial(
+    public static Disposable dial(
             SimulatedNetwork network,
             SimulatedHost from,
             Acceptor fromAcceptor,

@@ -1,4 +1,4 @@
-package dev.grapevine.simulation;
+package dev.grapevine.simulation.network;
 
 import dev.grapevine.membership.Address;
 import dev.grapevine.transport.Endpoint;
@@ -11,13 +11,13 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
 /** The transport of one life of a simulated node. */
-final class SimulatedTransport implements Transport {
+public final class SimulatedTransport implements Transport {
 
     private final SimulatedNetwork network;
     private final SimulatedHost host;
     private final Scheduler thread;
 
-    SimulatedTransport(SimulatedNetwork network, SimulatedHost host) {
+    public SimulatedTransport(SimulatedNetwork network, SimulatedHost host) {
         this.network = network;
         this.host = host;
         this.thread = host.thread();

@@ -1,4 +1,4 @@
-package dev.grapevine.simulation;
+package dev.grapevine.simulation.network;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Operations;
@@ -9,11 +9,11 @@ import java.util.List;
 import java.util.TreeSet;
 
 /** Members that are to store another value than was written: the next write on its way to each of them is altered. */
-final class WriteCorruptor {
+public final class WriteCorruptor {
 
     private final TreeSet<Integer> members = new TreeSet<>();
 
-    void next(int member) {
+    public void next(int member) {
         members.add(member);
     }
 

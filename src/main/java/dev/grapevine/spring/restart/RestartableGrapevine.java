@@ -1,4 +1,4 @@
-package dev.grapevine.spring;
+package dev.grapevine.spring.restart;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codec;
@@ -34,20 +34,20 @@ import reactor.core.publisher.Mono;
  * The node of an application context, which may be stopped and started again while a node may not: another one takes the place
  * of the stopped one, behind the same bean, topics and maps.
  */
-final class RestartableGrapevine implements Grapevine {
+public final class RestartableGrapevine implements Grapevine {
 
     private final Supplier<Grapevine> nodes;
     private volatile Grapevine node;
     private final NodeScoped<Grapevine> streams;
 
-    RestartableGrapevine(Supplier<Grapevine> nodes) {
+    public RestartableGrapevine(Supplier<Grapevine> nodes) {
         this.nodes = nodes;
         this.node = nodes.get();
         this.streams = new NodeScoped<>(() -> node, now -> now);
     }
 
     /** Before the node is bound: puts another one in its place if it has stopped. */
-    void renew() {
+    public void renew() {
         if (node.currentState() == JoinState.STOPPED) {
             node = nodes.get();
         }

@@ -1,4 +1,4 @@
-package dev.grapevine.simulation;
+package dev.grapevine.simulation.network;
 
 import java.time.Duration;
 import java.util.HashMap;
@@ -7,7 +7,7 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /** How the simulated network behaves now. Hosts are numbered from 0. */
-final class NetworkConditions {
+public final class NetworkConditions {
 
     static final long UNLIMITED = Long.MAX_VALUE;
 
@@ -28,7 +28,7 @@ final class NetworkConditions {
         this.random = random;
     }
 
-    void latency(Duration base, Duration spread) {
+    public void latency(Duration base, Duration spread) {
         if (base.isNegative()
                 || base.isZero()
                 || spread.isNegative()
@@ -40,7 +40,7 @@ final class NetworkConditions {
         jitter = spread.toNanos();
     }
 
-    void bandwidth(long value) {
+    public void bandwidth(long value) {
         if (value < 1) {
             throw new IllegalArgumentException("A bandwidth is at least 1 byte a second, not " + value);
         }
@@ -52,15 +52,15 @@ final class NetworkConditions {
         return bytesPerSecond == UNLIMITED ? 0 : (long) (bytes * 1e9 / bytesPerSecond);
     }
 
-    void loss(double probability) {
+    public void loss(double probability) {
         loss = checked(probability);
     }
 
-    void duplication(double probability) {
+    public void duplication(double probability) {
         duplication = checked(probability);
     }
 
-    void reordering(double probability) {
+    public void reordering(double probability) {
         reordering = checked(probability);
     }
 
@@ -72,20 +72,20 @@ final class NetworkConditions {
     }
 
     /** A direction may be blocked several times over; it is open again when each block was lifted. */
-    void block(int from, int to) {
+    public void block(int from, int to) {
         add(blocked, from, to);
     }
 
-    void unblock(int from, int to) {
+    public void unblock(int from, int to) {
         remove(blocked, from, to);
     }
 
     /** As {@link #block}, but whoever knocks is told so. */
-    void reject(int from, int to) {
+    public void reject(int from, int to) {
         add(rejected, from, to);
     }
 
-    void unreject(int from, int to) {
+    public void unreject(int from, int to) {
         remove(rejected, from, to);
     }
 
@@ -98,7 +98,7 @@ final class NetworkConditions {
     }
 
     /** Everything as it was at the start, except for the latency. */
-    void heal() {
+    public void heal() {
         blocked.clear();
         rejected.clear();
         bytesPerSecond = UNLIMITED;
@@ -119,7 +119,7 @@ final class NetworkConditions {
         sent.merge(key(from, to), (long) bytes, Long::sum);
     }
 
-    long bytesSent(int from, int to) {
+    public long bytesSent(int from, int to) {
         return sent.getOrDefault(key(from, to), 0L);
     }
 

@@ -1,4 +1,4 @@
-package dev.grapevine.simulation;
+package dev.grapevine.simulation.network;
 
 import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.wire.FrameCodec;
@@ -8,7 +8,7 @@ import java.util.List;
 
 /** Turns what one node sends into what the other reads. */
 @FunctionalInterface
-interface FrameCarrier {
+public interface FrameCarrier {
 
     /** The frames themselves, for speed: they are immutable. */
     FrameCarrier BY_REFERENCE = frames -> frames;

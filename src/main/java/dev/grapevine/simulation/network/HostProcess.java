@@ -1,9 +1,9 @@
-package dev.grapevine.simulation;
+package dev.grapevine.simulation.network;
 
 import reactor.core.scheduler.Scheduler;
 
 /** The process that runs on a {@link SimulatedHost}. */
-interface HostProcess {
+public interface HostProcess {
 
     /** Creates a single-threaded scheduler. */
     Scheduler single();

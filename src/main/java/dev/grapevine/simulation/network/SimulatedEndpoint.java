@@ -1,4 +1,4 @@
-package dev.grapevine.simulation;
+package dev.grapevine.simulation.network;
 
 import dev.grapevine.membership.Address;
 import dev.grapevine.protocol.step.DialFailure;

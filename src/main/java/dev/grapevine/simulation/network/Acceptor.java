@@ -1,4 +1,4 @@
-package dev.grapevine.simulation;
+package dev.grapevine.simulation.network;
 
 import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.RejectReason;
@@ -6,7 +6,7 @@ import dev.grapevine.wire.Hello;
 import org.jspecify.annotations.Nullable;
 
 /** What listens at a simulated host. Called on the thread of its node. */
-interface Acceptor {
+public interface Acceptor {
 
     Hello hello();
 

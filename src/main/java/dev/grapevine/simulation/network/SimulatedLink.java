@@ -1,4 +1,4 @@
-package dev.grapevine.simulation;
+package dev.grapevine.simulation.network;
 
 import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.Lane;

@@ -1,4 +1,4 @@
-package dev.grapevine.simulation;
+package dev.grapevine.simulation.network;
 
 import dev.grapevine.membership.Address;
 import dev.grapevine.protocol.frame.Frame;
@@ -19,7 +19,7 @@ import reactor.core.scheduler.Scheduler;
  * The hosts of a simulated cluster and what lies between them. Without faults it behaves as TCP does on a good network;
  * the faults come from {@link Faults}.
  */
-final class SimulatedNetwork {
+public final class SimulatedNetwork {
 
     /** Most hosts of a network. */
     static final int MAX_HOSTS = 65_536;
@@ -35,7 +35,7 @@ final class SimulatedNetwork {
     private long batches;
     private @Nullable Throwable broken;
 
-    SimulatedNetwork(
+    public SimulatedNetwork(
             Scheduler scheduler, RandomGenerator random, LinkLimits limits, Tracer trace, FrameCarrier carrier) {
         this.scheduler = scheduler;
         this.conditions = new NetworkConditions(random);
@@ -44,7 +44,7 @@ final class SimulatedNetwork {
         this.carrier = carrier;
     }
 
-    SimulatedHost addHost(Address address, HostProcess process) {
+    public SimulatedHost addHost(Address address, HostProcess process) {
         if (hosts.size() >= MAX_HOSTS) {
             throw new IllegalStateException("A simulated network has at most " + MAX_HOSTS + " hosts");
         }
@@ -54,7 +54,7 @@ final class SimulatedNetwork {
         return host;
     }
 
-    List<SimulatedHost> hosts() {
+    public List<SimulatedHost> hosts() {
         return hosts;
     }
 
@@ -62,37 +62,37 @@ final class SimulatedNetwork {
         return byAddress.get(address);
     }
 
-    Scheduler scheduler() {
+    public Scheduler scheduler() {
         return scheduler;
     }
 
-    long nanos() {
+    public long nanos() {
         return scheduler.now(TimeUnit.NANOSECONDS);
     }
 
-    NetworkConditions conditions() {
+    public NetworkConditions conditions() {
         return conditions;
     }
 
-    LinkLimits limits() {
+    public LinkLimits limits() {
         return limits;
     }
 
-    WriteCorruptor writeCorruptor() {
+    public WriteCorruptor writeCorruptor() {
         return writeCorruptor;
     }
 
     /** How many wire frames were sent. */
-    long batches() {
+    public long batches() {
         return batches;
     }
 
     /** Something that must never happen did: whoever drives the simulation fails with it. */
-    void broken(Throwable error) {
+    public void broken(Throwable error) {
         broken = broken == null ? error : broken;
     }
 
-    @Nullable Throwable broken() {
+    public @Nullable Throwable broken() {
         return broken;
     }
 
@@ -105,7 +105,7 @@ final class SimulatedNetwork {
     }
 
     /** Runs something on a node's thread after a while; never if the node has given the thread back by then. */
-    Disposable post(Scheduler thread, long delay, Runnable task) {
+    public Disposable post(Scheduler thread, long delay, Runnable task) {
         return thread.isDisposed() ? Disposables.disposed() : thread.schedule(task, delay, TimeUnit.NANOSECONDS);
     }
 
@@ -126,7 +126,7 @@ final class SimulatedNetwork {
     }
 
     /** Lets every connection notice that partitions or stalls have changed. */
-    void pathsChanged() {
+    public void pathsChanged() {
         for (SimulatedHost host : hosts) {
             for (ConnectionEnd end : List.copyOf(host.ends())) {
                 end.pathChanged();
@@ -135,7 +135,7 @@ final class SimulatedNetwork {
     }
 
     /** The machine takes its process away: every connection of it breaks. */
-    void crash(SimulatedHost host) {
+    public void crash(SimulatedHost host) {
         List<ConnectionEnd> broken = List.copyOf(host.ends());
         host.process().kill();
         host.shut();
@@ -145,7 +145,7 @@ final class SimulatedNetwork {
 
     /** Records each wire frame that is sent, and how many of its frames were lost. */
     @FunctionalInterface
-    interface Tracer {
+    public interface Tracer {
         void sent(long nanos, int from, Lane lane, List<Frame> frames, int lost);
     }
 }

@@ -1,4 +1,4 @@
-package dev.grapevine.spring;
+package dev.grapevine.spring.restart;
 
 import dev.grapevine.topic.AcknowledgeOptions;
 import dev.grapevine.topic.Acknowledgeable;
