@@ -40,7 +40,7 @@ public final class DotMap {
     });
 
     private final DotSet context;
-    private final LatestTree<Siblings> entries = new LatestTree<>(NOTHING);
+    private final BufferedTree<Siblings> entries = new BufferedTree<>(NOTHING);
     private @Nullable StateMerge merge;
 
     /** A map to which nothing has been applied. */

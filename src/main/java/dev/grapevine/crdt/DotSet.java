@@ -23,7 +23,7 @@ public final class DotSet {
     /** An epoch from here on is taken for a wall clock in milliseconds: November 2004. */
     private static final long FIRST_TIME = 1L << 40;
 
-    private final TreeMap<Origin, Spans> origins = new TreeMap<>();
+    private final TreeMap<Origin, CounterRanges> origins = new TreeMap<>();
     private long ahead;
     private long floor;
     private long forgottenSum;
@@ -51,7 +51,9 @@ public final class DotSet {
         DotSet set = new DotSet();
         context.runs().counters().forEach((origin, counter) -> set.add(new DotRange(origin, 1, counter)));
         context.cloud().forEach((DotRange range) -> set.add(range));
-        context.forgotten().spared().forEach(origin -> set.origins.computeIfAbsent(origin, none -> new Spans()));
+        context.forgotten()
+                .spared()
+                .forEach(origin -> set.origins.computeIfAbsent(origin, none -> new CounterRanges()));
         set.floor = context.forgotten().floor();
         set.forgottenSum = context.forgotten().sum();
         return set;
@@ -64,7 +66,7 @@ public final class DotSet {
      * @return true if it is
      */
     public boolean contains(Dot dot) {
-        Spans spans = origins.get(dot.origin());
+        CounterRanges spans = origins.get(dot.origin());
         return spans == null ? isBelowFloor(dot.origin()) : spans.contains(dot.counter());
     }
 
@@ -121,7 +123,7 @@ public final class DotSet {
      * @return the counter, 0 if the first is missing
      */
     public long run(Origin origin) {
-        Spans spans = origins.get(origin);
+        CounterRanges spans = origins.get(origin);
         return spans == null ? 0 : spans.run();
     }
 
@@ -265,7 +267,7 @@ public final class DotSet {
     public long hash(Collection<Origin> some) {
         long sum = 0;
         for (Origin origin : some) {
-            Spans spans = origins.get(origin);
+            CounterRanges spans = origins.get(origin);
             sum += spans == null ? 0 : spans.hash(origin);
         }
         return sum;
@@ -278,7 +280,7 @@ public final class DotSet {
      */
     public void forget(Origin origin) {
         forgottenSum += hash(List.of(origin));
-        Spans spans = origins.remove(origin);
+        CounterRanges spans = origins.remove(origin);
         ahead -= spans == null ? 0 : spans.ahead();
         floor = Math.max(floor, origin.epoch() + 1);
     }
@@ -303,7 +305,7 @@ public final class DotSet {
      */
     public void spare(Origin origin) {
         if (!hasForgotten(origin)) {
-            origins.computeIfAbsent(origin, none -> new Spans());
+            origins.computeIfAbsent(origin, none -> new CounterRanges());
         }
     }
 
@@ -320,7 +322,7 @@ public final class DotSet {
     }
 
     private void add(DotRange range) {
-        Spans spans = origins.computeIfAbsent(range.origin(), origin -> new Spans());
+        CounterRanges spans = origins.computeIfAbsent(range.origin(), origin -> new CounterRanges());
         long before = spans.ahead();
         spans.add(range.from(), range.to());
         ahead += spans.ahead() - before;
@@ -334,7 +336,7 @@ public final class DotSet {
      */
     public List<DotRange> minus(DotSet other) {
         List<DotRange> rest = new ArrayList<>();
-        Spans nothing = new Spans();
+        CounterRanges nothing = new CounterRanges();
         origins.forEach((origin, spans) -> {
             if (other.hasForgotten(origin)) {
                 return;
@@ -355,7 +357,7 @@ public final class DotSet {
         TreeMap<Origin, Long> runs = new TreeMap<>();
         List<DotRange> cloud = new ArrayList<>();
         List<Origin> spared = new ArrayList<>();
-        for (Map.Entry<Origin, Spans> entry : origins.entrySet()) {
+        for (Map.Entry<Origin, CounterRanges> entry : origins.entrySet()) {
             if (entry.getValue().isEmpty() && isBelowFloor(entry.getKey())) {
                 spared.add(entry.getKey());
             }

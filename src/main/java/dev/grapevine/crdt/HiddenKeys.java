@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 /** Keys that hold more than is shown, each with the time at which this member looks whether it has to remove that. */
 final class HiddenKeys {
 
-    private final TreeMap<Bytes, Due> byKey = new TreeMap<>();
-    private final TreeSet<Due> byTime = new TreeSet<>();
+    private final TreeMap<Bytes, ScheduledCheck> byKey = new TreeMap<>();
+    private final TreeSet<ScheduledCheck> byTime = new TreeSet<>();
 
     boolean isEmpty() {
         return byKey.isEmpty();
@@ -17,7 +17,7 @@ final class HiddenKeys {
 
     /** Adds a key. One that is here is looked at when it would have been, if that is sooner. */
     void add(Bytes key, long at) {
-        Due planned = byKey.get(key);
+        ScheduledCheck planned = byKey.get(key);
         if (planned == null || at < planned.at()) {
             putOff(key, at);
         }
@@ -25,8 +25,8 @@ final class HiddenKeys {
 
     /** Looks at a key at another time. */
     void putOff(Bytes key, long at) {
-        Due due = new Due(at, key);
-        Due planned = byKey.put(key, due);
+        ScheduledCheck due = new ScheduledCheck(at, key);
+        ScheduledCheck planned = byKey.put(key, due);
         if (planned != null) {
             byTime.remove(planned);
         }
@@ -34,7 +34,7 @@ final class HiddenKeys {
     }
 
     void remove(Bytes key) {
-        Due planned = byKey.remove(key);
+        ScheduledCheck planned = byKey.remove(key);
         if (planned != null) {
             byTime.remove(planned);
         }
@@ -46,7 +46,7 @@ final class HiddenKeys {
     }
 
     /** What is to be looked at first, or null. */
-    @Nullable Due first() {
+    @Nullable ScheduledCheck first() {
         return byTime.isEmpty() ? null : byTime.first();
     }
 }

@@ -139,7 +139,7 @@ public final class SortedTree<V> {
         if (value == null && get(key) == null) {
             return this;
         }
-        TreeNode<V> changed = value == null ? null : new TreeEdit<>(measure).put(root, KeptBytes.of(key), value);
+        TreeNode<V> changed = value == null ? null : new TreeEditor<>(measure).put(root, KeptBytes.of(key), value);
         return changed == null
                 ? withAll(List.of(new TreeChange<>(key, null, value)))
                 : new SortedTree<>(changed, measure);
@@ -154,7 +154,7 @@ public final class SortedTree<V> {
      * @return the other map; this one stays as it is
      */
     public SortedTree<V> withAll(List<TreeChange<V>> changes) {
-        return changes.isEmpty() ? this : new SortedTree<>(new TreeEdit<>(measure).with(root, changes), measure);
+        return changes.isEmpty() ? this : new SortedTree<>(new TreeEditor<>(measure).with(root, changes), measure);
     }
 
     /**
@@ -207,7 +207,7 @@ public final class SortedTree<V> {
      * @return the other map; this one stays as it is
      */
     public SortedTree<V> without(int from, int to) {
-        return from >= to ? this : new SortedTree<>(new TreeEdit<>(measure).without(root, from, to), measure);
+        return from >= to ? this : new SortedTree<>(new TreeEditor<>(measure).without(root, from, to), measure);
     }
 
     /**
@@ -218,7 +218,7 @@ public final class SortedTree<V> {
      * @return an iterator in the order of the keys
      */
     public Iterator<TreeChange<V>> changesSince(SortedTree<V> earlier) {
-        return new TreeChanges<>(earlier.root, root);
+        return new TreeDiffIterator<>(earlier.root, root);
     }
 
     /** The tree itself, for tests of its balance. */

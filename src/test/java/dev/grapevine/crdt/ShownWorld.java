@@ -31,7 +31,7 @@ final class ShownWorld {
         final Origin self;
         final DotMap map = new DotMap();
         final Set<Origin> present = new TreeSet<>();
-        final ShownEntries shown;
+        final VisibleEntries shown;
         final Map<Bytes, Sibling> told = new TreeMap<>();
         final List<Operation> waiting = new ArrayList<>();
         private @Nullable StateMerge merge;
@@ -39,7 +39,7 @@ final class ShownWorld {
 
         private Replica(Origin self) {
             this.self = self;
-            this.shown = new ShownEntries(
+            this.shown = new VisibleEntries(
                     map, self, present::contains, GRACE + self.id().low(), hidden -> true);
         }
 
@@ -112,7 +112,7 @@ final class ShownWorld {
         /** What a tick does: hides and shows, writes again what was lost, removes what is over. */
         void tick() {
             settle();
-            for (ShownEntries.Lost lost : shown.takeLost()) {
+            for (VisibleEntries.Lost lost : shown.takeLost()) {
                 if (map.entries().get(lost.key()) == null) {
                     make(lost.key(), lost.value(), List.of());
                 }

@@ -178,10 +178,10 @@ class SortedTreeTest {
         for (int i = 0; i < 100_000; i += 10_000) {
             after = after.with(key(i), -1).with(key(i + 5), null).with(Bytes.utf8(String.format("%05d+", i + 7)), i);
         }
-        TreeChanges<Integer> changes = new TreeChanges<>(before.root(), after.root());
+        TreeDiffIterator<Integer> changes = new TreeDiffIterator<>(before.root(), after.root());
         assertThat(changes).toIterable().hasSize(30);
         assertThat(changes.visited()).isLessThan(30 * 2 * 20);
-        assertThat(new TreeChanges<>(after.root(), after.root()).visited()).isZero();
+        assertThat(new TreeDiffIterator<>(after.root(), after.root()).visited()).isZero();
     }
 
     /**

@@ -95,8 +95,8 @@ class StateMergeTest {
         write(other, 2, 1, 50_000);
         StateMerge merge = map.merge(other.snapshot());
         while (!merge.step(1000)) {}
-        TreeChanges<Siblings> changes =
-                new TreeChanges<>(merge.complete().root(), map.entries().root());
+        TreeDiffIterator<Siblings> changes =
+                new TreeDiffIterator<>(merge.complete().root(), map.entries().root());
         assertThat(changes).toIterable().hasSize(1);
         assertThat(changes.visited()).isLessThan(60);
     }

@@ -83,7 +83,7 @@ class TypedValueTest {
     @Test
     void malformedValuesAreHeldAndShownAsTheyAreAndHarmNothing() {
         DotMap map = new DotMap();
-        ShownEntries shown = new ShownEntries(map, SELF, SELF::equals, 0, hidden -> true);
+        VisibleEntries shown = new VisibleEntries(map, SELF, SELF::equals, 0, hidden -> true);
         int counter = 0;
         for (Bytes value : malformed()) {
             Bytes key = Bytes.utf8("k" + ++counter);

@@ -23,7 +23,7 @@ import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.PeerSearch;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Time;
-import dev.grapevine.protocol.stores.Stores.Store;
+import dev.grapevine.protocol.stores.StoreRegistry.Store;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -51,16 +51,16 @@ public final class AntiEntropyCore {
     private final Origin self;
     private final AntiEntropySettings settings;
     private final RandomGenerator random;
-    private final Stores stores;
-    private final Readiness readiness;
+    private final StoreRegistry stores;
+    private final InitialSyncTracker readiness;
     private final List<Origin> links = new ArrayList<>();
-    private final StoreFrames frames;
-    private final Confirmations confirmations;
-    private final ClocksAhead clocks;
-    private final LocalWrites own;
+    private final StoreFrameHandler frames;
+    private final ConfirmationCoordinator confirmations;
+    private final ClockSkewDetector clocks;
+    private final LocalWriter own;
     private final Absentees absentees = new Absentees();
-    private final Writers writers;
-    private final Recovery recovery;
+    private final WriterRegistry writers;
+    private final RecoveryTracker recovery;
     private final InventorySync inventories;
     private final PeerCapabilities capabilities;
     private long forgotAt;
@@ -78,14 +78,14 @@ public final class AntiEntropyCore {
             RandomGenerator random,
             Time now,
             PeerCapabilities capabilities) {
-        this(self, settings, Forgetting.Limits.DEFAULT, random, now, capabilities);
+        this(self, settings, OriginPruner.Limits.DEFAULT, random, now, capabilities);
     }
 
     /** A core whose stores name as many origins as a test wants. */
     AntiEntropyCore(
             Origin self,
             AntiEntropySettings settings,
-            Forgetting.Limits named,
+            OriginPruner.Limits named,
             RandomGenerator random,
             Time now,
             PeerCapabilities capabilities) {
@@ -96,17 +96,24 @@ public final class AntiEntropyCore {
         HybridClock clock = new HybridClock(settings.maxDrift().toMillis());
         // The first stamp is not before the start, whatever the first input brings.
         clock.now(now.wallMillis());
-        this.writers = new Writers(self, absentees, now);
-        this.recovery = new Recovery(writers);
+        this.writers = new WriterRegistry(self, absentees, now);
+        this.recovery = new RecoveryTracker(writers);
         this.capabilities = capabilities;
-        this.stores = new Stores(
-                self, settings, named, random, clock, writers, new Emptied(absentees, named.emptied()), capabilities);
-        this.readiness = new Readiness(settings, stores);
-        this.confirmations = new Confirmations(stores, links, recovery, capabilities);
+        this.stores = new StoreRegistry(
+                self,
+                settings,
+                named,
+                random,
+                clock,
+                writers,
+                new StoreTombstones(absentees, named.emptied()),
+                capabilities);
+        this.readiness = new InitialSyncTracker(settings, stores);
+        this.confirmations = new ConfirmationCoordinator(stores, links, recovery, capabilities);
         this.inventories = new InventorySync(stores, recovery);
-        this.clocks = new ClocksAhead(settings.maxDrift().toMillis());
-        this.own = new LocalWrites(self, settings, stores, links);
-        this.frames = new StoreFrames(inventories, stores, readiness, confirmations, clocks, links);
+        this.clocks = new ClockSkewDetector(settings.maxDrift().toMillis());
+        this.own = new LocalWriter(self, settings, stores, links);
+        this.frames = new StoreFrameHandler(inventories, stores, readiness, confirmations, clocks, links);
     }
 
     /**
@@ -275,7 +282,7 @@ public final class AntiEntropyCore {
      * @param members all members, this one too
      */
     public void receive(Origin from, Applied answer, Set<Origin> members, Time now, Effects out) {
-        String problem = FrameChecks.problem(answer.context());
+        String problem = FrameValidator.problem(answer.context());
         if (problem == null) {
             confirmations.answered(from, answer, members, now, out);
         } else {

@@ -36,14 +36,14 @@ final class InventorySync {
         private int retries;
     }
 
-    private final Stores stores;
-    private final Recovery recovery;
+    private final StoreRegistry stores;
+    private final RecoveryTracker recovery;
     private final Map<Origin, Scan> scans = new LinkedHashMap<>();
     private @Nullable Origin asked;
     private long askedAt;
     private long rescanNanos = RETRY_NANOS;
 
-    InventorySync(Stores stores, Recovery recovery) {
+    InventorySync(StoreRegistry stores, RecoveryTracker recovery) {
         this.stores = stores;
         this.recovery = recovery;
     }
@@ -89,7 +89,7 @@ final class InventorySync {
             return; // the answer to a repeated query
         }
         for (Inventory.Item item : page.items()) {
-            CausalContext context = FrameChecks.withoutForged(item.context(), stores.lastOwn(item.name()));
+            CausalContext context = FrameValidator.withoutForged(item.context(), stores.lastOwn(item.name()));
             Inventory.Item checked = new Inventory.Item(item.name(), context, item.emptiedAt());
             if (!stores.merge(checked, now)) {
                 scan.missing.add(checked);

@@ -125,8 +125,8 @@ final class OutgoingTransfers {
         Session known = sessions.get(peer);
         boolean isOver = query.number() > 0 && (known == null || known.id != query.session());
         return isOver
-                ? RangeAnswers.none(query)
-                : RangeAnswers.to(query, session(peer, query.session(), map, now).state, chunkBytes);
+                ? RangeResponder.none(query)
+                : RangeResponder.to(query, session(peer, query.session(), map, now).state, chunkBytes);
     }
 
     /** How many bytes of values a chunk has: as many as a long context that goes with each, where there is room. */

@@ -70,7 +70,7 @@ final class PendingCall {
     }
 
     /** Requires peers to apply everything that this member has applied by now. */
-    void requireState(Stores local) {
+    void requireState(StoreRegistry local) {
         stores.forEach(store -> required.put(store, DotSet.of(local.context(store))));
         for (Progress progress : places.values()) {
             progress.stored = false;
@@ -92,7 +92,7 @@ final class PendingCall {
         progress.answeredAt = now.nanos();
     }
 
-    void checkApplied(Stores local) {
+    void checkApplied(StoreRegistry local) {
         places.forEach((place, progress) -> {
             if (!progress.caughtUp && progress.reported != null) {
                 progress.caughtUp = local.hasApplied(place.store, progress.reported);

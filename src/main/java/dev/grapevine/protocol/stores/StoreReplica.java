@@ -9,12 +9,12 @@ import dev.grapevine.crdt.CounterLayout;
 import dev.grapevine.crdt.DotMap;
 import dev.grapevine.crdt.DotSet;
 import dev.grapevine.crdt.KeyChange;
-import dev.grapevine.crdt.ShownEntries;
 import dev.grapevine.crdt.Sibling;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.crdt.TreeChange;
 import dev.grapevine.crdt.TypedValue;
+import dev.grapevine.crdt.VisibleEntries;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.antientropy.AntiEntropySettings;
 import dev.grapevine.protocol.frame.AntiEntropyFrame;
@@ -49,13 +49,13 @@ final class StoreReplica {
     private final DotMap map;
 
     /** What readers see, if that is not all. */
-    private final @Nullable ShownEntries shown;
+    private final @Nullable VisibleEntries shown;
 
     private final OperationLog log;
     private final PendingOperations pending;
     private final ArrayDeque<Operation> released = new ArrayDeque<>();
-    private final StateIntake intake;
-    private final OwnDots dots;
+    private final StateImporter intake;
+    private final DotGenerator dots;
     private final StoreSweeper sweeper;
     private long applied;
     private long overflowed;
@@ -74,7 +74,7 @@ final class StoreReplica {
     StoreReplica(
             String name,
             Origin self,
-            Writers writers,
+            WriterRegistry writers,
             long grace,
             CausalContext applied,
             AntiEntropySettings settings,
@@ -83,12 +83,12 @@ final class StoreReplica {
         this.name = name;
         this.self = self;
         this.map = new DotMap(applied);
-        this.dots = new OwnDots(self, applied.runs().get(self), map.context());
+        this.dots = new DotGenerator(self, applied.runs().get(self), map.context());
         this.shown = TypedValue.isTyped(name)
-                ? new ShownEntries(map, writers.self(), writers::arePresent, grace, writers::mayRemove)
+                ? new VisibleEntries(map, writers.self(), writers::arePresent, grace, writers::mayRemove)
                 : null;
         this.sweeper = new StoreSweeper(map, writers);
-        this.intake = new StateIntake(this, shown, clock);
+        this.intake = new StateImporter(this, shown, clock);
         this.settings = settings;
         this.clock = clock;
         this.log = log;
@@ -142,7 +142,7 @@ final class StoreReplica {
     }
 
     /** What names this member's own operations. */
-    OwnDots dots() {
+    DotGenerator dots() {
         return dots;
     }
 
@@ -253,7 +253,7 @@ final class StoreReplica {
     }
 
     /** Hides what is over, or shows again what belongs to a member that is back: a bounded number of keys. */
-    private void look(ShownEntries entries, Time now, Effects out) {
+    private void look(VisibleEntries entries, Time now, Effects out) {
         wallMillis = now.wallMillis();
         for (KeyChange change : entries.proceed(wallMillis, STEP_SHOWN)) {
             Siblings held = map.get(change.key());
@@ -309,7 +309,7 @@ final class StoreReplica {
             return List.of();
         }
         List<Operation> made = new ArrayList<>(0);
-        for (ShownEntries.Lost lost : shown.takeLost()) {
+        for (VisibleEntries.Lost lost : shown.takeLost()) {
             if (map.get(lost.key()) == null) {
                 made.add(make(lost.key(), lost.value(), List.of(), now, out));
             }

@@ -45,7 +45,7 @@ final class StoreSweeper {
     record Removal(Bytes key, List<Dot> dots) {}
 
     private final DotMap map;
-    private final Writers writers;
+    private final WriterRegistry writers;
     private long sum;
     private long nextMillis;
     private long abandonedSince = Long.MAX_VALUE;
@@ -55,7 +55,7 @@ final class StoreSweeper {
     private @Nullable Bytes cursor;
     private @Nullable Bytes renewalCursor;
 
-    StoreSweeper(DotMap map, Writers writers) {
+    StoreSweeper(DotMap map, WriterRegistry writers) {
         this.map = map;
         this.writers = writers;
     }

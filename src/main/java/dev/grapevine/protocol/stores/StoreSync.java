@@ -40,8 +40,8 @@ final class StoreSync {
 
     private final AntiEntropySettings settings;
     private final StoreReplica replica;
-    private final SyncRounds rounds;
-    private final StateFetch fetch;
+    private final SyncSchedule rounds;
+    private final StateFetcher fetch;
     private final long settleNanos;
 
     private @Nullable Origin asked;
@@ -52,14 +52,14 @@ final class StoreSync {
     private boolean askedForLost;
 
     /** Peers that hold other content although they have applied the same operations. */
-    private final Divergence divergence = new Divergence();
+    private final DivergenceDetector divergence = new DivergenceDetector();
 
     private final PeerContexts peers = new PeerContexts();
-    private final Comparisons comparisons;
+    private final ComparisonTracker comparisons;
 
-    private final PeerReports reports;
+    private final DigestSender reports;
     private final PeerCapabilities capabilities;
-    private final Forgetting forgetting;
+    private final OriginPruner forgetting;
 
     private long changedAt;
     private long questionedAt;
@@ -72,18 +72,18 @@ final class StoreSync {
             String name,
             AntiEntropySettings settings,
             StoreReplica replica,
-            Forgetting forgetting,
+            OriginPruner forgetting,
             RandomGenerator random,
             Time now,
             PeerCapabilities capabilities) {
         this.settings = settings;
         this.capabilities = capabilities;
         this.replica = replica;
-        this.comparisons = new Comparisons(name);
-        this.reports = new PeerReports(name, settings.chunkBytes(), replica.map(), replica.log(), capabilities);
+        this.comparisons = new ComparisonTracker(name);
+        this.reports = new DigestSender(name, settings.chunkBytes(), replica.map(), replica.log(), capabilities);
         this.forgetting = forgetting;
-        this.rounds = new SyncRounds(settings, random, now);
-        this.fetch = new StateFetch(name, settings, replica, random);
+        this.rounds = new SyncSchedule(settings, random, now);
+        this.fetch = new StateFetcher(name, settings, replica, random);
         this.settleNanos = settings.syncInterval().toNanos() / 10;
         this.changedAt = now.nanos() - settleNanos;
         this.questionedAt = now.nanos() - settings.syncInterval().toNanos();
@@ -350,7 +350,7 @@ final class StoreSync {
     }
 
     /** What peers are told. */
-    PeerReports reports() {
+    DigestSender reports() {
         return reports;
     }
 

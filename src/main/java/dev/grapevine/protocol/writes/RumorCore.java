@@ -56,7 +56,7 @@ public final class RumorCore {
     private final RumorHearer hearer;
     private final RandomGenerator random;
     private final RumorStore store;
-    private final Contacts contacts = new Contacts();
+    private final ContactLimiter contacts = new ContactLimiter();
     private long round = 1;
     private long nextRound;
     private long nextQuestion;

@@ -218,7 +218,7 @@ class AntiEntropyCoreTest {
         List<Effect> answer = tiny.receive(PEER, asks(Map.of()));
         List<Operations> frames = sent(answer, Operations.class);
         assertThat(frames)
-                .hasSizeBetween(PeerReports.ANSWER_CHUNKS, 2 * PeerReports.ANSWER_CHUNKS)
+                .hasSizeBetween(DigestSender.ANSWER_CHUNKS, 2 * DigestSender.ANSWER_CHUNKS)
                 .allMatch(frame -> frame.size() <= 200 + 16 + STORE.length());
         long taken =
                 frames.stream().mapToLong(frame -> frame.operations().size()).sum();

@@ -14,7 +14,7 @@ import dev.grapevine.protocol.frame.AntiEntropyFrame.RangeFrame;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.RangeQuery;
 import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.step.Time;
-import dev.grapevine.protocol.stores.RangeFetch.Progress;
+import dev.grapevine.protocol.stores.RangeReconciler.Progress;
 import dev.grapevine.wire.FrameCodec;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
@@ -107,7 +107,7 @@ final class ComparedStates {
     /** What one side makes of its own state and of what the other tells; null if it cannot. */
     DotMap.@Nullable Snapshot fetch() {
         OutgoingTransfers offers = new OutgoingTransfers(CHUNK_BYTES);
-        RangeFetch fetch = new RangeFetch(PEER, 7, here.entries(), NOW);
+        RangeReconciler fetch = new RangeReconciler(PEER, 7, here.entries(), NOW);
         List<RangeQuery> asked = fetch.ask("s", NOW);
         Progress progress = Progress.MORE;
         while (progress == Progress.MORE && !asked.isEmpty()) {

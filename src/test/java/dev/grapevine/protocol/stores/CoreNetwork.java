@@ -50,7 +50,7 @@ final class CoreNetwork {
 
     private final SplittableRandom random;
     private final AntiEntropySettings settings;
-    private final Forgetting.Limits named;
+    private final OriginPruner.Limits named;
     private final List<Member> members = new ArrayList<>();
     private final boolean[][] linked;
     private final PriorityQueue<Arrival> inFlight =
@@ -79,11 +79,11 @@ final class CoreNetwork {
     private record Arrival(long at, long order, int to, Origin toLife, Origin from, AntiEntropyFrame frame) {}
 
     CoreNetwork(int size, AntiEntropySettings settings, SplittableRandom random) {
-        this(size, settings, Forgetting.Limits.DEFAULT, random);
+        this(size, settings, OriginPruner.Limits.DEFAULT, random);
     }
 
     /** A network whose stores name few origins. */
-    CoreNetwork(int size, AntiEntropySettings settings, Forgetting.Limits named, SplittableRandom random) {
+    CoreNetwork(int size, AntiEntropySettings settings, OriginPruner.Limits named, SplittableRandom random) {
         this.named = named;
         this.random = random;
         this.settings = settings;

@@ -14,7 +14,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 
-/** Members that come, write, go and are cut off, and forget each other by the rules of {@link Forgetting}. */
+/** Members that come, write, go and are cut off, and forget each other by the rules of {@link OriginPruner}. */
 final class ForgettingWorld {
 
     final SplittableRandom random;
@@ -94,7 +94,7 @@ final class ForgettingWorld {
                 .map(member -> member.self)
                 .collect(Collectors.toSet());
         int before = context.origins();
-        Forgetting forgetting = new Forgetting(new Forgetting.Limits(most, most / 2));
+        OriginPruner forgetting = new OriginPruner(new OriginPruner.Limits(most, most / 2));
         for (int i = 0; i <= others.size(); i++) {
             Origin asked = forgetting.look(
                     context,

@@ -48,7 +48,7 @@ class OriginLimitTest {
         at.pass(Duration.ofSeconds(20));
         StoreDigest digest = sent(at.tick(), StoreDigest.class).get(0);
         assertThat(digest.context().runs().get(SELF)).isEqualTo(1);
-        assertThat(FrameChecks.problem(digest.context())).isNull();
+        assertThat(FrameValidator.problem(digest.context())).isNull();
         assertThat(digest.size()).isLessThan(1 << 20);
     }
 

@@ -43,15 +43,15 @@ class ReplicaNetworkTest {
     @Test
     void storesThatForgetMembersInTheMidstOfItConvergeTheSame() {
         for (long seed = 3000; seed < 3000 + TestScale.seeds(100); seed++) {
-            heals(seed, AntiEntropySettings.DEFAULT, new Forgetting.Limits(6, 3));
+            heals(seed, AntiEntropySettings.DEFAULT, new OriginPruner.Limits(6, 3));
         }
     }
 
     private static long heals(long seed, AntiEntropySettings settings) {
-        return heals(seed, settings, Forgetting.Limits.DEFAULT);
+        return heals(seed, settings, OriginPruner.Limits.DEFAULT);
     }
 
-    private static long heals(long seed, AntiEntropySettings settings, Forgetting.Limits named) {
+    private static long heals(long seed, AntiEntropySettings settings, OriginPruner.Limits named) {
         SplittableRandom random = new SplittableRandom(seed);
         CoreNetwork net = new CoreNetwork(3 + random.nextInt(5), settings, named, random.split());
         net.linkAll();

@@ -1,0 +1,138 @@
+package dev.grapevine.crdt;
+
+import dev.grapevine.membership.Origin;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** A mutable set of positive counters as disjoint spans that do not touch: memory goes with the holes, not the size. */
+final class CounterRanges {
+
+    /** How far the counters go from 1 on without a hole. */
+    private long run;
+
+    /** First counter of each span beyond the run to its last; null until there is one, which is rare. */
+    private @Nullable TreeMap<Long, Long> beyond;
+
+    private long ahead;
+
+    boolean contains(long counter) {
+        if (counter <= run || beyond == null) {
+            return counter > 0 && counter <= run;
+        }
+        Map.Entry<Long, Long> span = beyond.floorEntry(counter);
+        return span != null && span.getValue() >= counter;
+    }
+
+    /** How far the counters go from 1 on without a hole. */
+    long run() {
+        return run;
+    }
+
+    /** How many counters are beyond the run. */
+    long ahead() {
+        return ahead;
+    }
+
+    boolean isEmpty() {
+        return run == 0 && ahead == 0;
+    }
+
+    boolean add(long counter) {
+        if (contains(counter)) {
+            return false;
+        }
+        add(counter, counter);
+        return true;
+    }
+
+    /** Adds a span, taking in every span that it overlaps or touches. */
+    void add(long from, long to) {
+        if (beyond == null && from <= run + 1) {
+            run = Math.max(run, to);
+            return;
+        }
+        TreeMap<Long, Long> spans = beyond == null ? new TreeMap<>() : beyond;
+        long first = from;
+        long last = to;
+        if (from <= run + 1) {
+            first = 1;
+            last = Math.max(to, run);
+        } else {
+            Map.Entry<Long, Long> before = spans.floorEntry(from);
+            first = before != null && before.getValue() >= from - 1 ? before.getKey() : from;
+        }
+        Map.Entry<Long, Long> next = spans.ceilingEntry(first);
+        while (next != null && next.getKey() <= last + 1) {
+            last = Math.max(last, next.getValue());
+            ahead -= next.getValue() - next.getKey() + 1;
+            spans.remove(next.getKey());
+            next = spans.ceilingEntry(first);
+        }
+        if (first == 1) {
+            run = last;
+        } else {
+            spans.put(first, last);
+            ahead += last - first + 1;
+        }
+        beyond = spans.isEmpty() ? null : spans;
+    }
+
+    /** A hash of the counters as those of an origin: 0 if there are none. */
+    long hash(Origin origin) {
+        long seed = mixed(mixed(mixed(origin.id().high()) ^ origin.id().low()) ^ origin.epoch());
+        long sum = 0;
+        for (long[] span : all()) {
+            sum += mixed(mixed(seed ^ span[0]) ^ span[1]);
+        }
+        return sum;
+    }
+
+    /** Spreads every bit over the whole number. (Steele, Lea, Flood, "Fast splittable generators", 2014.) */
+    private static long mixed(long value) {
+        long z = value + 0x9e3779b97f4a7c15L;
+        z = (z ^ (z >>> 30)) * 0xbf58476d1ce4e5b9L;
+        z = (z ^ (z >>> 27)) * 0x94d049bb133111ebL;
+        return z ^ (z >>> 31);
+    }
+
+    /** Every span as first and last counter, in their order. */
+    List<long[]> all() {
+        List<long[]> all = new ArrayList<>(1);
+        if (run > 0) {
+            all.add(new long[] {1, run});
+        }
+        if (beyond != null) {
+            beyond.forEach((first, last) -> all.add(new long[] {first, last}));
+        }
+        return all;
+    }
+
+    /** What is here and not in the other, as first and last counters. */
+    List<long[]> minus(CounterRanges other) {
+        if (beyond == null && run <= other.run) {
+            return List.of(); // nearly always
+        }
+        List<long[]> rest = new ArrayList<>(1);
+        List<long[]> hidden = other.all();
+        int at = 0;
+        for (long[] span : all()) {
+            long next = span[0];
+            while (at < hidden.size() && hidden.get(at)[1] < next) {
+                at++;
+            }
+            for (int i = at; i < hidden.size() && hidden.get(i)[0] <= span[1]; i++) {
+                if (hidden.get(i)[0] > next) {
+                    rest.add(new long[] {next, hidden.get(i)[0] - 1});
+                }
+                next = hidden.get(i)[1] + 1;
+            }
+            if (next <= span[1]) {
+                rest.add(new long[] {next, span[1]});
+            }
+        }
+        return rest;
+    }
+}

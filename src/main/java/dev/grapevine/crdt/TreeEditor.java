@@ -1,0 +1,144 @@
+package dev.grapevine.crdt;
+
+import dev.grapevine.bytes.Bytes;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes another version of a {@link SortedTree}, which shares all that does not change.
+ *
+ * <p>Of each node none, one or several of its height are made, and the {@link TreeLevel} above joins those that are too narrow.
+ * So a single write, a whole state and a removed range are balanced in one way.
+ */
+final class TreeEditor<V> {
+
+    private final Measure<V> measure;
+
+    TreeEditor(Measure<V> measure) {
+        this.measure = measure;
+    }
+
+    /** The tree with an entry, or null if a leaf has no room for it: then {@link #with} makes two. */
+    @Nullable TreeNode<V> put(TreeNode<V> node, byte[] key, V value) {
+        if (!node.isLeaf()) {
+            int index = node.childOf(key);
+            TreeNode<V> before = node.child(index);
+            TreeNode<V> after = put(before, key, value);
+            return after == null ? null : node.with(index, before, after, measure);
+        }
+        int found = node.indexOf(key, 0);
+        long added = measure.hash(Bytes.wrap(key), value);
+        if (found >= 0) {
+            long sum = node.sum + added - measure.hash(Bytes.wrap(key), node.value(found));
+            return node.replaced(found, value, sum, measure);
+        }
+        return node.width() == TreeNode.MOST ? null : node.inserted(-found - 1, key, value, added, measure);
+    }
+
+    /** The tree with changes, which are in the order of their keys. */
+    TreeNode<V> with(TreeNode<V> root, List<TreeChange<V>> changes) {
+        TreeLevel<V> level = new TreeLevel<>(measure);
+        change(root, changes, 0, changes.size(), level);
+        return level.root();
+    }
+
+    private void change(TreeNode<V> node, List<TreeChange<V>> changes, int from, int to, TreeLevel<V> out) {
+        if (node.isLeaf()) {
+            changeLeaf(node, changes, from, to, out);
+            return;
+        }
+        TreeLevel<V> below = new TreeLevel<>(measure);
+        int done = 0;
+        for (int next = from; next < to; ) {
+            int index = node.childOf(KeptBytes.of(changes.get(next).key()));
+            int end = index + 1 < node.width() ? firstFrom(node.keys[index + 1], changes, next + 1, to) : to;
+            TreeNode<V> child = node.child(index);
+            TreeLevel<V> changed = new TreeLevel<>(measure);
+            change(child, changes, next, end, changed);
+            TreeNode<V> single = changed.single();
+            if (single != null && end - next == to - from) {
+                out.add(node.with(index, child, single, measure));
+                return;
+            }
+            below.addBelow(node, done, index);
+            changed.nodes().forEach(below::add);
+            done = index + 1;
+            next = end;
+        }
+        below.addBelow(node, done, node.width());
+        below.addTo(out);
+    }
+
+    /** The first change from an index on whose key is not less than another. */
+    private static int firstFrom(byte[] key, List<? extends TreeChange<?>> changes, int from, int to) {
+        Bytes first = Bytes.wrap(key);
+        int low = from;
+        int high = to;
+        while (low < high) {
+            int middle = (low + high) >>> 1;
+            boolean isLess = changes.get(middle).key().compareTo(first) < 0;
+            low = isLess ? middle + 1 : low;
+            high = isLess ? high : middle;
+        }
+        return low;
+    }
+
+    private void changeLeaf(TreeNode<V> leaf, List<TreeChange<V>> changes, int from, int to, TreeLevel<V> out) {
+        // Of a leaf with one change the heads and the sum need not be made anew from all its keys, which are far apart
+        // in memory.
+        V only = to - from == 1 ? changes.get(from).after() : null;
+        TreeNode<V> changed =
+                only == null ? null : put(leaf, KeptBytes.of(changes.get(from).key()), only);
+        if (changed != null) {
+            out.add(changed);
+            return;
+        }
+        byte[][] keys = new byte[leaf.width() + to - from][];
+        Object[] values = new Object[keys.length];
+        int count = 0;
+        int read = 0;
+        for (int i = from; i < to; i++) {
+            TreeChange<V> change = changes.get(i);
+            V value = change.after();
+            byte[] key = KeptBytes.of(change.key());
+            int found = leaf.indexOf(key, read);
+            int place = found < 0 ? -found - 1 : found;
+            leaf.copy(read, place, keys, values, count);
+            count += place - read;
+            read = found < 0 ? place : place + 1;
+            if (value != null) {
+                keys[count] = key;
+                values[count++] = value;
+            }
+        }
+        leaf.copy(read, leaf.width(), keys, values, count);
+        out.add(keys, values, count + leaf.width() - read, 0);
+    }
+
+    /** The tree without the entries from one place up to before another. */
+    TreeNode<V> without(TreeNode<V> root, int from, int to) {
+        TreeLevel<V> level = new TreeLevel<>(measure);
+        leaveOut(root, from, to, level);
+        return level.root();
+    }
+
+    private void leaveOut(TreeNode<V> node, int from, int to, TreeLevel<V> out) {
+        if (to <= 0 || from >= node.size) {
+            out.add(node);
+        } else if (node.isLeaf()) {
+            int first = Math.max(from, 0);
+            int last = Math.min(to, node.size);
+            byte[][] keys = new byte[node.size - (last - first)][];
+            Object[] values = new Object[keys.length];
+            node.copy(0, first, keys, values, 0);
+            node.copy(last, node.size, keys, values, first);
+            out.add(keys, values, keys.length, 0);
+        } else if (from > 0 || to < node.size) {
+            TreeLevel<V> below = new TreeLevel<>(measure);
+            for (int i = 0, before = 0; i < node.width(); before += node.child(i++).size) {
+                leaveOut(node.child(i), from - before, to - before, below);
+            }
+            below.addTo(out);
+        }
+    }
+}

@@ -1,0 +1,279 @@
+package dev.grapevine.protocol.stores;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.clock.Dot;
+import dev.grapevine.crdt.CausalContext;
+import dev.grapevine.crdt.DotSet;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.Applied;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.AppliedQuery;
+import dev.grapevine.protocol.frame.Lane;
+import dev.grapevine.protocol.step.Capability;
+import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.Effect.Confirmed.Verdict;
+import dev.grapevine.protocol.step.Effects;
+import dev.grapevine.protocol.step.Input.Confirm;
+import dev.grapevine.protocol.step.PeerCapabilities;
+import dev.grapevine.protocol.step.RejectReason;
+import dev.grapevine.protocol.step.Time;
+import dev.grapevine.protocol.stores.PendingCall.Place;
+import dev.grapevine.protocol.stores.PendingCall.Progress;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the calls that wait for other members.
+ *
+ * <p>A confirmed write has two phases, as in Attiya, Bar-Noy and Dolev (1995). It catches up with its replicas, so that it supersedes
+ * every earlier confirmed write regardless of timestamps. Then it writes, and waits until the replicas have applied all that this
+ * member had. Both phases ask peers for their causal context; concurrent calls share one query per peer and store.
+ */
+final class ConfirmationCoordinator {
+
+    private static final long RETRY_NANOS = 200_000_000L;
+
+    /** What a peer lacks is usually in flight, so it is asked again this often before backoff and repair begin. */
+    private static final int QUICK_ANSWERS = 3;
+
+    private static final int FEW_CALLS = 16;
+    private static final long CHECK_NANOS_PER_CALL = 5_000;
+
+    private record Query(long number, long sentAt) {}
+
+    private record Slot(String store, Bytes key) {}
+
+    private final StoreRegistry stores;
+    private final Collection<Origin> links;
+    private final RecoveryTracker recovery;
+    private final PeerCapabilities capabilities;
+    private final Set<PendingCall> calls = new LinkedHashSet<>();
+    private final Map<Place, Query> inFlight = new HashMap<>();
+
+    /** Writes in their first phase, in call order for each key. */
+    private final Map<Slot, ArrayDeque<PendingCall>> unwritten = new HashMap<>();
+
+    private long lastQuery;
+    private long checkedAt;
+    private boolean writing;
+
+    ConfirmationCoordinator(
+            StoreRegistry stores, Collection<Origin> links, RecoveryTracker recovery, PeerCapabilities capabilities) {
+        this.stores = stores;
+        this.links = links;
+        this.recovery = recovery;
+        this.capabilities = capabilities;
+    }
+
+    boolean isEmpty() {
+        return calls.isEmpty() && inFlight.isEmpty();
+    }
+
+    /** Starts a call; {@code key} and {@code write} are null unless it writes. */
+    void begin(
+            Confirm wanted, @Nullable Bytes key, @Nullable Runnable write, Set<Origin> members, Time now, Effects out) {
+        String twin = stores.twin(wanted.store());
+        List<String> names = twin == null ? List.of(wanted.store()) : List.of(wanted.store(), twin);
+        PendingCall call = new PendingCall(wanted, names, now.nanos(), lastQuery, key);
+        if (key != null) {
+            call.write = write;
+            unwritten
+                    .computeIfAbsent(new Slot(wanted.store(), key), slot -> new ArrayDeque<>(1))
+                    .add(call);
+        } else if (wanted.what() != Confirm.What.CAUGHT_UP) {
+            call.requireState(stores);
+        }
+        if (!advance(call, members, now, out)) {
+            checkedAt = calls.isEmpty() ? now.nanos() : checkedAt;
+            calls.add(call);
+            ask(call, now, out);
+        }
+    }
+
+    /** Applies the pending writes of a key before a later local write of it. */
+    void beforeWrite(String store, Bytes key) {
+        ArrayDeque<PendingCall> earlier = writing || unwritten.isEmpty() ? null : unwritten.get(new Slot(store, key));
+        if (earlier != null) {
+            write(earlier.getLast());
+        }
+    }
+
+    /** Applies all pending writes, so that they are handed over. */
+    void flush() {
+        calls.forEach(this::write);
+    }
+
+    private void write(PendingCall call) {
+        if (call.key == null || call.write == null) {
+            return;
+        }
+        Slot slot = new Slot(call.wanted.store(), call.key);
+        ArrayDeque<PendingCall> queue = Objects.requireNonNull(unwritten.get(slot));
+        writing = true;
+        while (call.write != null) {
+            PendingCall next = queue.remove();
+            Objects.requireNonNull(next.write).run();
+            next.write = null;
+            next.requireState(stores);
+        }
+        writing = false;
+        if (queue.isEmpty()) {
+            unwritten.remove(slot);
+        }
+    }
+
+    /** Answers a peer's query. A 0.2.0 peer may ask for one dot instead of the context, and needs a digest to start fetching. */
+    void answer(Origin from, AppliedQuery query, Time now, Effects out) {
+        Dot upTo = query.upTo();
+        if (upTo != null && !stores.hasRun(query.store(), upTo)) {
+            return;
+        }
+        boolean current = capabilities.supports(from, Capability.INVENTORY);
+        if (upTo == null && !current) {
+            sendDigest(new Place(from, query.store()), now, out);
+        }
+        CausalContext context = upTo == null ? stores.context(query.store()) : CausalContext.EMPTY;
+        Applied answer = new Applied(query.store(), query.number(), context, current && !recovery.isRecovered());
+        out.add(new Effect.Send(from, Lane.DATA, answer));
+    }
+
+    private void sendDigest(Place place, Time now, Effects out) {
+        StoreRegistry.Store store = stores.known(place.store(), now);
+        if (store != null) {
+            store.sync().tellAll(place.peer(), out);
+        }
+    }
+
+    void answered(Origin from, Applied answer, Set<Origin> members, Time now, Effects out) {
+        if (answer.number() < 1 || answer.number() > lastQuery) {
+            out.add(new Effect.Rejected(
+                    RejectReason.INVALID_RANGE, from, answer.store() + ": an answer without a query"));
+            return;
+        }
+        Place place = new Place(from, answer.store());
+        inFlight.computeIfPresent(place, (same, query) -> query.number <= answer.number() ? null : query);
+        DotSet there = DotSet.of(answer.context());
+        boolean reading = false;
+        for (PendingCall call : calls) {
+            if (answer.number() > call.lastEarlierQuery && call.stores.contains(answer.store())) {
+                call.answered(place, there, !answer.recovering(), now);
+                reading |= !call.ordered;
+            }
+        }
+        if (reading) {
+            stores.fetch(from, answer.store(), there, now, out);
+        }
+        checkAll(members, now, out);
+    }
+
+    /** Time has passed, or something was applied here. With many calls most frames are skipped, or a burst would take quadratic time. */
+    void look(Set<Origin> members, Time now, Effects out) {
+        if (now.nanos() - checkedAt >= (calls.size() - FEW_CALLS) * CHECK_NANOS_PER_CALL) {
+            checkAll(members, now, out);
+        }
+    }
+
+    private void checkAll(Set<Origin> members, Time now, Effects out) {
+        checkedAt = now.nanos();
+        inFlight.values().removeIf(query -> now.nanos() - query.sentAt >= RETRY_NANOS);
+        calls.removeIf(call -> advance(call, members, now, out));
+        calls.forEach(call -> ask(call, now, out)); // behind all writes of this step
+    }
+
+    /** Returns whether the call has ended. */
+    private boolean advance(PendingCall call, Set<Origin> members, Time now, Effects out) {
+        long elapsed = now.nanos() - call.startedAt;
+        int needed = call.wanted.members().applyAsInt(members.size());
+        boolean read = call.ordered || hasRead(call, needed, members, elapsed);
+        Bytes key = call.key;
+        Verdict verdict = null;
+        if (key != null && read && !call.ordered) {
+            call.ordered = true;
+            if (call.write != null) {
+                write(call);
+            } else if (call.stores.stream().anyMatch(store -> stores.holdsForeignWrite(store, key))) {
+                verdict = Verdict.UNORDERED; // writing again could undo a reaction to the first write
+            } else {
+                call.requireState(stores);
+            }
+        } else if (read && !call.ordered && call.wanted.what() == Confirm.What.CONVERGED) {
+            call.ordered = true;
+            call.requireState(stores); // each peer must also get what the other peers had
+        } else if (elapsed >= call.wanted.limit() / 2) {
+            write(call); // an unconfirmed write still stands, and the error names who has it
+        }
+        Set<Origin> by = call.peers(members, progress -> key == null ? call.isSatisfied(progress) : progress.stored);
+        if (verdict == null && read && by.size() + 1 >= needed) {
+            verdict = Verdict.DONE;
+        } else if (verdict == null && elapsed >= call.wanted.limit()) {
+            boolean answered =
+                    call.peers(members, progress -> progress.caughtUp).size() + 1 >= needed;
+            verdict = answered && !read ? Verdict.RECOVERING : Verdict.LATE;
+        }
+        if (verdict != null) {
+            out.add(new Effect.Confirmed(call.wanted.id(), verdict, by, needed));
+        }
+        return verdict != null;
+    }
+
+    private boolean hasRead(PendingCall call, int needed, Set<Origin> members, long elapsed) {
+        call.checkApplied(stores);
+        if (call.wanted.ofAll() && !recovery.isReady()) {
+            return false;
+        }
+        int self = recovery.isRecovered() ? 1 : 0;
+        if (call.peers(members, call::isRead).size() + (call.wanted.majority() ? self : 1) >= needed) {
+            return true;
+        }
+        // One slow member must not keep a write from all the others.
+        return call.key != null
+                && elapsed >= RETRY_NANOS
+                && call.peers(members, progress -> progress.caughtUp && progress.recovered)
+                                        .size()
+                                + self
+                        >= recovery.majority();
+    }
+
+    private void ask(PendingCall call, Time now, Effects out) {
+        for (Origin peer : links) {
+            for (String store : call.stores) {
+                Place place = new Place(peer, store);
+                if (!inFlight.containsKey(place) && !call.isSatisfied(call.at(place))) {
+                    ask(call, place, now, out);
+                }
+            }
+        }
+    }
+
+    private void ask(PendingCall call, Place place, Time now, Effects out) {
+        Progress progress = call.at(place);
+        int repeats = progress.answers - QUICK_ANSWERS;
+        if (repeats >= 0) {
+            if (now.nanos() - progress.answeredAt < 1_000_000L << Math.min(repeats, 8)) {
+                return;
+            }
+            if (!call.required.isEmpty() && !progress.stored) {
+                sendDigest(place, now, out);
+            }
+        }
+        inFlight.put(place, new Query(++lastQuery, now.nanos()));
+        out.add(new Effect.Send(place.peer(), Lane.DATA, new AppliedQuery(place.store(), lastQuery, null)));
+        if (call.key != null && !capabilities.supports(place.peer(), Capability.COMPACT_SYNC)) {
+            // 0.1.0 ignores the query, and confirms writes by its digests.
+            StoreSync sync = stores.open(place.store(), now).sync();
+            PeerContexts.Heard heard = sync.peers().of(place.peer());
+            call.answered(place, heard == null ? new DotSet() : DotSet.of(heard.context()), true, now);
+            sync.question(place.peer(), out);
+        }
+    }
+
+    void linkDown(Origin peer) {
+        inFlight.keySet().removeIf(place -> place.peer().equals(peer));
+    }
+}

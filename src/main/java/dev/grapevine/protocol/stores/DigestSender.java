@@ -1,0 +1,110 @@
+package dev.grapevine.protocol.stores;
+
+import dev.grapevine.crdt.CausalContext;
+import dev.grapevine.crdt.DotMap;
+import dev.grapevine.crdt.DotRange;
+import dev.grapevine.crdt.DotSet;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.StateChunk;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.StateOffer;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreDigest;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreSummary;
+import dev.grapevine.protocol.frame.Lane;
+import dev.grapevine.protocol.frame.Operation;
+import dev.grapevine.protocol.step.Capability;
+import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.Effects;
+import dev.grapevine.protocol.step.PeerCapabilities;
+import dev.grapevine.protocol.step.ProtocolEvent;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** What peers are told of one store, each as it can read it: what was applied here, and the operations that they lack. */
+final class DigestSender {
+
+    /** Most chunks of operations in one answer. */
+    static final int ANSWER_CHUNKS = 16;
+
+    /** Contexts that name more origins are compared by their hash at first. */
+    private static final int SHORT_CONTEXT = 32;
+
+    private final String name;
+    private final int chunkBytes;
+    private final DotMap map;
+    private final OperationLog log;
+
+    private final PeerCapabilities capabilities;
+
+    private final LegacyContextAdapter plain = new LegacyContextAdapter();
+
+    DigestSender(String name, int chunkBytes, DotMap map, OperationLog log, PeerCapabilities capabilities) {
+        this.name = name;
+        this.chunkBytes = chunkBytes;
+        this.map = map;
+        this.log = log;
+        this.capabilities = capabilities;
+    }
+
+    private CausalContext context(Origin peer) {
+        CausalContext context = map.context().toContext();
+        return capabilities.lacks(peer, Capability.COMPACT_SYNC) ? plain.of(map, context) : context;
+    }
+
+    /** What was applied here, as a peer is told. */
+    DotSet applied(Origin peer) {
+        return capabilities.lacks(peer, Capability.COMPACT_SYNC) ? DotSet.of(context(peer)) : map.context();
+    }
+
+    /** A chunk as the peer can read it, or null if it cannot. */
+    @Nullable StateChunk chunk(Origin peer, StateChunk chunk) {
+        if (!capabilities.lacks(peer, Capability.COMPACT_SYNC)) {
+            return chunk;
+        }
+        CausalContext context = plain.of(map, chunk.context());
+        return plain.isWhole()
+                ? new StateChunk(chunk.store(), chunk.session(), chunk.from(), chunk.to(), chunk.entries(), context)
+                : null;
+    }
+
+    /** Tells what was applied here. */
+    void tell(Origin peer, Lane lane, Effects out) {
+        send(peer, lane, false, out);
+    }
+
+    /** Tells it, and asks for what is lacking here. */
+    void ask(Origin peer, Lane lane, Effects out) {
+        send(peer, lane, true, out);
+    }
+
+    private void send(Origin peer, Lane lane, boolean request, Effects out) {
+        StoreDigest digest =
+                new StoreDigest(name, context(peer), request, map.entries().sum());
+        out.add(new Effect.Send(peer, lane, digest));
+    }
+
+    /** Tells as much as a peer needs to see whether it has applied the same. */
+    void compare(Origin peer, Effects out) {
+        if (map.context().origins() > SHORT_CONTEXT && capabilities.supports(peer, Capability.COMPACT_SYNC)) {
+            StoreSummary summary =
+                    new StoreSummary(name, map.context().hash(), map.entries().sum());
+            out.add(new Effect.Send(peer, Lane.DATA, summary));
+        } else {
+            tell(peer, Lane.DATA, out);
+        }
+    }
+
+    /** Sends what a peer lacks. What it lacks of origins that are forgotten here is not known: it needs the state. */
+    void answer(Origin to, List<DotRange> surplus, boolean forgotten, Effects out) {
+        if (forgotten || (!surplus.isEmpty() && !log.holds(surplus))) {
+            out.add(new Effect.Send(to, Lane.BULK, new StateOffer(name)));
+            return;
+        }
+        List<Operation> operations = log.take(surplus, (long) ANSWER_CHUNKS * chunkBytes);
+        OperationChunker.of(name, operations, chunkBytes)
+                .forEach(chunk -> out.add(new Effect.Send(to, Lane.BULK, chunk)));
+        if (!operations.isEmpty()) {
+            out.add(new Effect.Noted(ProtocolEvent.SYNC_OPERATIONS_SENT, operations.size()));
+        }
+        tell(to, Lane.BULK, out);
+    }
+}

@@ -1,0 +1,204 @@
+package dev.grapevine.protocol.stores;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.clock.Dot;
+import dev.grapevine.clock.HybridTimestamp;
+import dev.grapevine.clock.VersionVector;
+import dev.grapevine.crdt.CausalContext;
+import dev.grapevine.crdt.DotRange;
+import dev.grapevine.crdt.DotSet;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.AntiEntropyFrame;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.Cursor;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.Entry;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.Inventory;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.Operations;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.RangeFrame;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.RangeQuery;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.Span;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.StateChunk;
+import dev.grapevine.protocol.frame.Operation;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a frame of a correct peer always satisfies. Everything is checked before anything is applied, so a frame is taken
+ * whole or refused whole, except that operations in this member's own name which it never made are left out alone: a
+ * correct peer may have been told them by a liar.
+ */
+final class FrameValidator {
+
+    /** Far beyond what any origin reaches, and far below where arithmetic with counters could overflow. */
+    static final long MAX_COUNTER = 1L << 48;
+
+    private FrameValidator() {}
+
+    /** What is wrong with operations, or null. */
+    static @Nullable String problem(Operations frame) {
+        if (frame.operations().isEmpty() || frame.operations().size() > AntiEntropyFrame.MAX_ENTRIES) {
+            return frame.operations().size() + " operations";
+        }
+        for (Operation operation : frame.operations()) {
+            if (!isPossible(operation.dot())
+                    || !isPossible(operation.stamp())
+                    || operation.superseded().size() > AntiEntropyFrame.MAX_DOTS
+                    || !arePossible(operation.superseded())
+                    || operation.superseded().contains(operation.dot())) {
+                return "operation " + operation.dot() + " at " + operation.stamp() + " over "
+                        + operation.superseded().size() + " dots";
+            }
+        }
+        return null;
+    }
+
+    /** What is wrong with a context, or null. */
+    static @Nullable String problem(CausalContext context) {
+        if (context.runs().counters().size() + context.forgotten().spared().size() > AntiEntropyFrame.MAX_ORIGINS
+                || context.cloud().size() > AntiEntropyFrame.MAX_RANGES) {
+            return "context of " + context.runs().counters().size() + " origins and "
+                    + context.cloud().size() + " ranges";
+        }
+        for (long counter : context.runs().counters().values()) {
+            if (counter <= 0 || counter > MAX_COUNTER) {
+                return "run to " + counter;
+            }
+        }
+        for (DotRange range : context.cloud()) {
+            if (range.from() <= 0 || range.from() > range.to() || range.to() > MAX_COUNTER) {
+                return "dots from " + range.from() + " to " + range.to();
+            }
+        }
+        return null;
+    }
+
+    /** What is wrong with a page of an inventory, or null. */
+    static @Nullable String problem(Inventory page) {
+        for (Inventory.Item item : page.items()) {
+            String problem = problem(item.context());
+            if (problem != null) {
+                return problem;
+            }
+        }
+        String next = page.next();
+        return next != null && next.compareTo(page.store()) <= 0 ? "a page that does not advance" : null;
+    }
+
+    /** What is wrong with a chunk of a state, or null. */
+    static @Nullable String problem(StateChunk chunk) {
+        if (chunk.entries().size() > AntiEntropyFrame.MAX_ENTRIES) {
+            return chunk.entries().size() + " entries";
+        }
+        String inContext = problem(chunk.context());
+        return inContext != null ? inContext : problemOfEntries(chunk);
+    }
+
+    /** What is wrong with a question about ranges of a state, or null. */
+    static @Nullable String problem(RangeQuery query) {
+        long size = 0;
+        for (Span span : query.spans()) {
+            if (span.from() < 0 || span.size() < 1) {
+                return span.size() + " entries from " + span.from();
+            }
+            size += span.size();
+        }
+        boolean first = query.number() == 0;
+        boolean tooMuch =
+                query.entries() ? size > RangeFrame.MAX_WANTED : query.spans().size() > RangeFrame.MAX_CUTS;
+        return query.number() < 0 || tooMuch || first != query.spans().isEmpty() || (first && query.entries())
+                ? "question " + query.number() + " about " + query.spans().size() + " ranges of " + size + " entries"
+                : null;
+    }
+
+    private static @Nullable String problemOfEntries(StateChunk chunk) {
+        DotSet context = DotSet.of(chunk.context());
+        Entry last = null;
+        for (Entry entry : chunk.entries()) {
+            boolean rises = last == null ? isFrom(chunk.from(), entry) : compare(last, entry.key(), entry.dot()) < 0;
+            if (!rises || !isPossible(entry.stamp()) || !context.contains(entry.dot())) {
+                return "entry " + entry.dot() + " at " + entry.stamp();
+            }
+            last = entry;
+        }
+        Cursor to = chunk.to();
+        boolean ends = to == null || (last != null && compare(last, to.key(), to.dot()) < 0);
+        return ends ? null : "a range that ends before its entries, or has none";
+    }
+
+    private static boolean isFrom(@Nullable Cursor from, Entry entry) {
+        return from == null || compare(entry, from.key(), from.dot()) >= 0;
+    }
+
+    /** Where an entry stands, beside a place among the entries. */
+    private static int compare(Entry entry, Bytes key, Dot dot) {
+        int byKey = entry.key().compareTo(key);
+        return byKey != 0 ? byKey : entry.dot().compareTo(dot);
+    }
+
+    private static boolean arePossible(List<Dot> dots) {
+        for (int i = 0; i < dots.size(); i++) { // for each operation, so without an iterator
+            if (!isPossible(dots.get(i))) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private static boolean isPossible(Dot dot) {
+        return dot.counter() > 0 && dot.counter() <= MAX_COUNTER;
+    }
+
+    private static boolean isPossible(HybridTimestamp stamp) {
+        return stamp.millis() >= 0 && stamp.counter() >= 0;
+    }
+
+    /** Whether something names a dot of this member that it never gave. */
+    static boolean isForged(CausalContext context, Dot lastOwn) {
+        return context.runs().get(lastOwn.origin()) > lastOwn.counter()
+                || context.cloud().stream().anyMatch(range -> isForged(new Dot(range.origin(), range.to()), lastOwn));
+    }
+
+    /** A context without the dots of this member that it never gave. */
+    static CausalContext withoutForged(CausalContext context, Dot lastOwn) {
+        Origin self = lastOwn.origin();
+        TreeMap<Origin, Long> runs = new TreeMap<>(context.runs().counters());
+        runs.computeIfPresent(
+                self, (origin, run) -> lastOwn.counter() == 0 ? null : Long.valueOf(Math.min(run, lastOwn.counter())));
+        List<DotRange> cloud = new ArrayList<>();
+        for (DotRange range : context.cloud()) {
+            long to = range.origin().equals(self) ? Math.min(range.to(), lastOwn.counter()) : range.to();
+            if (range.from() <= to) {
+                cloud.add(new DotRange(range.origin(), range.from(), to));
+            }
+        }
+        return new CausalContext(VersionVector.of(runs), cloud, context.forgotten());
+    }
+
+    /** A chunk with a smaller context, and without what that does not cover. */
+    static StateChunk within(StateChunk chunk, CausalContext context) {
+        if (context.equals(chunk.context())) {
+            return chunk;
+        }
+        DotSet covered = DotSet.of(context);
+        List<Entry> entries = chunk.entries().stream()
+                .filter(entry -> covered.contains(entry.dot()))
+                .toList();
+        return new StateChunk(chunk.store(), chunk.session(), chunk.from(), chunk.to(), entries, context);
+    }
+
+    /** Whether something names a dot of this member that it never gave. */
+    static boolean isForged(Operation operation, Dot lastOwn) {
+        List<Dot> superseded = operation.superseded();
+        for (int i = 0; i < superseded.size(); i++) { // for each operation, so without an iterator
+            if (isForged(superseded.get(i), lastOwn)) {
+                return true;
+            }
+        }
+        return isForged(operation.dot(), lastOwn);
+    }
+
+    private static boolean isForged(Dot dot, Dot lastOwn) {
+        return dot.origin().equals(lastOwn.origin()) && dot.counter() > lastOwn.counter();
+    }
+}

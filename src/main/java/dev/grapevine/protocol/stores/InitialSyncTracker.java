@@ -1,0 +1,251 @@
+package dev.grapevine.protocol.stores;
+
+import dev.grapevine.crdt.CausalContext;
+import dev.grapevine.crdt.TypedValue;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.antientropy.AntiEntropySettings;
+import dev.grapevine.protocol.frame.StoreList;
+import dev.grapevine.protocol.step.Filling;
+import dev.grapevine.protocol.step.Filling.Stage;
+import dev.grapevine.protocol.step.PeerSearch;
+import dev.grapevine.protocol.step.Time;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Whether this member has taken in what others held when it joined.
+ *
+ * <p>It has when it has applied all that one peer had which is ready itself. Where no peer is, as when all members start at
+ * once, it has to have applied what each linked peer had. A peer of the first release sends no
+ * list of its stores: it counts as not ready, and what it told as complete a quiet second after its last digest.
+ *
+ * <p>Without a ready peer, an unreached address may hide the cluster: the node waits for a grace period, and for as long as it or a linked peer
+ * is refused.
+ */
+final class InitialSyncTracker {
+
+    private static final long QUIET_NANOS = 1_000_000_000L;
+
+    /** What is here of the stores. */
+    interface LocalState {
+        /** Whether all operations of a context were applied. */
+        boolean hasApplied(String store, CausalContext context);
+
+        /** How many entries have come. */
+        long entries(String store);
+    }
+
+    private final AntiEntropySettings settings;
+    private final LocalState stores;
+    private final TreeMap<Origin, Peer> peers = new TreeMap<>();
+
+    /** The peer whose stores are waited for: the first that was ready. */
+    private @Nullable Origin reference;
+
+    private Filling filling = Filling.SEEKING;
+    private long timeoutFrom;
+    private long graceFrom;
+    private boolean inGracePeriod;
+    private boolean joined;
+    private boolean ownDialsRefused;
+    private boolean sawRefusal;
+
+    /** What a linked peer held when its link opened. */
+    private static final class Peer {
+        /** The context of each store that it told first: what is written later delays nothing. */
+        private final Map<String, CausalContext> contexts = new TreeMap<>();
+
+        private @Nullable StoreList list;
+        private long spokeAt;
+
+        private Peer(long now) {
+            spokeAt = now;
+        }
+    }
+
+    InitialSyncTracker(AntiEntropySettings settings, LocalState stores) {
+        this.settings = settings;
+        this.stores = stores;
+    }
+
+    Filling filling() {
+        return filling;
+    }
+
+    /** Whether it has joined and is not ready yet. */
+    boolean isUnderWay() {
+        return joined && !filling.isReady();
+    }
+
+    boolean isInGracePeriod() {
+        return inGracePeriod;
+    }
+
+    /** Whether refusals of its own dials keep it unready. Those of peers are not passed on, or nodes would wait for each other forever. */
+    boolean isRefused() {
+        return ownDialsRefused;
+    }
+
+    void join(Time now) {
+        joined = true;
+        timeoutFrom = now.nanos();
+        graceFrom = now.nanos();
+    }
+
+    void linkUp(Origin peer, Time now) {
+        if (!filling.isReady()) {
+            peers.put(peer, new Peer(now.nanos()));
+        }
+    }
+
+    void linkDown(Origin origin, Time now) {
+        graceFrom = now.nanos();
+        peers.remove(origin);
+        if (origin.equals(reference)) {
+            reference = null;
+            peers.forEach(this::refer);
+        }
+    }
+
+    void list(Origin from, StoreList list) {
+        Peer peer = peers.get(from);
+        if (peer != null) {
+            peer.list = list;
+            refer(from, peer);
+        }
+    }
+
+    private void refer(Origin origin, Peer peer) {
+        if (reference == null && peer.list != null && peer.list.ready()) {
+            reference = origin;
+        }
+    }
+
+    /** A peer told what it has applied of a store. */
+    void digest(Origin from, String store, CausalContext context, Time now) {
+        Peer peer = peers.get(from);
+        boolean counts = reference == null || from.equals(reference) || (peer != null && peer.list == null);
+        if (peer != null && counts && peer.contexts.putIfAbsent(store, context) == null) {
+            peer.spokeAt = now.nanos();
+        }
+    }
+
+    /**
+     * Looks again how far this member is.
+     *
+     * @param search how far the search for peers has come
+     * @param knowsAllOf whether all members and stores that a peer knows are known here
+     * @param now the time
+     * @param ask is given a peer and a store of which the peer's digest does not come
+     * @return whether that has changed
+     */
+    boolean look(PeerSearch search, Predicate<Origin> knowsAllOf, Time now, BiConsumer<Origin, String> ask) {
+        if (!joined || filling.isReady()) {
+            return false;
+        }
+        Filling before = filling;
+        List<String> refusals = reference == null && !settings.readyWhenRefused() ? refusals(search) : List.of();
+        boolean refused = !refusals.isEmpty();
+        ownDialsRefused = refused && !search.refusals().isEmpty();
+        sawRefusal |= refused;
+        if (refused || search.pending()) {
+            graceFrom = now.nanos(); // a slow first attempt must not use up the time for retries
+        }
+        inGracePeriod = reference == null
+                && !refused
+                && (search.incomplete() || sawRefusal) // a peer that was just accepted has yet to introduce its cluster
+                && !hasPassed(settings.readyGracePeriod(), graceFrom, now);
+        if (refused) {
+            timeoutFrom = now.nanos(); // once accepted, the node still needs time to sync
+            filling = new Filling(Stage.SEEKING, refusals, 0, 0);
+        } else {
+            filling = progress(inGracePeriod || (reference == null && search.pending()), knowsAllOf, now, ask);
+        }
+        if (filling.isReady()) {
+            peers.clear();
+        }
+        return !filling.equals(before);
+    }
+
+    /** Its own refusals or, if there are none, the peers that report one. */
+    private List<String> refusals(PeerSearch search) {
+        Stream<String> refusals = search.refusals().isEmpty()
+                ? peers.entrySet().stream()
+                        .filter(peer -> peer.getValue().list != null
+                                && peer.getValue().list.refused())
+                        .map(peer -> "Peer " + peer.getKey() + " is refused by the cluster; see its log")
+                : search.refusals().stream();
+        return refusals.limit(Filling.MAX_MISSING).toList();
+    }
+
+    private Filling progress(
+            boolean searching, Predicate<Origin> knowsAllOf, Time now, BiConsumer<Origin, String> ask) {
+        Progress progress = new Progress();
+        peers.forEach((origin, peer) -> {
+            if (reference == null || origin.equals(reference)) {
+                look(origin, peer, progress, now, ask);
+            }
+        });
+        if (progress.missing.isEmpty() && !searching) {
+            Origin source = reference != null || peers.isEmpty() ? reference : peers.firstKey();
+            if (source == null || knowsAllOf.test(source)) {
+                return Filling.FILLED;
+            }
+            progress.missing.add("the members and stores of " + source);
+        }
+        boolean late = hasPassed(settings.readyTimeout(), timeoutFrom, now);
+        return progress.filling(late ? Stage.TIMED_OUT : peers.isEmpty() ? Stage.SEEKING : Stage.FILLING);
+    }
+
+    private static boolean hasPassed(Duration period, long from, Time now) {
+        return Duration.ofNanos(now.nanos() - from).compareTo(period) >= 0;
+    }
+
+    private void look(Origin origin, Peer peer, Progress progress, Time now, BiConsumer<Origin, String> ask) {
+        boolean quiet = now.nanos() - peer.spokeAt >= QUIET_NANOS;
+        if (peer.list == null) {
+            if (!quiet) {
+                progress.missing.add("the stores of " + origin);
+            }
+            peer.contexts.keySet().forEach(store -> look(peer, store, 0, progress));
+            return;
+        }
+        for (StoreList.Held held : peer.list.stores()) {
+            look(peer, held.name(), held.entries(), progress);
+            if (quiet && !peer.contexts.containsKey(held.name())) {
+                ask.accept(origin, held.name());
+                peer.spokeAt = now.nanos();
+            }
+        }
+    }
+
+    private void look(Peer peer, String store, long expected, Progress progress) {
+        CausalContext context = peer.contexts.get(store);
+        if (context != null && stores.hasApplied(store, context)) {
+            peer.contexts.put(store, CausalContext.EMPTY); // what was applied once stays so
+        } else {
+            progress.missing.add(TypedValue.name(store));
+            progress.entries += stores.entries(store);
+            progress.expected += expected;
+        }
+    }
+
+    /** What is missing, added up. */
+    private static final class Progress {
+        private final List<String> missing = new ArrayList<>();
+        private long entries;
+        private long expected;
+
+        Filling filling(Stage stage) {
+            List<String> named = missing.subList(0, Math.min(missing.size(), Filling.MAX_MISSING));
+            return new Filling(stage, named, entries, expected);
+        }
+    }
+}

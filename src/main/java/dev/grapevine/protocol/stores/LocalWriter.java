@@ -1,0 +1,115 @@
+package dev.grapevine.protocol.stores;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.crdt.Siblings;
+import dev.grapevine.crdt.TypedValue;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.antientropy.AntiEntropySettings;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.Operations;
+import dev.grapevine.protocol.frame.Lane;
+import dev.grapevine.protocol.frame.Operation;
+import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.Effects;
+import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.RejectReason;
+import dev.grapevine.protocol.step.Time;
+import dev.grapevine.protocol.stores.StoreRegistry.Store;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** What this member writes: it is applied here, and sent to every linked peer at once. */
+final class LocalWriter {
+
+    private final Origin self;
+    private final AntiEntropySettings settings;
+    private final StoreRegistry stores;
+
+    /** The linked peers. */
+    private final Collection<Origin> links;
+
+    LocalWriter(Origin self, AntiEntropySettings settings, StoreRegistry stores, Collection<Origin> links) {
+        this.self = self;
+        this.settings = settings;
+        this.stores = stores;
+        this.links = links;
+    }
+
+    /** Writes or removes keys of one store in their order; gives the operations. */
+    List<Operation> write(String name, List<Input.Write> writes, Time now, Effects out) {
+        List<Operation> made = new ArrayList<>(writes.size());
+        for (Input.Write write : writes) {
+            Bytes value = write.value();
+            if (write.key().length() + (value == null ? 0 : value.length()) > settings.maxEntryBytes()) {
+                out.add(new Effect.Rejected(RejectReason.INVALID_RANGE, self, name + ": an entry above the limit"));
+                continue;
+            }
+            StoreReplica replica = stores.open(name, now).replica();
+            Operation operation = value != null && isRenewal(name, value)
+                    ? replica.renew(write.key(), value, stores.canRenew(links), now, out)
+                    : replica.write(write.key(), value, now, out);
+            if (operation != null) {
+                made.add(operation);
+            }
+        }
+        if (!made.isEmpty()) {
+            tell(stores.open(name, now), made, now, out);
+        }
+        return made;
+    }
+
+    private static boolean isRenewal(String store, @Nullable Bytes value) {
+        return value != null && TypedValue.isTyped(store) && TypedValue.isRenewal(value);
+    }
+
+    /** A write replaces the entry that its key has in the map's other store. A renewal extends it instead. */
+    List<Input.Write> replacedInTwin(String name, List<Input.Write> writes) {
+        String twin = stores.twin(name);
+        Store other = twin == null ? null : stores.get(twin);
+        if (twin == null || other == null) {
+            return List.of();
+        }
+        List<Input.Write> removals = new ArrayList<>(0);
+        for (Input.Write write : writes) {
+            Siblings held = other.replica().map().get(write.key());
+            if (held != null
+                    && !(isRenewal(name, write.value()) && stores.canRenew(links))
+                    && (!TypedValue.isTyped(twin)
+                            || TypedValue.isMapValue(held.winner().value()))) {
+                removals.add(new Input.Write(twin, write.key(), null));
+            }
+        }
+        return removals;
+    }
+
+    /** Removes obsolete values of a store. */
+    void tidy(Store store, Time now, Effects out) {
+        restorePresence(store, now, out);
+        StoreReplica replica = store.replica();
+        Input.Expiry added = stores.addedExpiry(replica.name());
+        if (added == null) {
+            tell(store, replica.tidy(stores.evictUpTo(now), now, out), now, out);
+        } else {
+            Store twin = stores.get(TypedValue.store(replica.name()));
+            tell(store, replica.expire(added, twin == null ? null : twin.replica(), now, out), now, out);
+        }
+    }
+
+    /** Runs in the step that applies a removal, so that readers never see this member's own entries missing. */
+    void restorePresence(@Nullable Store store, Time now, Effects out) {
+        if (store != null) {
+            tell(store, store.replica().restorePresence(now, out), now, out);
+        }
+    }
+
+    private void tell(Store store, List<Operation> made, Time now, Effects out) {
+        if (made.isEmpty()) {
+            return;
+        }
+        store.sync().changed(now);
+        for (Operations chunk : OperationChunker.of(store.replica().name(), made, settings.chunkBytes())) {
+            links.forEach(peer -> out.add(new Effect.Send(peer, Lane.DATA, chunk)));
+        }
+    }
+}

@@ -1,0 +1,114 @@
+package dev.grapevine.protocol.stores;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.clock.HybridClock;
+import dev.grapevine.clock.HybridTimestamp;
+import dev.grapevine.crdt.DotMap;
+import dev.grapevine.crdt.DotSet;
+import dev.grapevine.crdt.Rewrite;
+import dev.grapevine.crdt.Sibling;
+import dev.grapevine.crdt.Siblings;
+import dev.grapevine.crdt.SortedTree;
+import dev.grapevine.crdt.StateMerge;
+import dev.grapevine.crdt.VisibleEntries;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.Operation;
+import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.Effects;
+import dev.grapevine.protocol.step.ProtocolEvent;
+import dev.grapevine.protocol.step.RejectReason;
+import dev.grapevine.protocol.step.Time;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Takes another replica's whole state into a store, some keys at a time. Nothing of it shows before all of it does. */
+final class StateImporter {
+
+    /** How many keys of a state are merged in a step: about a millisecond's work. */
+    private static final int STEP_KEYS = 4096;
+
+    private final StoreReplica replica;
+    private final @Nullable VisibleEntries shown;
+    private final HybridClock clock;
+    private @Nullable Incoming incoming;
+
+    /**
+     * A state that is being merged.
+     *
+     * @param takesOver whether its past is taken over, as that of the members that this one comes to or comes back to
+     * @param floor what had been forgotten here before
+     */
+    private record Incoming(Origin from, DotMap.Snapshot state, StateMerge merge, boolean takesOver, long floor) {}
+
+    StateImporter(StoreReplica replica, @Nullable VisibleEntries shown, HybridClock clock) {
+        this.replica = replica;
+        this.shown = shown;
+        this.clock = clock;
+    }
+
+    /** Whether a state has come of which nothing shows yet. */
+    boolean isUnderWay() {
+        return incoming != null;
+    }
+
+    void begin(Origin from, DotMap.Snapshot state) {
+        DotSet context = replica.map().context();
+        DotSet.Past past = context.past(DotSet.of(state.context()));
+        if (past == DotSet.Past.AHEAD) {
+            return; // another state has been taken in since this one was asked for
+        }
+        boolean takesOver = past == DotSet.Past.BEHIND;
+        long floor = takesOver ? context.giveUpFloor() : 0;
+        StateMerge merge = shown == null ? replica.map().merge(state) : shown.merge(state);
+        incoming = new Incoming(from, state, merge, takesOver, floor);
+    }
+
+    /** Makes a step, if there is one to make. */
+    void proceed(Time now, Effects out) {
+        Incoming current = incoming;
+        if (current != null
+                && (shown == null ? current.merge.step(STEP_KEYS) : shown.step(STEP_KEYS, now.wallMillis()))) {
+            incoming = null;
+            complete(current, now, out);
+        }
+    }
+
+    private void complete(Incoming current, Time now, Effects out) {
+        if (!replica.hasRoomFor(current.state.context())) {
+            current.merge.abandon();
+            if (shown != null) {
+                shown.abandoned();
+            }
+            String detail = replica.name() + ": a state of too many origins or ranges";
+            out.add(new Effect.Rejected(RejectReason.CONTEXT_OVERFLOW, current.from, detail));
+            return;
+        }
+        List<Rewrite> rewrites = current.takesOver
+                ? Rewrite.between(replica.map(), current.floor, replica.dots().lastHeard(), current.state)
+                : List.of();
+        SortedTree<Siblings> before = replica.shown();
+        SortedTree<Siblings> held = current.merge.complete();
+        if (shown != null) {
+            shown.merged(held);
+        }
+        writeAnew(rewrites, now, out);
+        out.add(new Effect.StoreFilled(replica.name(), before, replica.shown(), current.from));
+        out.note(ProtocolEvent.STATE_TRANSFERRED);
+        replica.filled();
+    }
+
+    /** What the others would never take from an origin that they have forgotten. It is shown with the state. */
+    private void writeAnew(List<Rewrite> rewrites, Time now, Effects out) {
+        for (Rewrite rewrite : rewrites) {
+            Sibling lost = rewrite.lost();
+            HybridTimestamp stamp = lost == null ? clock.now(now.wallMillis()) : lost.stamp();
+            Bytes value = lost == null ? null : lost.value();
+            Operation anew =
+                    new Operation(replica.dots().next(clock, now), stamp, rewrite.key(), value, rewrite.superseded());
+            replica.applyNow(anew, change -> {});
+        }
+        if (!rewrites.isEmpty()) {
+            out.add(new Effect.Noted(ProtocolEvent.WRITTEN_ANEW, rewrites.size()));
+        }
+    }
+}

@@ -1,0 +1,265 @@
+package dev.grapevine.protocol.stores;
+
+import dev.grapevine.clock.Dot;
+import dev.grapevine.crdt.CausalContext;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.AntiEntropyFrame;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.AppliedQuery;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.Cut;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.Inventory;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.InventoryQuery;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.Operations;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.RangeFrame;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.RangeQuery;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.StateChunk;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.StateOffer;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.StateOutline;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.StateRequest;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreDigest;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreSummary;
+import dev.grapevine.protocol.frame.Lane;
+import dev.grapevine.protocol.frame.Operation;
+import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.Effects;
+import dev.grapevine.protocol.step.RejectReason;
+import dev.grapevine.protocol.step.Time;
+import dev.grapevine.protocol.stores.StoreRegistry.Store;
+import java.util.Collections;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Takes in what peers send of their stores. A frame that a correct peer would not send is rejected whole, and changes nothing.
+ */
+final class StoreFrameHandler {
+
+    private final InventorySync inventories;
+    private final StoreRegistry stores;
+    private final InitialSyncTracker readiness;
+    private final ConfirmationCoordinator confirmations;
+    private final ClockSkewDetector clocks;
+
+    /** The linked peers, in their order. */
+    private final List<Origin> links;
+
+    StoreFrameHandler(
+            InventorySync inventories,
+            StoreRegistry stores,
+            InitialSyncTracker readiness,
+            ConfirmationCoordinator confirmations,
+            ClockSkewDetector clocks,
+            List<Origin> links) {
+        this.clocks = clocks;
+        this.confirmations = confirmations;
+        this.inventories = inventories;
+        this.stores = stores;
+        this.readiness = readiness;
+        this.links = links;
+    }
+
+    void receive(Origin from, AntiEntropyFrame frame, Time now, Effects out) {
+        if (frame instanceof Operations operations) {
+            operations(from, operations, now, out);
+        } else if (frame instanceof StoreDigest digest) {
+            digest(from, digest, now, out);
+        } else if (frame instanceof StoreSummary summary) {
+            Store store = storeOfPeer(from, summary, now, out);
+            if (store != null) {
+                store.sync().summary(from, summary, now, out);
+            }
+        } else if (frame instanceof StateOffer offer) {
+            Store store = stores.known(offer.store(), now);
+            if (store != null) {
+                store.sync().offer(from, now, out);
+            }
+        } else if (frame instanceof StateRequest request) {
+            request(from, request, now, out);
+        } else if (frame instanceof StateChunk chunk) {
+            chunk(from, chunk, now, out);
+        } else if (frame instanceof RangeQuery query) {
+            query(from, query, now, out);
+        } else if (frame instanceof RangeFrame answer) {
+            ranges(from, answer, now, out);
+        } else if (frame instanceof AppliedQuery query) {
+            confirmations.answer(from, query, now, out);
+        } else if (frame instanceof InventoryQuery query) {
+            inventories.answer(from, query, out);
+        } else if (frame instanceof Inventory page) {
+            inventory(from, page, now, out);
+        }
+    }
+
+    private void inventory(Origin from, Inventory page, Time now, Effects out) {
+        String problem = FrameValidator.problem(page);
+        if (problem == null) {
+            inventories.receive(from, page, now, out);
+        } else {
+            reject(RejectReason.INVALID_RANGE, from, page, problem, out);
+        }
+    }
+
+    private void operations(Origin from, Operations frame, Time now, Effects out) {
+        String problem = FrameValidator.problem(frame);
+        if (problem != null) {
+            reject(RejectReason.INVALID_RANGE, from, frame, problem, out);
+            return;
+        }
+        Dot lastOwn = stores.lastOwn(frame.store());
+        if (frame.operations().stream().allMatch(operation -> FrameValidator.isForged(operation, lastOwn))) {
+            reject(RejectReason.FORGED_ORIGIN, from, frame, "operations of this member's that it never made", out);
+            return;
+        }
+        Store store = storeOfPeer(from, frame, now, out);
+        if (store == null) {
+            return;
+        }
+        long applied = store.replica().applied();
+        long overflowed = store.replica().overflowed();
+        int waiting = store.replica().waiting();
+        int fresh = 0;
+        long lag = 0;
+        for (Operation operation : frame.operations()) {
+            // A relay may have been lied to, and must not be cut off for it: what else it sends is taken.
+            if (FrameValidator.isForged(operation, lastOwn)) {
+                reject(RejectReason.FORGED_ORIGIN, from, frame, operation.dot() + " that was never made", out);
+            } else {
+                clocks.stamped(operation.dot().origin(), operation.stamp(), now);
+                long before = store.replica().applied();
+                store.replica().receive(from, operation, now, out);
+                if (store.replica().applied() != before) {
+                    fresh++;
+                    lag = Math.max(lag, now.wallMillis() - operation.stamp().millis());
+                }
+            }
+        }
+        if (fresh > 0) {
+            out.add(new Effect.WritesApplied(frame.store(), fresh, lag));
+        }
+        if (store.replica().applied() != applied) {
+            store.sync().changed(now);
+        }
+        if (store.replica().overflowed() != overflowed) {
+            store.sync().overflowed(from, now, out);
+        }
+        if (store.replica().waiting() > waiting) {
+            store.sync().waits(from, now, out);
+        }
+    }
+
+    private void digest(Origin from, StoreDigest frame, Time now, Effects out) {
+        String problem = FrameValidator.problem(frame.context());
+        if (problem != null) {
+            reject(RejectReason.INVALID_RANGE, from, frame, problem, out);
+            return;
+        }
+        CausalContext context = withoutForged(from, frame, frame.context(), out);
+        StoreDigest digest = new StoreDigest(frame.store(), context, frame.request(), frame.sum());
+        if (stores.get(frame.store()) == null && holdsNothing(digest)) {
+            readiness.digest(from, frame.store(), context, now);
+            stores.agree(from, digest, now, out); // that a peer has an empty store is no reason to open one here
+            return;
+        }
+        Store store = storeOfPeer(from, frame, now, out);
+        if (store != null) {
+            readiness.digest(from, frame.store(), context, now);
+            store.sync().digest(from, digest, now, out);
+        }
+    }
+
+    private static boolean holdsNothing(StoreDigest digest) {
+        Long sum = digest.sum();
+        return digest.context().equals(CausalContext.EMPTY) || (sum != null && sum == 0);
+    }
+
+    /**
+     * A context without the dots of this member that it never gave, which are counted. The peer may have been lied to: it
+     * must not be cut off for it.
+     */
+    private CausalContext withoutForged(Origin from, AntiEntropyFrame frame, CausalContext context, Effects out) {
+        Dot lastOwn = stores.lastOwn(frame.store());
+        if (!FrameValidator.isForged(context, lastOwn)) {
+            return context;
+        }
+        reject(RejectReason.FORGED_ORIGIN, from, frame, "operations of this member's that it never made", out);
+        return FrameValidator.withoutForged(context, lastOwn);
+    }
+
+    private void request(Origin from, StateRequest frame, Time now, Effects out) {
+        Store store = stores.known(frame.store(), now);
+        // Sessions end with their links, so without a link there must be none.
+        if (store == null || Collections.binarySearch(links, from) < 0) {
+            reject(RejectReason.INVALID_RANGE, from, frame, "a state that was never offered", out);
+            return;
+        }
+        List<StateChunk> chunks =
+                store.transfers().answer(from, frame, store.replica().map(), now);
+        for (StateChunk chunk : chunks) {
+            StateChunk readable = store.sync().reports().chunk(from, chunk);
+            if (readable == null) {
+                String problem = "more writers than a member of version 0.1.0 can take";
+                reject(RejectReason.CONTEXT_OVERFLOW, from, frame, problem, out);
+                return;
+            }
+            out.add(new Effect.Send(from, Lane.BULK, readable));
+        }
+    }
+
+    private void query(Origin from, RangeQuery frame, Time now, Effects out) {
+        Store store = stores.known(frame.store(), now);
+        String problem = store == null || Collections.binarySearch(links, from) < 0
+                ? "a state that was never offered"
+                : FrameValidator.problem(frame);
+        RangeFrame answer = store == null || problem != null
+                ? null
+                : store.transfers().answer(from, frame, store.replica().map(), now);
+        if (answer == null) {
+            reject(RejectReason.INVALID_RANGE, from, frame, problem == null ? "ranges beyond the state" : problem, out);
+        } else {
+            out.add(new Effect.Send(from, Lane.BULK, answer));
+        }
+    }
+
+    private void ranges(Origin from, RangeFrame frame, Time now, Effects out) {
+        Store store = stores.known(frame.store(), now);
+        String problem = frame instanceof StateOutline outline ? FrameValidator.problem(outline.context()) : null;
+        if (store == null || problem != null) {
+            reject(RejectReason.INVALID_RANGE, from, frame, problem == null ? "no such store" : problem, out);
+        } else {
+            RangeFrame answer = frame instanceof StateOutline outline ? withoutForged(from, outline, out) : frame;
+            store.sync().ranges(from, answer, now, out);
+            stores.askToProceed(out);
+        }
+    }
+
+    /** What names forged operations may hold them too: it is not compared, but fetched whole and without them. */
+    private StateOutline withoutForged(Origin from, StateOutline frame, Effects out) {
+        CausalContext context = withoutForged(from, frame, frame.context(), out);
+        return context.equals(frame.context())
+                ? frame
+                : new StateOutline(frame.store(), frame.session(), frame.keys(), frame.sum(), context, Cut.NONE);
+    }
+
+    private void chunk(Origin from, StateChunk frame, Time now, Effects out) {
+        Store store = stores.known(frame.store(), now);
+        String problem = FrameValidator.problem(frame);
+        if (store == null || problem != null) {
+            reject(RejectReason.INVALID_RANGE, from, frame, problem == null ? "no such store" : problem, out);
+        } else {
+            CausalContext context = withoutForged(from, frame, frame.context(), out);
+            store.sync().chunk(from, FrameValidator.within(frame, context), now, out);
+            stores.askToProceed(out);
+        }
+    }
+
+    private static void reject(RejectReason reason, Origin from, AntiEntropyFrame frame, String problem, Effects out) {
+        out.add(new Effect.Rejected(reason, from, frame.store() + ": " + problem));
+    }
+
+    private @Nullable Store storeOfPeer(Origin from, AntiEntropyFrame frame, Time now, Effects out) {
+        if (stores.get(frame.store()) == null && !stores.hasRoom(now)) {
+            reject(RejectReason.TOO_MANY_STREAMS, from, frame, "a store beyond the limit", out);
+            return null;
+        }
+        return stores.open(frame.store(), now);
+    }
+}

@@ -1,0 +1,410 @@
+package dev.grapevine.protocol.stores;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.clock.Dot;
+import dev.grapevine.clock.HybridClock;
+import dev.grapevine.crdt.CausalContext;
+import dev.grapevine.crdt.CounterLayout;
+import dev.grapevine.crdt.DotSet;
+import dev.grapevine.crdt.Siblings;
+import dev.grapevine.crdt.TypedValue;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.antientropy.AntiEntropySettings;
+import dev.grapevine.protocol.frame.AntiEntropyFrame;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.Inventory;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreDigest;
+import dev.grapevine.protocol.frame.Lane;
+import dev.grapevine.protocol.frame.StoreList;
+import dev.grapevine.protocol.step.Capability;
+import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.Effects;
+import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.PeerCapabilities;
+import dev.grapevine.protocol.step.Time;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The stores that a member holds, by name, and what is asked of all of them together. One that holds nothing is let go as soon
+ * as a peer has applied the same, and opened again when somebody writes to it.
+ */
+final class StoreRegistry implements InitialSyncTracker.LocalState {
+
+    /** Most stores that are named as diverged. */
+    private static final int MOST_NAMED = 16;
+
+    /** How long the writer of a value that is hidden has for removing it; then others do, one after the other by chance. */
+    private static final long GRACE_MILLIS = 30_000;
+
+    /**
+     * One store: what it holds, how it is kept equal to those of the peers, and what is being handed to them.
+     *
+     * @param since when it came to be here
+     */
+    record Store(StoreReplica replica, StoreSync sync, OutgoingTransfers transfers, long since) {}
+
+    private final AntiEntropySettings settings;
+    private final OriginPruner.Limits named;
+    private final RandomGenerator random;
+    private final HybridClock clock;
+    private final LogBudget logs;
+    private final StoreTombstones emptied;
+    private final WriterRegistry writers;
+    private final PeerCapabilities capabilities;
+    private final TreeMap<String, Store> byName = new TreeMap<>();
+
+    /** What this member writes as in stores that it opens from now on. */
+    private Origin writer;
+
+    private boolean proceeds;
+    private long evictUpTo = Long.MIN_VALUE;
+    private long evictionMillis;
+
+    /** At this many open stores the empty ones are compacted without waiting for a tick. */
+    private long compactAt;
+
+    /** How this member's users have opened maps with a TTL, the least recently opened first. */
+    private final Map<String, Input.Expiry> expiries = new LinkedHashMap<>();
+
+    StoreRegistry(
+            Origin self,
+            AntiEntropySettings settings,
+            OriginPruner.Limits named,
+            RandomGenerator random,
+            HybridClock clock,
+            WriterRegistry writers,
+            StoreTombstones emptied,
+            PeerCapabilities capabilities) {
+        this.writer = self;
+        this.writers = writers;
+        this.settings = settings;
+        this.logs = new LogBudget(settings.logBytes());
+        this.emptied = emptied;
+        this.named = named;
+        this.compactAt = settings.maxStores();
+        this.random = random;
+        this.clock = clock;
+        this.capabilities = capabilities;
+    }
+
+    /** A store that is open, or null. */
+    @Nullable Store get(String name) {
+        return byName.get(name);
+    }
+
+    /** A store that was ever written to, or null. */
+    @Nullable Store known(String name, Time now) {
+        return emptied.get(name) == null ? get(name) : open(name, now);
+    }
+
+    Store open(String name, Time now) {
+        Store store = byName.get(name);
+        if (store == null) {
+            StoreTombstones.Store before = emptied.remove(name);
+            CausalContext applied = before == null ? CausalContext.EMPTY : before.applied();
+            long grace = TypedValue.isTyped(name) ? random.nextLong(GRACE_MILLIS, 2 * GRACE_MILLIS) : GRACE_MILLIS;
+            StoreReplica replica =
+                    new StoreReplica(name, writer, writers, grace, applied, settings, clock, logs.open());
+            StoreSync sync = new StoreSync(name, settings, replica, new OriginPruner(named), random, now, capabilities);
+            long since = before == null ? now.nanos() : before.since();
+            store = new Store(replica, sync, new OutgoingTransfers(settings.chunkBytes()), since);
+            byName.put(name, store);
+            Input.Expiry expiry = expiries.get(name);
+            if (expiry != null) {
+                replica.expireSeparately(expiry.perSibling());
+            }
+        }
+        return store;
+    }
+
+    /** Records how a map with a TTL is opened here. */
+    void configure(String name, Input.Expiry expiry, Time now) {
+        expiries.remove(name);
+        expiries.put(name, expiry);
+        if (expiries.size() > named.emptied()) {
+            expiries.remove(expiries.keySet().iterator().next());
+        }
+        open(name, now).replica.expireSeparately(expiry.perSibling());
+    }
+
+    /** The TTL with which this member has opened the map whose entries without a TTL are in this store. */
+    Input.@Nullable Expiry addedExpiry(String name) {
+        return expiries.isEmpty() ? null : expiries.get(TypedValue.store(name));
+    }
+
+    /** The other store of a map, which members may write with or without a TTL; null for other types. */
+    @Nullable String twin(String name) {
+        return TypedValue.isTyped(name) && !expiries.containsKey(name) ? null : TypedValue.twin(name);
+    }
+
+    /** Whether a key holds a write that this member has not made since its start. */
+    boolean holdsForeignWrite(String name, Bytes key) {
+        Store store = byName.get(name);
+        Siblings held = store == null ? null : store.replica.shown().get(key);
+        return held != null
+                && !held.all().stream()
+                        .allMatch(sibling -> writers.isOwn(sibling.dot().origin()));
+    }
+
+    /** The reset time up to which abandoned counters are evicted, so that the latest {@code maxStores} remain. */
+    long evictUpTo(Time now) {
+        if (Math.abs(now.wallMillis() - evictionMillis) >= CounterLayout.QUIET_MILLIS) {
+            evictionMillis = now.wallMillis();
+            long[] resets = byName.values().stream()
+                    .mapToLong(store -> store.replica.abandonedSince())
+                    .filter(since -> since != Long.MAX_VALUE)
+                    .sorted()
+                    .toArray();
+            int excess = resets.length - settings.maxStores();
+            evictUpTo = excess > 0 ? resets[excess - 1] : Long.MIN_VALUE;
+        }
+        return evictUpTo;
+    }
+
+    /** Whether all these peers understand renewals. */
+    boolean canRenew(Collection<Origin> peers) {
+        return peers.stream().allMatch(peer -> capabilities.supports(peer, Capability.RENEWAL));
+    }
+
+    /**
+     * Whether a peer's frame may make another store. If there are many, those that hold nothing are let go at once: they take no
+     * place.
+     */
+    boolean hasRoom(Time now) {
+        if (byName.size() >= compactAt) {
+            letGo(store -> true, now);
+            compactAt = byName.size() + (long) Math.max(byName.size(), settings.maxStores());
+        }
+        return byName.size() < AntiEntropyCore.maxOpenStores(settings.maxStores());
+    }
+
+    /** Lets go of the stores that hold nothing and of which peers have all that there is to have. */
+    void letGo(boolean alone, Time now) {
+        letGo(store -> store.sync.isSettled(alone, now), now);
+    }
+
+    private void letGo(Predicate<Store> isSettled, Time now) {
+        List<String> settled = new ArrayList<>(0);
+        byName.forEach((name, store) -> {
+            if (store.sync.isEmptied() && isSettled.test(store)) {
+                settled.add(name);
+            }
+        });
+        for (String name : settled) {
+            Store store = Objects.requireNonNull(byName.remove(name));
+            logs.close(store.replica.log());
+            keep(name, store.replica.map().context().toContext(), store.since, now.wallMillis(), now);
+        }
+    }
+
+    private void keep(String name, CausalContext applied, long since, long emptiedAt, Time now) {
+        if (!applied.equals(CausalContext.EMPTY)) {
+            emptied.add(name, applied, since, emptiedAt, now, gone -> forgotten(gone, now));
+        }
+    }
+
+    /**
+     * Nobody here knows any more which operations this member made in a store. A peer may, and would take the next one for one
+     * that it has: so this member goes on under another epoch.
+     */
+    private void forgotten(CausalContext applied, Time now) {
+        if (applied.runs().get(writer) > 0) {
+            writer = DotSet.of(applied).successor(writer, now.wallMillis());
+        }
+    }
+
+    /** The last operation that this member has made in a store; counter 0 if none. */
+    Dot lastOwn(String name) {
+        Store store = byName.get(name);
+        StoreTombstones.Store before = emptied.get(name);
+        return store != null
+                ? store.replica.dots().last()
+                : new Dot(writer, before == null ? 0 : before.applied().runs().get(writer));
+    }
+
+    /**
+     * A peer's store holds nothing, and neither does this member's, which is not open: what either has applied counts as applied.
+     *
+     * @param there what the peer told of it
+     */
+    void agree(Origin peer, StoreDigest there, Time now, Effects out) {
+        CausalContext here = mergeEmptied(there.store(), there.context(), now.wallMillis(), now);
+        if (there.request() && !here.equals(CausalContext.EMPTY)) {
+            tell(peer, there.store(), here, out);
+        }
+    }
+
+    private CausalContext mergeEmptied(String name, CausalContext there, long emptiedAt, Time now) {
+        StoreTombstones.Store before = emptied.get(name);
+        CausalContext here = before == null ? CausalContext.EMPTY : before.applied();
+        if (!here.equals(there)) {
+            DotSet both = DotSet.of(here);
+            both.addAll(DotSet.of(there));
+            here = both.origins() > AntiEntropyFrame.MAX_ORIGINS ? here : both.toContext();
+            long latest = before == null ? emptiedAt : Math.max(emptiedAt, before.emptiedAt());
+            keep(name, here, before == null ? now.nanos() : before.since(), latest, now);
+        }
+        return here;
+    }
+
+    /** Merges a store of a peer's inventory if both sides have it in compact form; returns whether nothing is left to fetch. */
+    boolean merge(Inventory.Item item, Time now) {
+        if (item.emptiedAt() == 0 || byName.containsKey(item.name())) {
+            return hasApplied(item.name(), item.context());
+        }
+        mergeEmptied(item.name(), item.context(), item.emptiedAt(), now);
+        return true;
+    }
+
+    /** The first store whose name is not less than {@code from}. */
+    Inventory.@Nullable Item item(String from, boolean withEmptied) {
+        String open = byName.ceilingKey(from);
+        StoreTombstones.Store compact = withEmptied ? emptied.ceiling(from) : null;
+        if (compact != null && (open == null || compact.name().compareTo(open) < 0)) {
+            return new Inventory.Item(compact.name(), compact.applied(), Math.max(1, compact.emptiedAt()));
+        }
+        return open == null ? null : new Inventory.Item(open, context(open), 0);
+    }
+
+    long emptiedSum() {
+        return emptied.sum();
+    }
+
+    /** Starts to fetch the operations that a peer has reported, unless they are applied or likely in flight. */
+    void fetch(Origin peer, String name, DotSet there, Time now, Effects out) {
+        if (!hasApplied(name, there) && (byName.containsKey(name) || hasRoom(now))) {
+            open(name, now).sync.lacks(peer, there, now, out);
+        }
+    }
+
+    private static void tell(Origin peer, String name, CausalContext applied, Effects out) {
+        out.add(new Effect.Send(peer, Lane.BULK, new StoreDigest(name, applied, false, 0L)));
+    }
+
+    /** A link to a peer is open. Older releases do not pull the inventory, so they are sent the empty stores that matter most. */
+    void linkUp(Origin peer, Effects out) {
+        byName.values().forEach(store -> store.sync.linkUp(peer, out));
+        if (!capabilities.supports(peer, Capability.RENEWAL)) {
+            byName.values().forEach(store -> store.replica.downgradeRenewals());
+        }
+        if (!capabilities.supports(peer, Capability.INVENTORY)) {
+            emptied.forEachThatMayComeBack((name, store) -> tell(peer, name, store.applied(), out));
+        }
+    }
+
+    /** Goes on with the first store that is taking in a state: one step at a time, however many stores do. Returns that store. */
+    @Nullable Store proceed(Time now, Effects out) {
+        proceeds = false;
+        Store next = byName.values().stream()
+                .filter(store -> store.replica.isUnfinished())
+                .findFirst()
+                .orElse(null);
+        if (next != null) {
+            next.sync.proceed(now, out);
+        }
+        askToProceed(out);
+        return next;
+    }
+
+    /** Asks for another turn if there is long work left, unless one has been asked for. */
+    void askToProceed(Effects out) {
+        if (!proceeds && byName.values().stream().anyMatch(store -> store.replica.isUnfinished())) {
+            proceeds = true;
+            out.add(new Effect.Unfinished());
+        }
+    }
+
+    Collection<Store> all() {
+        return byName.values();
+    }
+
+    private DotSet applied(String name) {
+        Store store = byName.get(name);
+        StoreTombstones.Store before = emptied.get(name);
+        return store != null
+                ? store.replica.map().context()
+                : DotSet.of(before == null ? CausalContext.EMPTY : before.applied());
+    }
+
+    boolean holds(String name, Dot dot) {
+        return applied(name).contains(dot);
+    }
+
+    /** Whether all that a member has written up to a dot was applied. */
+    boolean hasRun(String name, Dot upTo) {
+        return applied(name).run(upTo.origin()) >= upTo.counter();
+    }
+
+    /** What was applied of a store so far. */
+    CausalContext context(String name) {
+        return applied(name).toContext();
+    }
+
+    boolean hasApplied(String name, DotSet operations) {
+        return applied(name).containsAll(operations);
+    }
+
+    @Override
+    public boolean hasApplied(String name, CausalContext context) {
+        return applied(name).containsAll(DotSet.of(context));
+    }
+
+    @Override
+    public long entries(String name) {
+        Store store = byName.get(name);
+        return store == null ? 0 : store.replica.map().entries().size();
+    }
+
+    /** What a peer is told when its link opens. */
+    StoreList list(boolean ready, boolean refused) {
+        List<StoreList.Held> held = new ArrayList<>();
+        byName.forEach((name, store) -> {
+            if (!store.replica.map().context().isEmpty() && held.size() < StoreList.MAX_STORES) {
+                held.add(new StoreList.Held(name, entries(name)));
+            }
+        });
+        return new StoreList(ready, held, refused);
+    }
+
+    /** Copies the applied operations of each store. */
+    Map<String, DotSet> snapshot() {
+        Map<String, DotSet> applied = new TreeMap<>();
+        byName.forEach((name, store) ->
+                applied.put(name, DotSet.of(store.replica.map().context().toContext())));
+        return applied;
+    }
+
+    /**
+     * How many operations of a snapshot no peer of a kind is known to have applied. Presence entries end with their members, and do not
+     * count.
+     */
+    long heldAlone(Map<String, DotSet> snapshot, Predicate<Origin> kind, boolean withEmpty) {
+        long alone = 0;
+        for (Map.Entry<String, DotSet> applied : snapshot.entrySet()) {
+            Store store = byName.get(applied.getKey());
+            if (store != null && !store.replica.isPresence() && (withEmpty || store.replica.hasContent())) {
+                alone += store.sync.heldAlone(applied.getValue(), kind);
+            }
+        }
+        return alone;
+    }
+
+    /** Names of the stores that hold other content than those of a peer that has applied the same operations. */
+    List<String> diverged() {
+        List<String> names = new ArrayList<>(0);
+        byName.forEach((name, store) -> {
+            if (names.size() < MOST_NAMED && store.sync.isDiverged()) {
+                names.add(TypedValue.name(name));
+            }
+        });
+        return names;
+    }
+}

@@ -1,0 +1,118 @@
+package dev.grapevine.protocol.stores;
+
+import dev.grapevine.crdt.Sibling;
+import dev.grapevine.crdt.TypedValue;
+import dev.grapevine.membership.MemberId;
+import dev.grapevine.membership.MemberStatus;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.step.Time;
+import java.util.TreeMap;
+
+/** Which origins of operations are members, this one included, and whose hidden values this member may remove. */
+final class WriterRegistry {
+
+    /** Covers clock skew at the start of a partition, and the sync after its end. */
+    private static final long MARGIN_MILLIS = 60_000;
+
+    private static final long HOUR_MILLIS = 3_600_000;
+
+    private final Origin self;
+    private final Absentees absentees;
+    private final long startedAt;
+    private final TreeMap<MemberId, Origin> present = new TreeMap<>();
+
+    private int expected;
+
+    /** The largest recent number of members, less those that left in order. */
+    private int peak = 1;
+
+    private Time now;
+    private long peakAt;
+    private long minorityFrom;
+    private long minorityUntil = Long.MIN_VALUE;
+
+    WriterRegistry(Origin self, Absentees absentees, Time now) {
+        this.absentees = absentees;
+        this.now = now;
+        this.startedAt = now.nanos();
+        this.self = self;
+        present.put(self.id(), self);
+    }
+
+    Origin self() {
+        return self;
+    }
+
+    void memberChanged(Origin member, MemberStatus status) {
+        if (status.isPresent()) {
+            present.merge(member.id(), member, (known, told) -> told.compareTo(known) > 0 ? told : known);
+        } else if (present.remove(member.id(), member) && status == MemberStatus.LEFT) {
+            peak--;
+        }
+        peak = Math.max(peak, present.size());
+    }
+
+    void expect(int members) {
+        expected = members;
+    }
+
+    /** The number of which a majority is taken. */
+    int clusterSize() {
+        return Math.max(expected, present.size());
+    }
+
+    /** The number of present members and of lost ones that have not restarted. */
+    int known() {
+        return present.size()
+                + (int) absentees.all().stream()
+                        .filter(lost -> !present.containsKey(lost.id()))
+                        .count();
+    }
+
+    void tick(Time time) {
+        now = time;
+        long millis = time.wallMillis();
+        if (2 * present.size() <= Math.max(peak, expected)) {
+            minorityFrom = millis > minorityUntil ? millis : minorityFrom;
+            minorityUntil = millis + MARGIN_MILLIS;
+            peakAt = millis;
+        } else if (present.size() == peak || millis - peakAt >= HOUR_MILLIS) {
+            peak = present.size();
+            peakAt = millis;
+        }
+    }
+
+    /**
+     * Whether a value that is hidden here may be removed for all members. A minority keeps what was written before the partition,
+     * because the majority may still use it. The presence entries of a lost member wait an hour for its return.
+     */
+    boolean mayRemove(Sibling hidden) {
+        if (mayBeUsedByMajority(hidden)) {
+            return false;
+        }
+        Origin writer = hidden.dot().origin();
+        return !TypedValue.isPresence(hidden.value())
+                || present.containsKey(writer.id())
+                || !absentees.wasLostWithinAnHour(writer, startedAt, now);
+    }
+
+    boolean mayBeUsedByMajority(Sibling value) {
+        return now.wallMillis() <= minorityUntil && value.stamp().millis() <= minorityFrom + MARGIN_MILLIS;
+    }
+
+    boolean isOwn(Origin writer) {
+        return writer.id().equals(self.id()) && writer.epoch() >= self.epoch();
+    }
+
+    /** Whether a writer has left or restarted, rather than being present or possibly partitioned. */
+    boolean hasEnded(Origin writer) {
+        return !arePresent(writer)
+                && (present.containsKey(writer.id()) || !absentees.all().contains(writer));
+    }
+
+    /** Whether an origin is a member, or the next one of a member that had been forgotten, but not an earlier life of it. */
+    boolean arePresent(Origin writer) {
+        Origin member = present.get(writer.id());
+        return member != null && writer.epoch() >= member.epoch();
+    }
+}

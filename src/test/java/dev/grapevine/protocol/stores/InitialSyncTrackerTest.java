@@ -1,0 +1,166 @@
+package dev.grapevine.protocol.stores;
+
+import static dev.grapevine.protocol.stores.Fixture.PEER;
+import static dev.grapevine.protocol.stores.Fixture.THIRD;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.clock.VersionVector;
+import dev.grapevine.crdt.CausalContext;
+import dev.grapevine.crdt.DotSet;
+import dev.grapevine.crdt.TypedValue;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.antientropy.AntiEntropySettings;
+import dev.grapevine.protocol.frame.StoreList;
+import dev.grapevine.protocol.frame.StoreList.Held;
+import dev.grapevine.protocol.step.Filling;
+import dev.grapevine.protocol.step.Filling.Stage;
+import dev.grapevine.protocol.step.PeerSearch;
+import dev.grapevine.protocol.step.Time;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class InitialSyncTrackerTest {
+
+    private static final Duration LIMIT = Duration.ofSeconds(30);
+
+    private final Map<String, CausalContext> here = new TreeMap<>();
+    private final List<String> asked = new ArrayList<>();
+    private final InitialSyncTracker readiness = new InitialSyncTracker(
+            AntiEntropySettings.DEFAULT.withReadyTimeout(LIMIT), new InitialSyncTracker.LocalState() {
+                @Override
+                public boolean hasApplied(String store, CausalContext context) {
+                    return DotSet.of(here.getOrDefault(store, CausalContext.EMPTY))
+                            .containsAll(DotSet.of(context));
+                }
+
+                @Override
+                public long entries(String store) {
+                    return here.containsKey(store) ? 3 : 0;
+                }
+            });
+    private Time now = new Time(0, 0);
+
+    @BeforeEach
+    void join() {
+        readiness.join(now);
+    }
+
+    @Test
+    void whoFindsNobodyIsReady() {
+        look(true);
+        assertThat(readiness.filling()).isEqualTo(Filling.SEEKING);
+        look(false);
+        assertThat(readiness.filling()).isEqualTo(Filling.FILLED);
+    }
+
+    @Test
+    void oneReadyPeerIsEnoughAndWhatItHeldHasToCome() {
+        readiness.linkUp(PEER, now);
+        readiness.linkUp(THIRD, now);
+        readiness.list(THIRD, new StoreList(false, List.of()));
+        readiness.list(PEER, new StoreList(true, List.of(new Held("flags", 5))));
+        readiness.digest(PEER, "flags", context(7), now);
+        here.put("flags", context(6));
+        look(false);
+        assertThat(readiness.filling()).isEqualTo(new Filling(Stage.FILLING, List.of("flags"), 3, 5));
+        readiness.digest(PEER, "flags", context(900), now); // what is written later delays nothing
+        here.put("flags", context(7));
+        look(true);
+        assertThat(readiness.filling()).isEqualTo(Filling.FILLED);
+    }
+
+    @Test
+    void whereNobodyIsReadyAllLinkedPeersCountAndWhoMayStillBeFound() {
+        readiness.linkUp(PEER, now);
+        readiness.linkUp(THIRD, now);
+        readiness.list(PEER, new StoreList(false, List.of()));
+        readiness.list(THIRD, new StoreList(false, List.of(new Held("flags", 5))));
+        readiness.digest(THIRD, "flags", context(7), now);
+        look(false);
+        assertThat(readiness.filling().missing()).containsExactly("flags");
+        here.put("flags", context(7));
+        look(true);
+        assertThat(readiness.filling().isReady()).isFalse();
+        look(false);
+        assertThat(readiness.filling()).isEqualTo(Filling.FILLED);
+    }
+
+    @Test
+    void aPeerOfTheFirstReleaseHasToldAllAQuietSecondAfterItsLastDigest() {
+        readiness.linkUp(PEER, now);
+        pass(900);
+        readiness.digest(PEER, "flags", context(7), now);
+        here.put("flags", context(7));
+        pass(900);
+        look(false);
+        assertThat(readiness.filling().missing()).containsExactly("the stores of " + PEER);
+        pass(100);
+        look(false);
+        assertThat(readiness.filling()).isEqualTo(Filling.FILLED);
+    }
+
+    @Test
+    void aDigestThatDoesNotComeIsAskedForOnceASecond() {
+        readiness.linkUp(PEER, now);
+        readiness.list(PEER, new StoreList(true, List.of(new Held("flags", 5))));
+        look(false);
+        assertThat(asked).isEmpty();
+        pass(1000);
+        look(false);
+        look(false);
+        assertThat(asked).containsExactly(PEER + " flags");
+    }
+
+    @Test
+    void whatIsMissingIsNamedAsItsUserCallsIt() {
+        readiness.linkUp(PEER, now);
+        readiness.list(PEER, new StoreList(true, List.of(new Held(TypedValue.store("visits"), 5))));
+        look(false);
+        assertThat(readiness.filling().missing()).containsExactly("visits");
+    }
+
+    @Test
+    void whenTheReadyPeerGoesAnotherCounts() {
+        readiness.linkUp(PEER, now);
+        readiness.linkUp(THIRD, now);
+        readiness.list(PEER, new StoreList(true, List.of(new Held("flags", 5))));
+        readiness.list(THIRD, new StoreList(true, List.of(new Held("colours", 5))));
+        readiness.linkDown(PEER, now);
+        look(false);
+        assertThat(readiness.filling().missing()).containsExactly("colours");
+    }
+
+    @Test
+    void aPeerThatNeverAnswersIsNotWaitedForBeyondTheLimit() {
+        readiness.linkUp(PEER, now);
+        readiness.list(PEER, new StoreList(true, List.of(new Held("flags", 5))));
+        readiness.digest(PEER, "flags", context(1L << 40), now); // operations that nobody made
+        pass(LIMIT.toMillis() - 1);
+        look(false);
+        assertThat(readiness.filling().isReady()).isFalse();
+        pass(1);
+        look(false);
+        assertThat(readiness.filling()).isEqualTo(new Filling(Stage.TIMED_OUT, List.of("flags"), 0, 5));
+    }
+
+    private void look(boolean seeking) {
+        readiness.look(
+                new PeerSearch(seeking, false, List.of()),
+                peer -> true,
+                now,
+                (Origin peer, String store) -> asked.add(peer + " " + store));
+    }
+
+    private void pass(long millis) {
+        now = new Time(now.nanos() + millis * 1_000_000, now.wallMillis() + millis);
+    }
+
+    private static CausalContext context(long run) {
+        return new CausalContext(VersionVector.of(Map.of(PEER, run)), List.of());
+    }
+}
