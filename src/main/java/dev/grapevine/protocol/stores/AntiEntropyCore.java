@@ -24,6 +24,8 @@ import dev.grapevine.protocol.step.PeerSearch;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.StoreRegistry.Store;
+import dev.grapevine.protocol.stores.replica.Absentees;
+import dev.grapevine.protocol.stores.replica.WriterRegistry;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

@@ -16,6 +16,7 @@ import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.ProtocolEvent;
+import dev.grapevine.protocol.stores.replica.OperationLog;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -14,6 +14,7 @@ import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.StoreRegistry.Store;
+import dev.grapevine.protocol.stores.replica.StoreReplica;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

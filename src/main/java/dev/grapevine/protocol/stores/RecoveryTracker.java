@@ -1,6 +1,7 @@
 package dev.grapevine.protocol.stores;
 
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.stores.replica.WriterRegistry;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;

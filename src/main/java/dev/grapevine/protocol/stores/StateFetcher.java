@@ -14,6 +14,7 @@ import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Time;
+import dev.grapevine.protocol.stores.replica.StoreReplica;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;

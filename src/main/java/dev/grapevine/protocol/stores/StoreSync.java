@@ -15,6 +15,7 @@ import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.Time;
+import dev.grapevine.protocol.stores.replica.StoreReplica;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;

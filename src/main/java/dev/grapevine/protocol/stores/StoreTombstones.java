@@ -3,6 +3,7 @@ package dev.grapevine.protocol.stores;
 import dev.grapevine.crdt.CausalContext;
 import dev.grapevine.crdt.DotSet;
 import dev.grapevine.protocol.step.Time;
+import dev.grapevine.protocol.stores.replica.Absentees;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.TreeMap;

@@ -1,4 +1,4 @@
-package dev.grapevine.protocol.stores;
+package dev.grapevine.protocol.stores.replica;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.clock.Dot;
@@ -31,7 +31,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The content of one store at this member: what was applied, what waits, and what can be handed on. */
-final class StoreReplica {
+public final class StoreReplica {
 
     /** How many operations that had waited for a state are applied in a step. */
     private static final int STEP_OPERATIONS = 256;
@@ -71,7 +71,7 @@ final class StoreReplica {
      * @param grace after how many milliseconds this member removes what others should have removed
      * @param applied what was applied to the store before
      */
-    StoreReplica(
+    public StoreReplica(
             String name,
             Origin self,
             WriterRegistry writers,
@@ -95,74 +95,74 @@ final class StoreReplica {
         this.pending = new PendingOperations(settings.cloudDots(), settings.logBytes());
     }
 
-    String name() {
+    public String name() {
         return name;
     }
 
-    DotMap map() {
+    public DotMap map() {
         return map;
     }
 
     /** A member came or went. */
-    void memberChanged(Origin member) {
+    public void memberChanged(Origin member) {
         if (shown != null) {
             shown.memberChanged(member.id());
         }
     }
 
     /** What readers see. */
-    SortedTree<Siblings> shown() {
+    public SortedTree<Siblings> shown() {
         return shown == null ? map.entries() : shown.entries();
     }
 
-    void expireSeparately(boolean separately) {
+    public void expireSeparately(boolean separately) {
         if (shown != null) {
             shown.expireSeparately(separately);
         }
     }
 
     /** Rewrites live renewals as ordinary values, before a 0.2.0 peer removes their expired originals. */
-    void downgradeRenewals() {
+    public void downgradeRenewals() {
         sweeper.findRenewals();
     }
 
-    boolean isPresence() {
+    public boolean isPresence() {
         return shown != null
                 && map.entries().size() > 0
                 && TypedValue.isPresence(map.entries().at(0).getValue().winner().value());
     }
 
     /** Whether readers see anything but an empty store. */
-    boolean hasContent() {
+    public boolean hasContent() {
         return shown().size() > 0 && (shown == null || !CounterLayout.isReset(shown()));
     }
 
-    OperationLog log() {
+    public OperationLog log() {
         return log;
     }
 
     /** What names this member's own operations. */
-    DotGenerator dots() {
+    public DotGenerator dots() {
         return dots;
     }
 
     /** Rises whenever something that another member wrote is applied. */
-    long applied() {
+    public long applied() {
         return applied;
     }
 
     /** Rises whenever an operation could not be kept. */
-    long overflowed() {
+    public long overflowed() {
         return overflowed;
     }
 
     /** How many operations wait for something that they supersede. */
-    int waiting() {
+    public int waiting() {
         return pending.size() + released.size();
     }
 
     /** Writes or removes a key; gives the operation for the others, or null if there was nothing to remove. */
-    @Nullable Operation write(Bytes key, @Nullable Bytes value, Time now, Effects out) {
+    public @Nullable Operation write(Bytes key, @Nullable Bytes value, Time now, Effects out) {
         Siblings held = map.get(key);
         if (held == null && value == null) {
             if (shown != null) {
@@ -182,7 +182,7 @@ final class StoreReplica {
     /**
      * Stores a renewal in place of earlier ones. If a peer would remove the expired original, the value is written again instead.
      */
-    Operation renew(Bytes key, Bytes renewal, boolean peersKeepOriginal, Time now, Effects out) {
+    public Operation renew(Bytes key, Bytes renewal, boolean peersKeepOriginal, Time now, Effects out) {
         Siblings held = map.get(key);
         List<Sibling> all = held == null ? List.of() : held.all();
         Bytes original = TypedValue.original(renewal);
@@ -203,7 +203,7 @@ final class StoreReplica {
     }
 
     /** Takes in an operation whose form has been checked. */
-    void receive(Origin from, Operation operation, Time now, Effects out) {
+    public void receive(Origin from, Operation operation, Time now, Effects out) {
         Origin by = operation.dot().origin();
         wallMillis = now.wallMillis();
         if (map.context().contains(operation.dot()) || pending.contains(operation.dot())) {
@@ -223,7 +223,7 @@ final class StoreReplica {
      * with it is applied all the same: what supersedes what does not depend on stamps, and to hold a write back would hold back
      * all later ones of its key, and let it replace newer ones in the end.
      */
-    void observe(HybridTimestamp stamp, Time now) {
+    public void observe(HybridTimestamp stamp, Time now) {
         clock.observe(stamp, now.wallMillis(), settings.maxDrift().toMillis());
     }
 
@@ -233,22 +233,22 @@ final class StoreReplica {
      * @param from who handed it over; named as the remover of the keys that it shows to be gone, since a state does not
      *     tell who removed them
      */
-    void merge(Origin from, DotMap.Snapshot state) {
+    public void merge(Origin from, DotMap.Snapshot state) {
         intake.begin(from, state);
     }
 
     /** Whether a state has come of which nothing shows yet. */
-    boolean isMerging() {
+    public boolean isMerging() {
         return intake.isUnderWay();
     }
 
     /** Whether {@link #proceed} has something to do. */
-    boolean isUnfinished() {
+    public boolean isUnfinished() {
         return isMerging() || !released.isEmpty() || (shown != null && shown.isUnfinished(wallMillis));
     }
 
     /** When this store needs a tick, by the wall clock; {@link Long#MAX_VALUE} if it needs none. */
-    long nextDue() {
+    public long nextDue() {
         return shown == null ? Long.MAX_VALUE : shown.next();
     }
 
@@ -267,7 +267,7 @@ final class StoreReplica {
      * @param evictUpTo see {@link StoreSweeper#ofResetCounter}
      * @return the operations for the others
      */
-    List<Operation> tidy(long evictUpTo, Time now, Effects out) {
+    public List<Operation> tidy(long evictUpTo, Time now, Effects out) {
         if (shown == null) {
             return List.of();
         }
@@ -284,7 +284,7 @@ final class StoreReplica {
     }
 
     /** Removes a bounded number of entries that have outlived the TTL which this member's users have added to the map. */
-    List<Operation> expire(Input.Expiry added, @Nullable StoreReplica twin, Time now, Effects out) {
+    public List<Operation> expire(Input.Expiry added, @Nullable StoreReplica twin, Time now, Effects out) {
         SortedTree<Siblings> expiring = twin == null ? DotMap.NOTHING : twin.map.entries();
         List<Operation> made = remove(sweeper.ofAddedExpiry(added, expiring, now), now, out);
         if (twin != null && !added.perSibling()) {
@@ -293,7 +293,7 @@ final class StoreReplica {
         return made;
     }
 
-    long abandonedSince() {
+    public long abandonedSince() {
         return sweeper.abandonedSince();
     }
 
@@ -304,7 +304,7 @@ final class StoreReplica {
     }
 
     /** Writes again the presence entries that others removed because they took this member for gone. */
-    List<Operation> restorePresence(Time now, Effects out) {
+    public List<Operation> restorePresence(Time now, Effects out) {
         if (shown == null) {
             return List.of();
         }
@@ -318,7 +318,7 @@ final class StoreReplica {
     }
 
     /** Goes on taking in a state: a bounded number of keys, or of operations that had waited for it. */
-    void proceed(Time now, Effects out) {
+    public void proceed(Time now, Effects out) {
         if (shown != null) {
             look(shown, now, out);
         }
@@ -334,7 +334,7 @@ final class StoreReplica {
      * @param held what this member held when the two were compared
      * @param right what the peer held, made of that
      */
-    void heal(Origin from, SortedTree<Siblings> held, SortedTree<Siblings> right, Time now, Effects out) {
+    public void heal(Origin from, SortedTree<Siblings> held, SortedTree<Siblings> right, Time now, Effects out) {
         wallMillis = now.wallMillis();
         SortedTree<Siblings> before = shown();
         List<TreeChange<Siblings>> changes = map.replace(held, right);
@@ -352,12 +352,12 @@ final class StoreReplica {
     }
 
     /** Whether it holds nothing, and nothing is on its way in. */
-    boolean isEmptied() {
+    public boolean isEmptied() {
         return map.entries().size() == 0 && waiting() == 0 && !isMerging();
     }
 
     /** The same store holds nothing at a peer, and neither does it here: what the peer has applied counts as applied. */
-    void agree(DotSet there, Effects out) {
+    public void agree(DotSet there, Effects out) {
         if (map.entries().size() == 0 && !isUnfinished() && hasRoomFor(there.toContext())) {
             map.context().addAll(there);
             retry(out);
@@ -365,14 +365,14 @@ final class StoreReplica {
     }
 
     /** Forgets the members that a peer has forgotten which has applied the same of them. */
-    void forgetWith(DotSet other, Effects out) {
+    public void forgetWith(DotSet other, Effects out) {
         if (map.context().forgetWith(other)) {
             retry(out);
         }
     }
 
     /** Operations may have waited for one that was lost with a member that is forgotten. */
-    void retry(Effects out) {
+    public void retry(Effects out) {
         pending.releaseAll().forEach(operation -> settle(self, operation, out));
     }
 
@@ -424,7 +424,7 @@ final class StoreReplica {
     }
 
     /** Whether what another replica has applied and what was applied here fit into one digest. */
-    boolean hasRoomFor(CausalContext other) {
+    public boolean hasRoomFor(CausalContext other) {
         DotSet joined = DotSet.of(map.context().toContext());
         joined.addAll(DotSet.of(other));
         int own = joined.names(dots.writer()) ? 0 : 1;

@@ -1,4 +1,4 @@
-package dev.grapevine.protocol.stores;
+package dev.grapevine.protocol.stores.replica;
 
 import dev.grapevine.crdt.DotRange;
 import dev.grapevine.protocol.frame.Operation;

@@ -1,4 +1,4 @@
-package dev.grapevine.protocol.stores;
+package dev.grapevine.protocol.stores.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -6,6 +6,7 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.clock.Dot;
 import dev.grapevine.clock.HybridTimestamp;
 import dev.grapevine.crdt.DotRange;
+import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.Operation;
 import java.util.ArrayDeque;
@@ -18,7 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class OperationLogTest {
 
-    private static final Origin WRITER = Fixture.member(1);
+    private static final Origin WRITER = new Origin(new MemberId(0, 1), 1);
 
     private static Operation operation(int counter, int valueBytes) {
         return new Operation(

@@ -1,4 +1,4 @@
-package dev.grapevine.protocol.stores;
+package dev.grapevine.protocol.stores.replica;
 
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
@@ -13,7 +13,7 @@ import java.util.Set;
  * Members that went without leaving. They may have been cut off and come back, with writes that only they hold, so no store
  * forgets them. Bounded: the {@value #MOST} that went last.
  */
-final class Absentees {
+public final class Absentees {
 
     private static final int MOST = 256;
 
@@ -24,7 +24,7 @@ final class Absentees {
 
     private final Set<Origin> left = new LinkedHashSet<>();
 
-    void memberChanged(Origin member, MemberStatus status, Time now) {
+    public void memberChanged(Origin member, MemberStatus status, Time now) {
         if (status == MemberStatus.LEFT && left.add(member) && left.size() > MOST) {
             left.remove(left.iterator().next());
         }
@@ -37,7 +37,7 @@ final class Absentees {
         }
     }
 
-    Set<Origin> all() {
+    public Set<Origin> all() {
         return Collections.unmodifiableSet(lost.keySet());
     }
 
@@ -47,12 +47,12 @@ final class Absentees {
     }
 
     /** Whether a member that has not come back was lost between two times, in nanoseconds. */
-    boolean wasAnyLost(long from, long to) {
+    public boolean wasAnyLost(long from, long to) {
         return lost.values().stream().anyMatch(at -> at - from >= 0 && at - to <= 0);
     }
 
     /** Whether most members are here, so that it is not this one which is cut off. After an hour it goes on by itself. */
-    boolean areFewerThan(int present, Time now) {
+    public boolean areFewerThan(int present, Time now) {
         return lost.values().stream()
                         .filter(at -> now.nanos() - at < HOUR_NANOS)
                         .count()

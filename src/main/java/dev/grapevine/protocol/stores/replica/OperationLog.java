@@ -1,4 +1,4 @@
-package dev.grapevine.protocol.stores;
+package dev.grapevine.protocol.stores.replica;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.clock.Dot;
@@ -19,7 +19,7 @@ import java.util.TreeMap;
  * applied first give way. It has holes where operations were learnt only as part of a state; what falls into a hole is handed on
  * as state again.
  */
-final class OperationLog {
+public final class OperationLog {
 
     /**
      * An operation's stamp is later than those of its origin's earlier operations and of everything that it supersedes,
@@ -85,7 +85,7 @@ final class OperationLog {
     }
 
     /** Whether every dot of the ranges is here. */
-    boolean holds(List<DotRange> wanted) {
+    public boolean holds(List<DotRange> wanted) {
         long count = 0;
         for (DotRange range : wanted) {
             count += range.size();
@@ -102,7 +102,7 @@ final class OperationLog {
     }
 
     /** Operations of the ranges in causal order, up to a number of bytes but at least one if there is any. */
-    List<Operation> take(List<DotRange> wanted, long maxTakenBytes) {
+    public List<Operation> take(List<DotRange> wanted, long maxTakenBytes) {
         PriorityQueue<Cursor> cursors = new PriorityQueue<>(Comparator.comparing(cursor -> cursor.head, CAUSAL));
         for (DotRange range : wanted) {
             OriginLog held = origins.getOrDefault(range.origin(), new OriginLog());

@@ -1,11 +1,11 @@
-package dev.grapevine.protocol.stores;
+package dev.grapevine.protocol.stores.replica;
 
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.Set;
 
 /** What the logs of all stores may take together. The largest gives way, so a busy store does not take the log of a quiet one. */
-final class LogBudget {
+public final class LogBudget {
 
     /** The part of the budget that a log gives up at a time, so that the largest is seldom looked for. */
     private static final int PARTS = 16;
@@ -19,18 +19,18 @@ final class LogBudget {
 
     private long bytes;
 
-    LogBudget(long maxBytes) {
+    public LogBudget(long maxBytes) {
         this.maxBytes = maxBytes;
     }
 
-    OperationLog open() {
+    public OperationLog open() {
         OperationLog log = new OperationLog(this);
         logs.add(log);
         return log;
     }
 
     /** The log will not be used any more. */
-    void close(OperationLog log) {
+    public void close(OperationLog log) {
         if (logs.remove(log)) {
             bytes -= log.bytes();
         }

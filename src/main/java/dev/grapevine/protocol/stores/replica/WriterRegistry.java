@@ -1,4 +1,4 @@
-package dev.grapevine.protocol.stores;
+package dev.grapevine.protocol.stores.replica;
 
 import dev.grapevine.crdt.Sibling;
 import dev.grapevine.crdt.TypedValue;
@@ -9,7 +9,7 @@ import dev.grapevine.protocol.step.Time;
 import java.util.TreeMap;
 
 /** Which origins of operations are members, this one included, and whose hidden values this member may remove. */
-final class WriterRegistry {
+public final class WriterRegistry {
 
     /** Covers clock skew at the start of a partition, and the sync after its end. */
     private static final long MARGIN_MILLIS = 60_000;
@@ -31,7 +31,7 @@ final class WriterRegistry {
     private long minorityFrom;
     private long minorityUntil = Long.MIN_VALUE;
 
-    WriterRegistry(Origin self, Absentees absentees, Time now) {
+    public WriterRegistry(Origin self, Absentees absentees, Time now) {
         this.absentees = absentees;
         this.now = now;
         this.startedAt = now.nanos();
@@ -43,7 +43,7 @@ final class WriterRegistry {
         return self;
     }
 
-    void memberChanged(Origin member, MemberStatus status) {
+    public void memberChanged(Origin member, MemberStatus status) {
         if (status.isPresent()) {
             present.merge(member.id(), member, (known, told) -> told.compareTo(known) > 0 ? told : known);
         } else if (present.remove(member.id(), member) && status == MemberStatus.LEFT) {
@@ -52,24 +52,24 @@ final class WriterRegistry {
         peak = Math.max(peak, present.size());
     }
 
-    void expect(int members) {
+    public void expect(int members) {
         expected = members;
     }
 
     /** The number of which a majority is taken. */
-    int clusterSize() {
+    public int clusterSize() {
         return Math.max(expected, present.size());
     }
 
     /** The number of present members and of lost ones that have not restarted. */
-    int known() {
+    public int known() {
         return present.size()
                 + (int) absentees.all().stream()
                         .filter(lost -> !present.containsKey(lost.id()))
                         .count();
     }
 
-    void tick(Time time) {
+    public void tick(Time time) {
         now = time;
         long millis = time.wallMillis();
         if (2 * present.size() <= Math.max(peak, expected)) {
@@ -100,12 +100,12 @@ final class WriterRegistry {
         return now.wallMillis() <= minorityUntil && value.stamp().millis() <= minorityFrom + MARGIN_MILLIS;
     }
 
-    boolean isOwn(Origin writer) {
+    public boolean isOwn(Origin writer) {
         return writer.id().equals(self.id()) && writer.epoch() >= self.epoch();
     }
 
     /** Whether a writer has left or restarted, rather than being present or possibly partitioned. */
-    boolean hasEnded(Origin writer) {
+    public boolean hasEnded(Origin writer) {
         return !arePresent(writer)
                 && (present.containsKey(writer.id()) || !absentees.all().contains(writer));
     }

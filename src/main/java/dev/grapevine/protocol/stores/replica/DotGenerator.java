@@ -1,4 +1,4 @@
-package dev.grapevine.protocol.stores;
+package dev.grapevine.protocol.stores.replica;
 
 import dev.grapevine.clock.Dot;
 import dev.grapevine.clock.HybridClock;
@@ -8,7 +8,7 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Time;
 
 /** The names of the operations that this member makes in one store. */
-final class DotGenerator {
+public final class DotGenerator {
 
     /** What was applied to the store. */
     private final DotSet context;
@@ -35,7 +35,7 @@ final class DotGenerator {
     }
 
     /** The last one; counter 0 if none. */
-    Dot last() {
+    public Dot last() {
         return new Dot(writer, counter);
     }
 
@@ -60,7 +60,7 @@ final class DotGenerator {
      * @param applied what the peer had applied
      * @param alone whether no other peer is left
      */
-    void parted(CausalContext applied, boolean alone) {
+    public void parted(CausalContext applied, boolean alone) {
         parted = Math.max(parted, applied.runs().get(writer));
         heard = alone ? parted : heard;
     }
