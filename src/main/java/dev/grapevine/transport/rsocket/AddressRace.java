@@ -1,6 +1,7 @@
 package dev.grapevine.transport.rsocket;
 
 import dev.grapevine.protocol.step.LinkLoss;
+import dev.grapevine.transport.rsocket.tls.LinkSecurity;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.resolver.NoopAddressResolverGroup;

@@ -10,6 +10,7 @@ import dev.grapevine.transport.Handshake;
 import dev.grapevine.transport.Link;
 import dev.grapevine.transport.LinkLimits;
 import dev.grapevine.transport.LinkRefusedException;
+import dev.grapevine.transport.rsocket.tls.LinkSecurity;
 import dev.grapevine.wire.Hello;
 import dev.grapevine.wire.HelloCodec;
 import dev.grapevine.wire.MalformedFrameException;

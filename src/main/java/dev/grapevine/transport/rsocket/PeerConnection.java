@@ -5,6 +5,7 @@ import dev.grapevine.protocol.step.LinkLoss;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.tls.Distrust;
 import dev.grapevine.transport.LinkLimits;
+import dev.grapevine.transport.rsocket.tls.TlsFailure;
 import dev.grapevine.wire.HelloCodec;
 import dev.grapevine.wire.Refusal;
 import io.netty.buffer.ByteBuf;

@@ -6,6 +6,7 @@ import dev.grapevine.transport.Endpoint;
 import dev.grapevine.transport.Handshake;
 import dev.grapevine.transport.LinkLimits;
 import dev.grapevine.transport.Transport;
+import dev.grapevine.transport.rsocket.tls.LinkSecurity;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;

@@ -1,5 +1,6 @@
 package dev.grapevine.transport.rsocket;
 
+import dev.grapevine.transport.rsocket.tls.LinkSecurity;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.ByteToMessageDecoder;

@@ -5,6 +5,8 @@ import dev.grapevine.protocol.step.LinkLoss;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.tls.Distrust;
 import dev.grapevine.tls.TlsMaterial;
+import dev.grapevine.transport.rsocket.tls.LinkSecurity;
+import dev.grapevine.transport.rsocket.tls.TlsFailure;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslHandler;
@@ -47,7 +49,7 @@ final class TlsSession {
 
     /** Starts TLS as the client; {@link #over} signals the end of the handshake. Call before the channel is active. */
     void dial(LinkSecurity by) {
-        SslHandler handler = by.handler(true, channel.alloc());
+        SslHandler handler = by.handler(true, channel.alloc(), RSocketTransport.WRITE_HIGH_WATER);
         channel.pipeline().addFirst(HANDLER, handler);
         judge(handler, by);
     }
@@ -59,7 +61,7 @@ final class TlsSession {
 
     /** Starts TLS as the server, after the dialler's first bytes were recognized as TLS. */
     void begin(TlsDetector detector, LinkSecurity by) {
-        SslHandler handler = by.handler(false, channel.alloc());
+        SslHandler handler = by.handler(false, channel.alloc(), RSocketTransport.WRITE_HIGH_WATER);
         channel.pipeline().replace(detector, HANDLER, handler);
         judge(handler, by);
     }

@@ -1,6 +1,9 @@
 package dev.grapevine.transport.rsocket;
 
 import dev.grapevine.tls.TlsMaterial;
+import dev.grapevine.transport.rsocket.tls.LinkSecurity;
+import dev.grapevine.transport.rsocket.tls.RenewalTimes;
+import dev.grapevine.transport.rsocket.tls.TlsFailure;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;

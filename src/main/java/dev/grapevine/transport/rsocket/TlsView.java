@@ -4,6 +4,7 @@ import dev.grapevine.membership.MemberId;
 import dev.grapevine.tls.Distrust;
 import dev.grapevine.tls.TlsMaterial;
 import dev.grapevine.tls.TlsStatus;
+import dev.grapevine.transport.rsocket.tls.LinkSecurity;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.EnumMap;

@@ -8,6 +8,7 @@ import dev.grapevine.tls.Certificates;
 import dev.grapevine.tls.Tls;
 import dev.grapevine.transport.LinkLimits;
 import dev.grapevine.transport.LinkRefusedException;
+import dev.grapevine.transport.rsocket.tls.LinkSecurity;
 import io.netty.pkitesting.X509Bundle;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;

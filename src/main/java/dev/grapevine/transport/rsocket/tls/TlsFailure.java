@@ -1,4 +1,4 @@
-package dev.grapevine.transport.rsocket;
+package dev.grapevine.transport.rsocket.tls;
 
 import dev.grapevine.tls.Distrust;
 import io.netty.handler.ssl.SslClosedEngineException;
@@ -21,7 +21,7 @@ import javax.net.ssl.SSLException;
  * @param cause the kind of failure
  * @param detail a human-readable description, to which callers append the peer's address
  */
-record TlsFailure(Distrust cause, String detail) {
+public record TlsFailure(Distrust cause, String detail) {
 
     /** Matches an alert from the peer, as reported by the JDK, BoringSSL or OpenSSL. */
     private static final Pattern ALERT = Pattern.compile(
@@ -35,7 +35,7 @@ record TlsFailure(Distrust cause, String detail) {
             Pattern.compile("close_notify|user_cancel|SslHandler removed", Pattern.CASE_INSENSITIVE);
 
     /** Returns whether one side rejected the other. A closed or timed-out connection implies nothing about trust. */
-    static boolean isRejection(Throwable failure) {
+    public static boolean isRejection(Throwable failure) {
         boolean isOfSocket = failure.getCause() instanceof IOException && !(failure.getCause() instanceof SSLException);
         return failure instanceof SSLException
                 && !isOfSocket
@@ -44,7 +44,7 @@ record TlsFailure(Distrust cause, String detail) {
                 && !CLOSED.matcher(String.valueOf(failure.getMessage())).find();
     }
 
-    static TlsFailure of(Throwable failure) {
+    public static TlsFailure of(Throwable failure) {
         TlsFailure found = new TlsFailure(Distrust.OTHER, "TLS failed (" + failure.getMessage() + ")");
         String which = "its certificate";
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {

@@ -1,4 +1,4 @@
-package dev.grapevine.transport.rsocket;
+package dev.grapevine.transport.rsocket.tls;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -7,7 +7,7 @@ import java.time.Instant;
  * Schedules the renewal of a link, which makes the peer present its current certificate. A link is renewed before the
  * presented certificate expires, and at shrinking intervals while the peer keeps presenting the same one.
  */
-final class RenewalTimes {
+public final class RenewalTimes {
 
     private static final double EARLIEST = 0.75;
     private static final double LATEST = 0.85;
@@ -26,7 +26,7 @@ final class RenewalTimes {
      * @param chance a jitter from 0 to 1, which spreads the renewals of certificates that were issued together
      * @return a time 75% to 85% through the validity period or, if that has passed, halfway through the remainder
      */
-    static Instant next(Instant from, Instant to, Instant now, double chance) {
+    public static Instant next(Instant from, Instant to, Instant now, double chance) {
         long life = Duration.between(from, to).toMillis();
         Instant planned = from.plusMillis((long) (life * (EARLIEST + (LATEST - EARLIEST) * chance)));
         return planned.isAfter(now) ? planned : now.plus(halfOfTheRest(to, now));
@@ -39,7 +39,7 @@ final class RenewalTimes {
      * @param now the time of the failure
      * @return a minute later, or sooner if the certificate is about to expire
      */
-    static Instant afterFailure(Instant to, Instant now) {
+    public static Instant afterFailure(Instant to, Instant now) {
         Duration wait = halfOfTheRest(to, now);
         return now.plus(wait.compareTo(LONGEST_WAIT) < 0 ? wait : LONGEST_WAIT);
     }

@@ -1,4 +1,4 @@
-package dev.grapevine.transport.rsocket;
+package dev.grapevine.transport.rsocket.tls;
 
 import dev.grapevine.membership.Member;
 import dev.grapevine.tls.Distrust;
@@ -21,7 +21,7 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 
 /** One validated version of a transport's key and certificates, with the TLS contexts built from it. */
-final class LinkSecurity {
+public final class LinkSecurity {
 
     private final Tls tls;
     private final TlsMaterial material;
@@ -39,7 +39,7 @@ final class LinkSecurity {
      * @param timeout the TLS handshake timeout
      * @throws IllegalArgumentException if the key or certificates are unusable
      */
-    LinkSecurity(Tls tls, TlsMaterial material, Duration timeout, Supplier<Instant> clock) {
+    public LinkSecurity(Tls tls, TlsMaterial material, Duration timeout, Supplier<Instant> clock) {
         this.clock = clock;
         this.tls = tls;
         this.material = material;
@@ -70,41 +70,45 @@ final class LinkSecurity {
      * Returns the reason why peers with the same configuration would reject this member, or empty if they would accept
      * it.
      */
-    Optional<String> fault() {
+    public Optional<String> fault() {
         return faults.stream().map(TlsFailure::detail).reduce((one, other) -> one + "; " + other);
     }
 
-    CertificateVerifier verifier() {
+    public CertificateVerifier verifier() {
         return verifier;
     }
 
-    Instant now() {
+    public Instant now() {
         return clock.get();
     }
 
-    Instant ends() {
+    public Instant ends() {
         return ends;
     }
 
-    Tls.Mode mode() {
+    public Tls.Mode mode() {
         return tls.mode();
     }
 
     /** Returns the time from which to warn that this member's certificate expires. */
-    Instant warnsFrom() {
+    public Instant warnsFrom() {
         return warnsFrom;
     }
 
-    boolean isRequired() {
+    public boolean isRequired() {
         return tls.mode() == Tls.Mode.REQUIRED;
     }
 
-    /** Creates the TLS handler for a connection. The handshake starts when the channel becomes active. */
-    SslHandler handler(boolean dialled, ByteBufAllocator alloc) {
+    /**
+     * Creates the TLS handler for a connection. The handshake starts when the channel becomes active.
+     *
+     * @param wrapBytes the number of queued bytes that are encrypted together
+     */
+    public SslHandler handler(boolean dialled, ByteBufAllocator alloc, int wrapBytes) {
         SslHandler handler = (dialled ? contexts.client() : contexts.server()).newHandler(alloc);
         handler.setHandshakeTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS);
         // A batch spans many TLS records. Wrapped one by one, each would need its own buffers and write.
-        handler.setWrapDataSize(RSocketTransport.WRITE_HIGH_WATER);
+        handler.setWrapDataSize(wrapBytes);
         if (contexts.provider() == SslProvider.JDK) {
             handler.setCumulator(LinkSecurity::inArray);
         }
@@ -133,7 +137,7 @@ final class LinkSecurity {
      * @return the new version, or empty if nothing changed
      * @throws IllegalArgumentException if the new material is unusable
      */
-    Optional<LinkSecurity> renewed(Instant now) {
+    public Optional<LinkSecurity> renewed(Instant now) {
         TlsMaterial fresh = tls.material();
         if (fresh.equals(material)) {
             return Optional.empty();
@@ -152,12 +156,12 @@ final class LinkSecurity {
         return Optional.of(next);
     }
 
-    TlsMaterial material() {
+    public TlsMaterial material() {
         return material;
     }
 
     /** Returns whether the admission rule admits a peer. */
-    boolean admits(Set<String> names, Member peer) {
+    public boolean admits(Set<String> names, Member peer) {
         return tls.admits(names, peer);
     }
 }

@@ -1,4 +1,4 @@
-package dev.grapevine.transport.rsocket;
+package dev.grapevine.transport.rsocket.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

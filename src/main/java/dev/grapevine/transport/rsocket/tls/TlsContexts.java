@@ -1,4 +1,4 @@
-package dev.grapevine.transport.rsocket;
+package dev.grapevine.transport.rsocket.tls;
 
 import dev.grapevine.tls.Tls;
 import dev.grapevine.tls.TlsMaterial;

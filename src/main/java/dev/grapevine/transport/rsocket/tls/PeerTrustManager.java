@@ -1,4 +1,4 @@
-package dev.grapevine.transport.rsocket;
+package dev.grapevine.transport.rsocket.tls;
 
 import java.io.IOException;
 import java.net.Socket;

@@ -1,4 +1,4 @@
-package dev.grapevine.transport.rsocket;
+package dev.grapevine.transport.rsocket.tls;
 
 import dev.grapevine.tls.Distrust;
 import dev.grapevine.tls.Tls;
@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Verifies certificates against a node's trusted CAs and expected names. */
-record CertificateVerifier(Tls tls, TlsMaterial material) {
+public record CertificateVerifier(Tls tls, TlsMaterial material) {
     private static final List<String> SERVER_AND_CLIENT_AUTH = List.of("1.3.6.1.5.5.7.3.1", "1.3.6.1.5.5.7.3.2");
     private static final String ANY_USAGE = "2.5.29.37.0";
 
@@ -30,7 +30,7 @@ record CertificateVerifier(Tls tls, TlsMaterial material) {
      * Returns the reason to reject a peer after a successful handshake, or null. The handshake itself checks neither
      * the validity period of certificates in the trust store, nor any validity period in a resumed session.
      */
-    @Nullable TlsFailure verifyPeer(List<X509Certificate> chain, Instant now) {
+    public @Nullable TlsFailure verifyPeer(List<X509Certificate> chain, Instant now) {
         if (chain.isEmpty()) {
             return new TlsFailure(Distrust.NO_CERTIFICATE, "it has no certificate");
         }
@@ -53,7 +53,7 @@ record CertificateVerifier(Tls tls, TlsMaterial material) {
         return Stream.of(path, name(chain.get(0))).filter(Objects::nonNull).toList();
     }
 
-    @Nullable TlsFailure name(X509Certificate certificate) {
+    public @Nullable TlsFailure name(X509Certificate certificate) {
         return tls.nameMismatch(material, certificate)
                 .map(detail -> new TlsFailure(Distrust.WRONG_NAME, detail))
                 .orElse(null);
@@ -105,7 +105,7 @@ record CertificateVerifier(Tls tls, TlsMaterial material) {
     }
 
     /** Returns whether a chain leads to a trusted CA that is valid at the given time. */
-    boolean trusts(List<X509Certificate> chain, Instant at) {
+    public boolean trusts(List<X509Certificate> chain, Instant at) {
         if (material.trusted().contains(chain.get(0))) {
             return true;
         }
