@@ -7,7 +7,10 @@ import dev.grapevine.tls.Distrust;
 import dev.grapevine.tls.TlsMaterial;
 import dev.grapevine.transport.rsocket.tls.LinkSecurity;
 import dev.grapevine.transport.rsocket.tls.TlsFailure;
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslHandler;
 import java.security.cert.Certificate;
@@ -56,11 +59,11 @@ final class TlsSession {
 
     /** Accepts TLS, or plaintext if the mode allows it. Call before the channel is active. */
     void accept(LinkSecurity by) {
-        channel.pipeline().addFirst(HANDLER, new TlsDetector(by, this));
+        channel.pipeline().addFirst(HANDLER, new Detector(by));
     }
 
     /** Starts TLS as the server, after the dialler's first bytes were recognized as TLS. */
-    void begin(TlsDetector detector, LinkSecurity by) {
+    private void begin(Detector detector, LinkSecurity by) {
         SslHandler handler = by.handler(false, channel.alloc(), RSocketTransport.WRITE_HIGH_WATER);
         channel.pipeline().replace(detector, HANDLER, handler);
         judge(handler, by);
@@ -132,7 +135,7 @@ final class TlsSession {
     }
 
     /** Refuses a peer that connected in plaintext although TLS is required. */
-    void isMissing() {
+    private void isMissing() {
         refuse(new TlsFailure(Distrust.PLAIN, "it begins without TLS, which is required here"));
     }
 
@@ -200,5 +203,36 @@ final class TlsSession {
     /** Returns the local TLS material with which this connection was established. */
     LinkSecurity security() {
         return Objects.requireNonNull(security);
+    }
+
+    /** Detects from the first bytes of an inbound connection whether it uses TLS. It does not interpret them otherwise. */
+    private final class Detector extends ByteToMessageDecoder {
+
+        /** The size of a TLS record header. The first frame of an RSocket peer is always longer. */
+        private static final int HEADER_BYTES = 5;
+
+        private final LinkSecurity by;
+        private boolean done;
+
+        Detector(LinkSecurity by) {
+            this.by = by;
+        }
+
+        @Override
+        protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
+            if (done) {
+                in.skipBytes(in.readableBytes());
+            } else if (in.readableBytes() < HEADER_BYTES) {
+                return;
+            } else if (SslHandler.isEncrypted(in, false)) {
+                begin(this, by);
+            } else if (by.isRequired()) {
+                done = true;
+                in.skipBytes(in.readableBytes());
+                isMissing();
+            } else {
+                context.pipeline().remove(this);
+            }
+        }
     }
 }
