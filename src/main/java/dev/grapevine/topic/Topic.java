@@ -101,7 +101,7 @@ public interface Topic<T> {
      *     and the handler has finished
      */
     default Flux<Unhandled<T>> handle(Function<? super Message<T>, ? extends Publisher<?>> handler) {
-        return Handling.of(acknowledgeable(), handler);
+        return HandlerInvoker.of(acknowledgeable(), handler);
     }
 
     /**

@@ -25,10 +25,10 @@ import org.jspecify.annotations.Nullable;
 final class AntiEntropyWire {
 
     /** A block with a dot, an HLC timestamp, a key, a value and a count. */
-    static final int MIN_OPERATION_BYTES = 3 + Values.MIN_DOT_BYTES + 2 + 1 + 1 + 1;
+    static final int MIN_OPERATION_BYTES = 3 + ValueWire.MIN_DOT_BYTES + 2 + 1 + 1 + 1;
 
     /** A block with a key, a dot, an HLC timestamp and a value. */
-    private static final int MIN_ENTRY_BYTES = 3 + 1 + Values.MIN_DOT_BYTES + 2 + 1;
+    private static final int MIN_ENTRY_BYTES = 3 + 1 + ValueWire.MIN_DOT_BYTES + 2 + 1;
 
     /** A block with a name and a count. */
     private static final int MIN_HELD_BYTES = 3 + 2 + 1;
@@ -37,7 +37,7 @@ final class AntiEntropyWire {
 
     static void write(WireWriter out, AntiEntropyFrame frame) {
         int body = out.open(typeOf(frame));
-        Values.writeName(out, frame.store());
+        ValueWire.writeName(out, frame.store());
         if (frame instanceof Operations operations) {
             writeOperations(out, operations.operations());
         } else if (frame instanceof StoreDigest digest) {
@@ -56,7 +56,7 @@ final class AntiEntropyWire {
             Dot upTo = query.upTo();
             out.writeBoolean(upTo != null);
             if (upTo != null) {
-                Values.writeDot(out, upTo);
+                ValueWire.writeDot(out, upTo);
             }
         } else if (frame instanceof Applied applied) {
             out.writeVarint(applied.number(), "number");
@@ -110,38 +110,38 @@ final class AntiEntropyWire {
 
     static void writeOperation(WireWriter out, Operation operation) {
         int block = out.open();
-        Values.writeDot(out, operation.dot());
-        Values.writeStamp(out, operation.stamp());
+        ValueWire.writeDot(out, operation.dot());
+        ValueWire.writeStamp(out, operation.stamp());
         out.writeBytes(operation.key());
         out.writeOptional(operation.value());
-        Values.writeDots(out, operation.superseded());
+        ValueWire.writeDots(out, operation.superseded());
         out.close(block);
     }
 
     static Operations readOperations(WireReader in) {
-        String store = Values.readName(in);
+        String store = ValueWire.readName(in);
         Operation[] operations =
                 new Operation[in.readCount(AntiEntropyFrame.MAX_ENTRIES, MIN_OPERATION_BYTES, "operations")];
         for (int i = 0; i < operations.length; i++) {
             operations[i] = readOperation(in);
         }
-        return new Operations(store, Values.listOf(operations));
+        return new Operations(store, ValueWire.listOf(operations));
     }
 
     static Operation readOperation(WireReader in) {
         int block = in.open("operation");
         Operation operation = new Operation(
-                Values.readDot(in),
-                Values.readStamp(in),
+                ValueWire.readDot(in),
+                ValueWire.readStamp(in),
                 in.readBytes("key"),
                 in.readOptional("value"),
-                Values.readDots(in));
+                ValueWire.readDots(in));
         in.close(block);
         return operation;
     }
 
     static StoreDigest readDigest(WireReader in) {
-        String store = Values.readName(in);
+        String store = ValueWire.readName(in);
         boolean request = in.readBoolean("request");
         CausalContext context = ContextWire.read(in);
         if (in.remaining() == 0) {
@@ -157,7 +157,7 @@ final class AntiEntropyWire {
         out.writeCount(list.stores().size(), StoreList.MAX_STORES, "stores");
         for (StoreList.Held store : list.stores()) {
             int block = out.open();
-            Values.writeName(out, store.name());
+            ValueWire.writeName(out, store.name());
             out.writeVarint(store.entries(), "entries");
             out.close(block);
         }
@@ -170,14 +170,14 @@ final class AntiEntropyWire {
         StoreList.Held[] stores = new StoreList.Held[in.readCount(StoreList.MAX_STORES, MIN_HELD_BYTES, "stores")];
         for (int i = 0; i < stores.length; i++) {
             int block = in.open("store");
-            stores[i] = new StoreList.Held(Values.readName(in), in.readVarint("entries"));
+            stores[i] = new StoreList.Held(ValueWire.readName(in), in.readVarint("entries"));
             in.close(block);
         }
-        return new StoreList(ready, Values.listOf(stores), in.remaining() > 0 && in.readBoolean("refused"));
+        return new StoreList(ready, ValueWire.listOf(stores), in.remaining() > 0 && in.readBoolean("refused"));
     }
 
     static StateRequest readRequest(WireReader in) {
-        String store = Values.readName(in);
+        String store = ValueWire.readName(in);
         long session = in.readLong("session");
         Cursor cursor = readCursor(in, "cursor");
         return new StateRequest(
@@ -185,37 +185,37 @@ final class AntiEntropyWire {
     }
 
     static StoreSummary readSummary(WireReader in) {
-        return new StoreSummary(Values.readName(in), in.readLong("hash of the operations"), in.readLong("sum"));
+        return new StoreSummary(ValueWire.readName(in), in.readLong("hash of the operations"), in.readLong("sum"));
     }
 
     static AppliedQuery readQuery(WireReader in) {
-        String store = Values.readName(in);
+        String store = ValueWire.readName(in);
         long number = in.readVarint("number");
-        return new AppliedQuery(store, number, in.readBoolean("has dot") ? Values.readDot(in) : null);
+        return new AppliedQuery(store, number, in.readBoolean("has dot") ? ValueWire.readDot(in) : null);
     }
 
     static Applied readApplied(WireReader in, boolean recovering) {
-        String store = Values.readName(in);
+        String store = ValueWire.readName(in);
         long number = in.readVarint("number");
         return new Applied(store, number, ContextWire.readForgotten(in, ContextWire.read(in)), recovering);
     }
 
     static InventoryQuery readInventoryQuery(WireReader in) {
-        return new InventoryQuery(Values.readName(in), in.readLong("sum"));
+        return new InventoryQuery(ValueWire.readName(in), in.readLong("sum"));
     }
 
     private static void writeInventory(WireWriter out, Inventory page) {
         String next = page.next();
         out.writeBoolean(next != null);
         if (next != null) {
-            Values.writeName(out, next);
+            ValueWire.writeName(out, next);
         }
         out.writeBoolean(page.recovering());
         out.writeVarint(page.knownMembers(), "members");
         out.writeCount(page.items().size(), AntiEntropyFrame.MAX_ENTRIES, "stores");
         for (Inventory.Item item : page.items()) {
             int block = out.open();
-            Values.writeName(out, item.name());
+            ValueWire.writeName(out, item.name());
             out.writeVarint(item.emptiedAt(), "time");
             ContextWire.write(out, item.context());
             ContextWire.writeForgotten(out, item.context());
@@ -224,36 +224,36 @@ final class AntiEntropyWire {
     }
 
     static Inventory readInventory(WireReader in) {
-        String store = Values.readName(in);
-        String next = in.readBoolean("has next") ? Values.readName(in) : null;
+        String store = ValueWire.readName(in);
+        String next = in.readBoolean("has next") ? ValueWire.readName(in) : null;
         boolean recovering = in.readBoolean("recovering");
         int members = in.readInt(Integer.MAX_VALUE, "members");
         Inventory.Item[] items =
                 new Inventory.Item[in.readCount(AntiEntropyFrame.MAX_ENTRIES, MIN_HELD_BYTES, "stores")];
         for (int i = 0; i < items.length; i++) {
             int block = in.open("store");
-            String name = Values.readName(in);
+            String name = ValueWire.readName(in);
             long emptiedAt = in.readVarint("time");
             items[i] = new Inventory.Item(name, ContextWire.readForgotten(in, ContextWire.read(in)), emptiedAt);
             in.close(block);
         }
-        return new Inventory(store, next, recovering, members, Values.listOf(items));
+        return new Inventory(store, next, recovering, members, ValueWire.listOf(items));
     }
 
     static StateOffer readOffer(WireReader in) {
-        return new StateOffer(Values.readName(in));
+        return new StateOffer(ValueWire.readName(in));
     }
 
     private static void writeCursor(WireWriter out, @Nullable Cursor cursor) {
         out.writeOptional(cursor == null ? null : cursor.key());
         if (cursor != null) {
-            Values.writeDot(out, cursor.dot());
+            ValueWire.writeDot(out, cursor.dot());
         }
     }
 
     private static @Nullable Cursor readCursor(WireReader in, String field) {
         Bytes key = in.readOptional(field);
-        return key == null ? null : new Cursor(key, Values.readDot(in));
+        return key == null ? null : new Cursor(key, ValueWire.readDot(in));
     }
 
     private static void writeChunk(WireWriter out, StateChunk chunk) {
@@ -266,7 +266,7 @@ final class AntiEntropyWire {
     }
 
     static StateChunk readChunk(WireReader in) {
-        String store = Values.readName(in);
+        String store = ValueWire.readName(in);
         long session = in.readLong("session");
         @Nullable Cursor from = readCursor(in, "from");
         @Nullable Cursor to = readCursor(in, "to");
@@ -280,8 +280,8 @@ final class AntiEntropyWire {
         for (Entry entry : entries) {
             int block = out.open();
             out.writeBytes(entry.key());
-            Values.writeDot(out, entry.dot());
-            Values.writeStamp(out, entry.stamp());
+            ValueWire.writeDot(out, entry.dot());
+            ValueWire.writeStamp(out, entry.stamp());
             out.writeBytes(entry.value());
             out.close(block);
         }
@@ -291,10 +291,10 @@ final class AntiEntropyWire {
         Entry[] entries = new Entry[in.readCount(AntiEntropyFrame.MAX_ENTRIES, MIN_ENTRY_BYTES, "entries")];
         for (int i = 0; i < entries.length; i++) {
             int block = in.open("entry");
-            entries[i] =
-                    new Entry(in.readBytes("key"), Values.readDot(in), Values.readStamp(in), in.readBytes("value"));
+            entries[i] = new Entry(
+                    in.readBytes("key"), ValueWire.readDot(in), ValueWire.readStamp(in), in.readBytes("value"));
             in.close(block);
         }
-        return Values.listOf(entries);
+        return ValueWire.listOf(entries);
     }
 }

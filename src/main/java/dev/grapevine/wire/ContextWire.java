@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class ContextWire {
 
     /** An origin, its run and the number of its ranges. */
-    private static final int MIN_BYTES = Values.MIN_ORIGIN_BYTES + 2;
+    private static final int MIN_BYTES = ValueWire.MIN_ORIGIN_BYTES + 2;
 
     private static final int MIN_RANGE_BYTES = 2;
 
@@ -43,7 +43,7 @@ final class ContextWire {
     }
 
     private static void write(WireWriter out, Origin origin, long run, List<DotRange> ahead) {
-        Values.writeOrigin(out, origin);
+        ValueWire.writeOrigin(out, origin);
         out.writeVarint(run, "run");
         out.writeCount(ahead.size(), AntiEntropyFrame.MAX_RANGES, "ranges");
         long last = run;
@@ -85,7 +85,7 @@ final class ContextWire {
             out.writeVarint(forgotten.floor(), "floor");
             out.writeLong(forgotten.sum());
             out.writeCount(forgotten.spared().size(), AntiEntropyFrame.MAX_ORIGINS, "spared origins");
-            forgotten.spared().forEach(origin -> Values.writeOrigin(out, origin));
+            forgotten.spared().forEach(origin -> ValueWire.writeOrigin(out, origin));
         }
     }
 
@@ -97,11 +97,11 @@ final class ContextWire {
         long floor = in.readVarint("floor");
         long sum = in.readLong("sum of the forgotten");
         Origin[] spared =
-                new Origin[in.readCount(AntiEntropyFrame.MAX_ORIGINS, Values.MIN_ORIGIN_BYTES, "spared origins")];
+                new Origin[in.readCount(AntiEntropyFrame.MAX_ORIGINS, ValueWire.MIN_ORIGIN_BYTES, "spared origins")];
         for (int i = 0; i < spared.length; i++) {
             spared[i] = in.readOrigin();
         }
-        return new CausalContext(context.runs(), context.cloud(), new Forgotten(floor, sum, Values.listOf(spared)));
+        return new CausalContext(context.runs(), context.cloud(), new Forgotten(floor, sum, ValueWire.listOf(spared)));
     }
 
     private static Origin readOriginAfter(@Nullable Origin before, WireReader in) {

@@ -24,7 +24,7 @@ import java.util.List;
 final class DisseminationWire {
 
     /** A block with an origin, an empty name and three numbers. */
-    private static final int MIN_STREAM_BYTES = 3 + Values.MIN_ORIGIN_BYTES + 2 + 3;
+    private static final int MIN_STREAM_BYTES = 3 + ValueWire.MIN_ORIGIN_BYTES + 2 + 3;
 
     private DisseminationWire() {}
 
@@ -49,7 +49,7 @@ final class DisseminationWire {
             writeCredit(out, credit);
         } else if (frame instanceof CreditRequest request) {
             int body = out.open(FrameType.CREDIT_REQUEST);
-            Values.writeName(out, request.topic());
+            ValueWire.writeName(out, request.topic());
             out.close(body);
         } else {
             writeLarge(out, frame);
@@ -58,7 +58,7 @@ final class DisseminationWire {
 
     private static void writeCredit(WireWriter out, Credit credit) {
         int body = out.open(FrameType.CREDIT);
-        Values.writeName(out, credit.topic());
+        ValueWire.writeName(out, credit.topic());
         out.writeVarint(credit.received(), "received");
         out.writeVarint(credit.demand().window(), "window");
         out.writeVarint(credit.demand().leaseMillis(), "lease");
@@ -68,13 +68,13 @@ final class DisseminationWire {
 
     static Credit readCredit(WireReader in) {
         return new Credit(
-                Values.readName(in),
+                ValueWire.readName(in),
                 in.readVarint("received"),
                 new Demand(in.readVarint("window"), in.readVarint("lease"), in.readBoolean("strict")));
     }
 
     static CreditRequest readCreditRequest(WireReader in) {
-        return new CreditRequest(Values.readName(in));
+        return new CreditRequest(ValueWire.readName(in));
     }
 
     private static void writeLarge(WireWriter out, DisseminationFrame frame) {
@@ -105,7 +105,7 @@ final class DisseminationWire {
     static Announcement readAnnouncement(WireReader in) {
         return new Announcement(
                 in.readOrigin(),
-                Values.readName(in),
+                ValueWire.readName(in),
                 in.readVarint("sequence"),
                 in.readInt(Integer.MAX_VALUE, "length"),
                 readWay(in));
@@ -114,7 +114,7 @@ final class DisseminationWire {
     static ChunkRequest readChunkRequest(WireReader in) {
         return new ChunkRequest(
                 in.readOrigin(),
-                Values.readName(in),
+                ValueWire.readName(in),
                 in.readVarint("sequence"),
                 in.readInt(Integer.MAX_VALUE, "offset"),
                 in.readInt(Integer.MAX_VALUE, "length"));
@@ -123,7 +123,7 @@ final class DisseminationWire {
     static Chunk readChunk(WireReader in) {
         return new Chunk(
                 in.readOrigin(),
-                Values.readName(in),
+                ValueWire.readName(in),
                 in.readVarint("sequence"),
                 in.readInt(Integer.MAX_VALUE, "offset"),
                 in.readBytes("chunk"));
@@ -146,7 +146,7 @@ final class DisseminationWire {
 
     static Publications readPublications(WireReader in) {
         Origin origin = in.readOrigin();
-        String topic = Values.readName(in);
+        String topic = ValueWire.readName(in);
         long first = in.readVarint("first sequence");
         int count = in.readInt(DisseminationFrame.MAX_PAYLOADS, "payloads");
         int block = in.open("payloads");
@@ -186,12 +186,12 @@ final class DisseminationWire {
             streams[i] = readState(in);
             in.close(block);
         }
-        return new StreamDigest(Values.listOf(streams), in.remaining() > 0 ? in.readVarint("uptime") : 0);
+        return new StreamDigest(ValueWire.listOf(streams), in.remaining() > 0 ? in.readVarint("uptime") : 0);
     }
 
     private static StreamState readState(WireReader in) {
         Origin origin = in.readOrigin();
-        String topic = Values.readName(in);
+        String topic = ValueWire.readName(in);
         long start = in.readVarint("start");
         long retained = in.readVarint("retained");
         long last = in.readVarint("last");
@@ -219,15 +219,15 @@ final class DisseminationWire {
     }
 
     static StreamQuery readQuery(WireReader in) {
-        return new StreamQuery(in.readOrigin(), Values.readName(in));
+        return new StreamQuery(in.readOrigin(), ValueWire.readName(in));
     }
 
     static Pull readPull(WireReader in) {
-        return new Pull(in.readOrigin(), Values.readName(in), in.readVarint("from"), in.readVarint("to"));
+        return new Pull(in.readOrigin(), ValueWire.readName(in), in.readVarint("from"), in.readVarint("to"));
     }
 
     static Unavailable readUnavailable(WireReader in) {
-        return new Unavailable(in.readOrigin(), Values.readName(in), in.readVarint("from"), in.readVarint("to"));
+        return new Unavailable(in.readOrigin(), ValueWire.readName(in), in.readVarint("from"), in.readVarint("to"));
     }
 
     private static void writeRange(WireWriter out, int type, Origin origin, String topic, long from, long to) {
@@ -240,12 +240,12 @@ final class DisseminationWire {
 
     private static void writeOrigin(WireWriter out, int type, Origin origin) {
         int body = out.open(type);
-        Values.writeOrigin(out, origin);
+        ValueWire.writeOrigin(out, origin);
         out.close(body);
     }
 
     private static void writeStream(WireWriter out, Origin origin, String topic) {
-        Values.writeOrigin(out, origin);
-        Values.writeName(out, topic);
+        ValueWire.writeOrigin(out, origin);
+        ValueWire.writeName(out, topic);
     }
 }

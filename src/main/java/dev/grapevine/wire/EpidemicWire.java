@@ -16,7 +16,7 @@ final class EpidemicWire {
     private static final int MIN_TOLD_BYTES = 3 + 2 + 1 + AntiEntropyWire.MIN_OPERATION_BYTES;
 
     /** A block with a one-character name, a dot, a flag and a count. */
-    private static final int MIN_VERDICT_BYTES = 3 + 2 + Values.MIN_DOT_BYTES + 1 + 1;
+    private static final int MIN_VERDICT_BYTES = 3 + 2 + ValueWire.MIN_DOT_BYTES + 1 + 1;
 
     private EpidemicWire() {}
 
@@ -60,7 +60,7 @@ final class EpidemicWire {
         out.writeCount(rumors.size(), EpidemicFrame.MAX_RUMORS, "rumors");
         for (Told told : rumors) {
             int block = out.open();
-            Values.writeName(out, told.store());
+            ValueWire.writeName(out, told.store());
             out.writeCount(told.count(), EpidemicFrame.MAX_COUNT, "count");
             AntiEntropyWire.writeOperation(out, told.operation());
             out.close(block);
@@ -71,20 +71,20 @@ final class EpidemicWire {
         Told[] rumors = new Told[in.readCount(EpidemicFrame.MAX_RUMORS, MIN_TOLD_BYTES, "rumors")];
         for (int i = 0; i < rumors.length; i++) {
             int block = in.open("rumor");
-            String store = Values.readName(in);
+            String store = ValueWire.readName(in);
             int count = in.readInt(EpidemicFrame.MAX_COUNT, "count");
             rumors[i] = new Told(store, AntiEntropyWire.readOperation(in), count);
             in.close(block);
         }
-        return Values.listOf(rumors);
+        return ValueWire.listOf(rumors);
     }
 
     private static void writeVerdicts(WireWriter out, List<Verdict> verdicts) {
         out.writeCount(verdicts.size(), EpidemicFrame.MAX_RUMORS, "verdicts");
         for (Verdict verdict : verdicts) {
             int block = out.open();
-            Values.writeName(out, verdict.name().store());
-            Values.writeDot(out, verdict.name().dot());
+            ValueWire.writeName(out, verdict.name().store());
+            ValueWire.writeDot(out, verdict.name().dot());
             out.writeBoolean(verdict.useful());
             out.writeCount(verdict.count(), EpidemicFrame.MAX_COUNT, "count");
             out.close(block);
@@ -95,11 +95,11 @@ final class EpidemicWire {
         Verdict[] verdicts = new Verdict[in.readCount(EpidemicFrame.MAX_RUMORS, MIN_VERDICT_BYTES, "verdicts")];
         for (int i = 0; i < verdicts.length; i++) {
             int block = in.open("verdict");
-            Name name = new Name(Values.readName(in), Values.readDot(in));
+            Name name = new Name(ValueWire.readName(in), ValueWire.readDot(in));
             boolean useful = in.readBoolean("useful");
             verdicts[i] = new Verdict(name, useful, in.readInt(EpidemicFrame.MAX_COUNT, "count"));
             in.close(block);
         }
-        return Values.listOf(verdicts);
+        return ValueWire.listOf(verdicts);
     }
 }

@@ -91,9 +91,9 @@ public final class FrameCodec {
 
     private void write(Relayed relayed) {
         int body = writer.open(FrameType.RELAYED);
-        Values.writeOrigin(writer, relayed.sender());
+        ValueWire.writeOrigin(writer, relayed.sender());
         writer.writeCount(relayed.to().size(), Relayed.MAX_RECEIVERS, "receivers");
-        relayed.to().forEach(receiver -> Values.writeOrigin(writer, receiver));
+        relayed.to().forEach(receiver -> ValueWire.writeOrigin(writer, receiver));
         writer.writeByte(List.of(LANES).indexOf(relayed.lane()));
         write(relayed.frame());
         if (relayed.version() > 1) {
@@ -104,7 +104,7 @@ public final class FrameCodec {
 
     private static @Nullable Frame readRelayed(WireReader in) {
         Origin sender = in.readOrigin();
-        Origin[] to = new Origin[in.readCount(Relayed.MAX_RECEIVERS, Values.MIN_ORIGIN_BYTES, "receivers")];
+        Origin[] to = new Origin[in.readCount(Relayed.MAX_RECEIVERS, ValueWire.MIN_ORIGIN_BYTES, "receivers")];
         for (int i = 0; i < to.length; i++) {
             to[i] = in.readOrigin();
         }
@@ -115,7 +115,7 @@ public final class FrameCodec {
         in.close(inner);
         int version = in.remaining() > 0 ? Math.max(1, in.readInt(Integer.MAX_VALUE, "version")) : 1;
         return frame instanceof DisseminationFrame said
-                ? new Relayed(sender, Values.listOf(to), LANES[lane], said, version)
+                ? new Relayed(sender, ValueWire.listOf(to), LANES[lane], said, version)
                 : null; // skipped like an unknown type
     }
 
@@ -127,7 +127,7 @@ public final class FrameCodec {
      * @return the frames and the number of skipped elements
      * @throws MalformedFrameException if the input violates the format
      */
-    public Decoded decode(ByteBuf buffer) {
+    public DecodedBatch decode(ByteBuf buffer) {
         WireReader in = reader;
         in.reset(buffer);
         int version = in.readByte("format version");
@@ -146,7 +146,7 @@ public final class FrameCodec {
                 frames.add(frame);
             }
         }
-        return new Decoded(Collections.unmodifiableList(frames), in.skipped());
+        return new DecodedBatch(Collections.unmodifiableList(frames), in.skipped());
     }
 
     private static @Nullable Frame readBody(int type, WireReader in) {

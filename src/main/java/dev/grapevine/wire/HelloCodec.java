@@ -38,7 +38,7 @@ public final class HelloCodec {
         out.writeVarint(hello.minVersion(), "oldest version");
         out.writeVarint(hello.version(), "newest version");
         out.writeText(hello.cluster(), Hello.MAX_CLUSTER_LENGTH, "cluster name");
-        Values.writeMember(out, hello.member());
+        ValueWire.writeMember(out, hello.member());
         return out.toBuffer(allocator);
     }
 
@@ -64,7 +64,7 @@ public final class HelloCodec {
         int minVersion = in.readInt(Integer.MAX_VALUE, "oldest version");
         int version = in.readInt(Integer.MAX_VALUE, "newest version");
         String cluster = in.readText(Hello.MAX_CLUSTER_LENGTH, "cluster name");
-        var member = Values.readMember(in);
+        var member = ValueWire.readMember(in);
         try {
             return new Hello(cluster, minVersion, version, member);
         } catch (IllegalArgumentException e) {

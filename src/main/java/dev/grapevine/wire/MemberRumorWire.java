@@ -46,12 +46,12 @@ final class MemberRumorWire {
             writeAlive(out, alive);
         } else if (rumor instanceof Suspect suspect) {
             int block = openClaim(out, SUSPECT, suspect);
-            Values.writeOrigin(out, suspect.accuser());
+            ValueWire.writeOrigin(out, suspect.accuser());
             out.writeByte(suspect.evidence() == Evidence.REFUSED ? REFUSED : SILENCE);
             out.close(block);
         } else if (rumor instanceof Dead dead) {
             int block = openClaim(out, DEAD, dead);
-            Values.writeOrigin(out, dead.accuser());
+            ValueWire.writeOrigin(out, dead.accuser());
             out.close(block);
         } else {
             out.close(openClaim(out, LEFT, rumor));
@@ -62,7 +62,7 @@ final class MemberRumorWire {
     static void writeAlive(WireWriter out, Alive alive) {
         int block = out.open();
         out.writeVarint(alive.incarnation(), "incarnation");
-        Values.writeIdentity(out, alive.member());
+        ValueWire.writeIdentity(out, alive.member());
         out.writeVarint(alive.metadata().version(), "metadata version");
         out.writeBytes(alive.metadata().hash());
         out.close(block);
@@ -71,7 +71,7 @@ final class MemberRumorWire {
     static Alive readAlive(WireReader in) {
         int block = in.open("rumor");
         long incarnation = in.readVarint("incarnation");
-        Member member = Values.readIdentity(in);
+        Member member = ValueWire.readIdentity(in);
         MetadataDigest metadata = new MetadataDigest(in.readVarint("metadata version"), readHash(in));
         in.close(block);
         return new Alive(member, incarnation, metadata.equals(MetadataDigest.NONE) ? MetadataDigest.NONE : metadata);
@@ -88,7 +88,7 @@ final class MemberRumorWire {
     private static int openClaim(WireWriter out, int type, MemberRumor claim) {
         int block = out.open(type);
         out.writeVarint(claim.incarnation(), "incarnation");
-        Values.writeOrigin(out, claim.subject());
+        ValueWire.writeOrigin(out, claim.subject());
         return block;
     }
 

@@ -90,7 +90,7 @@ final class MemberSyncWire {
                     new Part(in.readByte("bucket"), in.readByte("bucket"), readHashes(in, MembershipFrame.MAX_HASHES));
             in.close(block);
         }
-        return new SyncHashes(Values.listOf(parts));
+        return new SyncHashes(ValueWire.listOf(parts));
     }
 
     static SyncRequest readRequest(WireReader in) {
@@ -102,6 +102,6 @@ final class MemberSyncWire {
         for (int i = 0; i < hashes.length; i++) {
             hashes[i] = in.readLong("hash");
         }
-        return Values.listOf(hashes);
+        return ValueWire.listOf(hashes);
     }
 }

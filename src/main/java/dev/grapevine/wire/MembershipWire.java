@@ -20,11 +20,11 @@ final class MembershipWire {
     static void write(WireWriter out, MembershipFrame frame) {
         int body = out.open(typeOf(frame));
         if (frame instanceof MetadataRequest request) {
-            Values.writeOrigin(out, request.subject());
+            ValueWire.writeOrigin(out, request.subject());
             out.writeVarint(request.version(), "version");
         } else if (frame instanceof Metadata metadata) {
             MemberRumorWire.writeAlive(out, metadata.claim());
-            Values.writeMetadata(out, metadata.metadata());
+            ValueWire.writeMetadata(out, metadata.metadata());
         } else if (!MemberSyncWire.write(out, frame)) {
             writeWithRumors(out, frame);
         }
@@ -34,12 +34,12 @@ final class MembershipWire {
     private static void writeWithRumors(WireWriter out, MembershipFrame frame) {
         if (frame instanceof Ping ping) {
             out.writeLong(ping.sequence());
-            Values.writeOrigin(out, ping.target());
+            ValueWire.writeOrigin(out, ping.target());
         } else if (frame instanceof Ack ack) {
             out.writeLong(ack.sequence());
         } else if (frame instanceof PingRequest request) {
             out.writeLong(request.sequence());
-            Values.writeOrigin(out, request.target());
+            ValueWire.writeOrigin(out, request.target());
         } else if (frame instanceof Nack nack) {
             out.writeLong(nack.sequence());
         }
@@ -103,6 +103,6 @@ final class MembershipWire {
 
     static Metadata readMetadata(WireReader in) {
         Alive claim = MemberRumorWire.readAlive(in);
-        return new Metadata(claim, Values.readMetadata(in));
+        return new Metadata(claim, ValueWire.readMetadata(in));
     }
 }

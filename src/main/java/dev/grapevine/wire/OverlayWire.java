@@ -50,14 +50,14 @@ final class OverlayWire {
 
     private static void writeForwardJoin(WireWriter out, ForwardJoin walk) {
         int body = out.open(FrameType.FORWARD_JOIN);
-        Values.writeOrigin(out, walk.newcomer());
-        Values.writeAddress(out, walk.address());
+        ValueWire.writeOrigin(out, walk.newcomer());
+        ValueWire.writeAddress(out, walk.address());
         out.writeVarint(walk.steps(), "steps");
         out.close(body);
     }
 
     static ForwardJoin readForwardJoin(WireReader in) {
-        return new ForwardJoin(in.readOrigin(), Values.readAddress(in), in.readInt(OverlayFrame.MAX_STEPS, "steps"));
+        return new ForwardJoin(in.readOrigin(), ValueWire.readAddress(in), in.readInt(OverlayFrame.MAX_STEPS, "steps"));
     }
 
     static Shuffle readShuffle(WireReader in) {
@@ -73,14 +73,14 @@ final class OverlayWire {
 
     private static void writeOrigins(WireWriter out, List<Origin> origins, int most, String field) {
         out.writeCount(origins.size(), most, field);
-        origins.forEach(origin -> Values.writeOrigin(out, origin));
+        origins.forEach(origin -> ValueWire.writeOrigin(out, origin));
     }
 
     private static List<Origin> readOrigins(WireReader in, int most, String field) {
-        Origin[] origins = new Origin[in.readCount(most, Values.MIN_ORIGIN_BYTES, field)];
+        Origin[] origins = new Origin[in.readCount(most, ValueWire.MIN_ORIGIN_BYTES, field)];
         for (int i = 0; i < origins.length; i++) {
             origins[i] = in.readOrigin();
         }
-        return Values.listOf(origins);
+        return ValueWire.listOf(origins);
     }
 }

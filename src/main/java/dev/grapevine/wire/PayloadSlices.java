@@ -33,7 +33,7 @@ final class PayloadSlices {
             throw new MalformedFrameException(
                     "payloads: " + (slices.end - slices.position) + " bytes too many after the last");
         }
-        return Values.listOf(payloads);
+        return ValueWire.listOf(payloads);
     }
 
     private Bytes next() {

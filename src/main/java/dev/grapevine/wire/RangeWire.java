@@ -22,7 +22,7 @@ final class RangeWire {
 
     static void write(WireWriter out, RangeFrame frame) {
         int body = out.open(typeOf(frame));
-        Values.writeName(out, frame.store());
+        ValueWire.writeName(out, frame.store());
         out.writeLong(frame.session());
         if (frame instanceof RangeQuery query) {
             out.writeVarint(query.number(), "number");
@@ -71,11 +71,11 @@ final class RangeWire {
         for (int i = 0; i < keys.length; i++) {
             keys[i] = in.readBytes("key");
         }
-        return new Cut(prefix, Values.listOf(keys), in.readBytes("sums"));
+        return new Cut(prefix, ValueWire.listOf(keys), in.readBytes("sums"));
     }
 
     static RangeQuery readQuery(WireReader in) {
-        String store = Values.readName(in);
+        String store = ValueWire.readName(in);
         long session = in.readLong("session");
         int number = in.readInt(Integer.MAX_VALUE, "number");
         boolean entries = in.readBoolean("entries");
@@ -83,11 +83,11 @@ final class RangeWire {
         for (int i = 0; i < spans.length; i++) {
             spans[i] = new Span(in.readInt(Integer.MAX_VALUE, "place"), in.readInt(Integer.MAX_VALUE, "size"));
         }
-        return new RangeQuery(store, session, number, entries, Values.listOf(spans));
+        return new RangeQuery(store, session, number, entries, ValueWire.listOf(spans));
     }
 
     static StateOutline readOutline(WireReader in) {
-        String store = Values.readName(in);
+        String store = ValueWire.readName(in);
         long session = in.readLong("session");
         int keys = in.readInt(Integer.MAX_VALUE, "keys");
         long sum = in.readLong("sum");
@@ -97,18 +97,18 @@ final class RangeWire {
     }
 
     static RangeSums readSums(WireReader in) {
-        String store = Values.readName(in);
+        String store = ValueWire.readName(in);
         long session = in.readLong("session");
         int number = in.readInt(Integer.MAX_VALUE, "number");
         Cut[] cuts = new Cut[in.readCount(RangeFrame.MAX_CUTS, MIN_CUT_BYTES, "ranges")];
         for (int i = 0; i < cuts.length; i++) {
             cuts[i] = readCut(in);
         }
-        return new RangeSums(store, session, number, Values.listOf(cuts));
+        return new RangeSums(store, session, number, ValueWire.listOf(cuts));
     }
 
     static RangeEntries readEntries(WireReader in) {
-        String store = Values.readName(in);
+        String store = ValueWire.readName(in);
         long session = in.readLong("session");
         return new RangeEntries(
                 store, session, in.readInt(Integer.MAX_VALUE, "number"), AntiEntropyWire.readEntries(in));

@@ -66,7 +66,7 @@ public sealed interface AntiEntropyFrame extends Frame {
     record Operations(String store, List<Operation> operations) implements AntiEntropyFrame {
         @Override
         public int size() {
-            int size = 16 + Sizes.text(store);
+            int size = 16 + SizeBounds.text(store);
             for (Operation operation : operations) {
                 size += operation.size();
             }
@@ -98,7 +98,7 @@ public sealed interface AntiEntropyFrame extends Frame {
 
         @Override
         public int size() {
-            return 32 + Sizes.text(store) + Sizes.context(context);
+            return 32 + SizeBounds.text(store) + SizeBounds.context(context);
         }
     }
 
@@ -113,7 +113,7 @@ public sealed interface AntiEntropyFrame extends Frame {
     record StoreSummary(String store, long applied, long sum) implements AntiEntropyFrame {
         @Override
         public int size() {
-            return 32 + Sizes.text(store);
+            return 32 + SizeBounds.text(store);
         }
     }
 
@@ -128,7 +128,7 @@ public sealed interface AntiEntropyFrame extends Frame {
     record AppliedQuery(String store, long number, @Nullable Dot upTo) implements AntiEntropyFrame {
         @Override
         public int size() {
-            return 48 + Sizes.text(store);
+            return 48 + SizeBounds.text(store);
         }
     }
 
@@ -148,7 +148,7 @@ public sealed interface AntiEntropyFrame extends Frame {
 
         @Override
         public int size() {
-            return 16 + Sizes.text(store) + Sizes.context(context);
+            return 16 + SizeBounds.text(store) + SizeBounds.context(context);
         }
     }
 
@@ -170,7 +170,7 @@ public sealed interface AntiEntropyFrame extends Frame {
 
         @Override
         public int size() {
-            return 32 + Sizes.text(store) + Sizes.cursor(cursor);
+            return 32 + SizeBounds.text(store) + SizeBounds.cursor(cursor);
         }
     }
 
@@ -183,7 +183,7 @@ public sealed interface AntiEntropyFrame extends Frame {
     record StateOffer(String store) implements AntiEntropyFrame {
         @Override
         public int size() {
-            return 16 + Sizes.text(store);
+            return 16 + SizeBounds.text(store);
         }
     }
 
@@ -209,11 +209,11 @@ public sealed interface AntiEntropyFrame extends Frame {
             implements AntiEntropyFrame {
         @Override
         public int size() {
-            int size = 64 + Sizes.text(store) + Sizes.cursor(from) + Sizes.cursor(to);
+            int size = 64 + SizeBounds.text(store) + SizeBounds.cursor(from) + SizeBounds.cursor(to);
             for (Entry entry : entries) {
                 size += entry.size();
             }
-            return size + Sizes.context(context);
+            return size + SizeBounds.context(context);
         }
     }
 
@@ -268,7 +268,7 @@ public sealed interface AntiEntropyFrame extends Frame {
     record RangeQuery(String store, long session, int number, boolean entries, List<Span> spans) implements RangeFrame {
         @Override
         public int size() {
-            return 32 + Sizes.text(store) + 10 * spans.size();
+            return 32 + SizeBounds.text(store) + 10 * spans.size();
         }
     }
 
@@ -308,7 +308,7 @@ public sealed interface AntiEntropyFrame extends Frame {
             implements RangeFrame {
         @Override
         public int size() {
-            return 32 + Sizes.text(store) + Sizes.context(context) + cut.size();
+            return 32 + SizeBounds.text(store) + SizeBounds.context(context) + cut.size();
         }
     }
 
@@ -323,7 +323,7 @@ public sealed interface AntiEntropyFrame extends Frame {
     record RangeSums(String store, long session, int number, List<Cut> cuts) implements RangeFrame {
         @Override
         public int size() {
-            int size = 24 + Sizes.text(store);
+            int size = 24 + SizeBounds.text(store);
             for (Cut cut : cuts) {
                 size += cut.size();
             }
@@ -342,7 +342,7 @@ public sealed interface AntiEntropyFrame extends Frame {
     record RangeEntries(String store, long session, int number, List<Entry> entries) implements RangeFrame {
         @Override
         public int size() {
-            int size = 24 + Sizes.text(store);
+            int size = 24 + SizeBounds.text(store);
             for (Entry entry : entries) {
                 size += entry.size();
             }
@@ -362,7 +362,7 @@ public sealed interface AntiEntropyFrame extends Frame {
 
         @Override
         public int size() {
-            return 24 + Sizes.text(store);
+            return 24 + SizeBounds.text(store);
         }
     }
 
@@ -385,15 +385,15 @@ public sealed interface AntiEntropyFrame extends Frame {
         public record Item(String name, CausalContext context, long emptiedAt) {
             /** An upper bound of the encoded size in bytes. */
             public int size() {
-                return 24 + Sizes.text(name) + Sizes.context(context);
+                return 24 + SizeBounds.text(name) + SizeBounds.context(context);
             }
         }
 
         @Override
         public int size() {
             return 24
-                    + Sizes.text(store)
-                    + (next == null ? 0 : Sizes.text(next))
+                    + SizeBounds.text(store)
+                    + (next == null ? 0 : SizeBounds.text(next))
                     + items.stream().mapToInt(Item::size).sum();
         }
     }

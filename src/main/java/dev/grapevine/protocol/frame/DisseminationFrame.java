@@ -87,7 +87,7 @@ public sealed interface DisseminationFrame extends Frame {
 
         @Override
         public int size() {
-            int size = 54 + Sizes.text(topic);
+            int size = 54 + SizeBounds.text(topic);
             for (Bytes payload : payloads) {
                 size += payload.length() + 5;
             }
@@ -115,7 +115,7 @@ public sealed interface DisseminationFrame extends Frame {
         public int size() {
             int size = 16;
             for (StreamState stream : streams) {
-                size += 79 + Sizes.text(stream.topic());
+                size += 79 + SizeBounds.text(stream.topic());
             }
             return size;
         }
@@ -150,7 +150,7 @@ public sealed interface DisseminationFrame extends Frame {
     record StreamQuery(Origin origin, String topic) implements DisseminationFrame {
         @Override
         public int size() {
-            return 48 + Sizes.text(topic);
+            return 48 + SizeBounds.text(topic);
         }
     }
 
@@ -165,7 +165,7 @@ public sealed interface DisseminationFrame extends Frame {
     record Pull(Origin origin, String topic, long from, long to) implements DisseminationFrame {
         @Override
         public int size() {
-            return 64 + Sizes.text(topic);
+            return 64 + SizeBounds.text(topic);
         }
     }
 
@@ -180,7 +180,7 @@ public sealed interface DisseminationFrame extends Frame {
     record Unavailable(Origin origin, String topic, long from, long to) implements DisseminationFrame {
         @Override
         public int size() {
-            return 64 + Sizes.text(topic);
+            return 64 + SizeBounds.text(topic);
         }
     }
 
@@ -237,7 +237,7 @@ public sealed interface DisseminationFrame extends Frame {
 
         @Override
         public int size() {
-            return 64 + Sizes.text(topic);
+            return 64 + SizeBounds.text(topic);
         }
     }
 
@@ -254,7 +254,7 @@ public sealed interface DisseminationFrame extends Frame {
             implements DisseminationFrame {
         @Override
         public int size() {
-            return 64 + Sizes.text(topic);
+            return 64 + SizeBounds.text(topic);
         }
     }
 
@@ -270,7 +270,7 @@ public sealed interface DisseminationFrame extends Frame {
     record Chunk(Origin origin, String topic, long sequence, int offset, Bytes bytes) implements DisseminationFrame {
         @Override
         public int size() {
-            return 64 + Sizes.text(topic) + bytes.length();
+            return 64 + SizeBounds.text(topic) + bytes.length();
         }
     }
 
@@ -284,7 +284,7 @@ public sealed interface DisseminationFrame extends Frame {
     record Credit(String topic, long received, Demand demand) implements DisseminationFrame {
         @Override
         public int size() {
-            return 40 + Sizes.text(topic);
+            return 40 + SizeBounds.text(topic);
         }
     }
 
@@ -296,7 +296,7 @@ public sealed interface DisseminationFrame extends Frame {
     record CreditRequest(String topic) implements DisseminationFrame {
         @Override
         public int size() {
-            return 8 + Sizes.text(topic);
+            return 8 + SizeBounds.text(topic);
         }
     }
 }

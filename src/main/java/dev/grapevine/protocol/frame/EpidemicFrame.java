@@ -99,12 +99,12 @@ public sealed interface EpidemicFrame extends Frame {
     private static int sizeOf(List<Told> rumors) {
         int size = 0;
         for (Told told : rumors) {
-            size += 8 + Sizes.text(told.store()) + told.operation().size();
+            size += 8 + SizeBounds.text(told.store()) + told.operation().size();
         }
         return size;
     }
 
     private static int sizeOf(Verdict verdict) {
-        return 48 + Sizes.text(verdict.name().store());
+        return 48 + SizeBounds.text(verdict.name().store());
     }
 }

@@ -54,9 +54,9 @@ public sealed interface MemberRumor {
         @Override
         public int size() {
             return 96
-                    + Sizes.text(member.name())
-                    + Sizes.text(member.zone())
-                    + Sizes.text(member.address().host());
+                    + SizeBounds.text(member.name())
+                    + SizeBounds.text(member.zone())
+                    + SizeBounds.text(member.address().host());
         }
     }
 

@@ -197,7 +197,7 @@ public sealed interface MembershipFrame extends Frame {
         public int size() {
             int size = 48 + claim.size();
             for (Map.Entry<String, String> label : metadata.entrySet()) {
-                size += Sizes.text(label.getKey()) + Sizes.text(label.getValue()) + 4;
+                size += SizeBounds.text(label.getKey()) + SizeBounds.text(label.getValue()) + 4;
             }
             return size;
         }

@@ -36,7 +36,7 @@ public sealed interface OverlayFrame extends Frame {
     record ForwardJoin(Origin newcomer, Address address, int steps) implements OverlayFrame {
         @Override
         public int size() {
-            return 16 + Sizes.ORIGIN + Sizes.text(address.host());
+            return 16 + SizeBounds.ORIGIN + SizeBounds.text(address.host());
         }
     }
 
@@ -62,7 +62,7 @@ public sealed interface OverlayFrame extends Frame {
     record Shuffle(List<Origin> path, int steps, List<Origin> sample) implements OverlayFrame {
         @Override
         public int size() {
-            return 16 + Sizes.ORIGIN * (path.size() + sample.size());
+            return 16 + SizeBounds.ORIGIN * (path.size() + sample.size());
         }
     }
 
@@ -75,7 +75,7 @@ public sealed interface OverlayFrame extends Frame {
     record ShuffleReply(List<Origin> path, List<Origin> sample) implements OverlayFrame {
         @Override
         public int size() {
-            return 16 + Sizes.ORIGIN * (path.size() + sample.size());
+            return 16 + SizeBounds.ORIGIN * (path.size() + sample.size());
         }
     }
 

@@ -33,6 +33,6 @@ public record Relayed(Origin sender, List<Origin> to, Lane lane, DisseminationFr
 
     @Override
     public int size() {
-        return 32 + (1 + to.size()) * Sizes.ORIGIN + frame.size();
+        return 32 + (1 + to.size()) * SizeBounds.ORIGIN + frame.size();
     }
 }

@@ -37,7 +37,7 @@ public record StoreList(boolean ready, List<Held> stores, boolean refused) imple
     public int size() {
         int size = 16;
         for (Held store : stores) {
-            size += 16 + Sizes.text(store.name());
+            size += 16 + SizeBounds.text(store.name());
         }
         return size;
     }

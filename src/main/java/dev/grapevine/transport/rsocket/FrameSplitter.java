@@ -99,7 +99,7 @@ final class FrameSplitter extends ByteToMessageDecoder {
             boolean fits =
                     switch (i) {
                         case 0, 1, 2 -> octet == 0;
-                        case 3 -> octet == Streams.CONNECTION || (fromAcceptor && octet == Streams.WELCOME);
+                        case 3 -> octet == StreamIds.CONNECTION || (fromAcceptor && octet == StreamIds.WELCOME);
                         case 4 -> fromAcceptor || octet == RSocketFrame.SETUP << 2 || octet == RSocketFrame.ERROR << 2;
                         default -> true;
                     };

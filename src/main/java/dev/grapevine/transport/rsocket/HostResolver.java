@@ -74,7 +74,7 @@ final class HostResolver {
      * @return the host and port of at least one record, emitted on the event loop, or an error
      */
     Mono<List<Address>> services(String service) {
-        return onThreads(service, () -> ServiceRecords.lookUp(service, dns));
+        return onThreads(service, () -> SrvResolver.lookUp(service, dns));
     }
 
     /**

@@ -4,7 +4,7 @@ import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.transport.LaneScheduler;
-import dev.grapevine.wire.Decoded;
+import dev.grapevine.wire.DecodedBatch;
 import dev.grapevine.wire.MalformedFrameException;
 import io.netty.buffer.ByteBuf;
 import io.rsocket.Payload;
@@ -71,13 +71,13 @@ final class LaneReceiver implements CoreSubscriber<Payload> {
 
     private void open(ByteBuf name) {
         opening = false;
-        if (name.readableBytes() != 1 || name.getByte(name.readerIndex()) != Streams.of(lane)) {
+        if (name.readableBytes() != 1 || name.getByte(name.readerIndex()) != StreamIds.of(lane)) {
             link.broken(RejectReason.MALFORMED_FRAME, "lane " + lane + " opened under another name");
         }
     }
 
     private void decode(ByteBuf data) {
-        Decoded decoded = link.codec().decode(data);
+        DecodedBatch decoded = link.codec().decode(data);
         if (decoded.skipped() > 0) {
             link.skipped(RejectReason.UNKNOWN_FRAME, decoded.skipped() + " frames or rumors of unknown type");
         }

@@ -84,7 +84,7 @@ final class LaneSender extends Flux<Payload> implements Subscription {
         if (opening && rsocket != null) {
             opening = false;
             granted--;
-            rsocket.onNext(ByteBufPayload.create(Unpooled.wrappedBuffer(new byte[] {(byte) Streams.of(lane)})));
+            rsocket.onNext(ByteBufPayload.create(Unpooled.wrappedBuffer(new byte[] {(byte) StreamIds.of(lane)})));
         }
         if (granted > 0) {
             link.granted(lane, granted);

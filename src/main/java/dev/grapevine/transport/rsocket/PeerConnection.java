@@ -68,7 +68,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
     private final ProtocolGuard guard;
     private final InboundFrames frames = new InboundFrames();
     private final OutboundFrames output;
-    private final ConnectionEnd end;
+    private final CloseNotifier end;
     private final KeepAlive keepAlive;
     private final TlsSession tls;
     private String peer = "nobody yet";
@@ -93,7 +93,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
         this.dialled = dialled;
         this.rejected = rejected;
         this.opened = opened;
-        this.end = new ConnectionEnd(channel);
+        this.end = new CloseNotifier(channel);
         end.then(frames::complete);
         this.output = new OutboundFrames(channel, limits);
         this.splitter = new FrameSplitter(dialled, HANDSHAKE_LIMIT, this::breakOff);
@@ -181,7 +181,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
     }
 
     /** Returns the close state and its listeners. */
-    ConnectionEnd end() {
+    CloseNotifier end() {
         return end;
     }
 
@@ -250,7 +250,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
             }
             return;
         }
-        if (type == RSocketFrame.ERROR && RSocketFrame.stream(frame) == Streams.CONNECTION) {
+        if (type == RSocketFrame.ERROR && RSocketFrame.stream(frame) == StreamIds.CONNECTION) {
             Refusal told = HelloCodec.decodeRefusal(ErrorFrameCodec.dataUtf8(frame));
             if (told.failure() == DialFailure.NOT_TRUSTED) {
                 tls.report(new TlsFailure(Distrust.OTHER, "it refuses this member, saying \"" + told.detail() + "\""));
@@ -331,8 +331,8 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
         if (end.isDone()) {
             return;
         }
-        ByteBuf frame = ErrorFrameCodec.encode(alloc(), Streams.CONNECTION, error);
-        sendFrame(Streams.CONNECTION, frame);
+        ByteBuf frame = ErrorFrameCodec.encode(alloc(), StreamIds.CONNECTION, error);
+        sendFrame(StreamIds.CONNECTION, frame);
         end.refusing();
         output.end();
     }

@@ -56,13 +56,13 @@ final class ProtocolGuard {
         int length = frame.readableBytes();
         boolean fits;
         if (!setUp) {
-            fits = stream == Streams.CONNECTION && fitsSetup(frame, type, flags, length);
-        } else if (stream == Streams.CONNECTION) {
+            fits = stream == StreamIds.CONNECTION && fitsSetup(frame, type, flags, length);
+        } else if (stream == StreamIds.CONNECTION) {
             fits = fitsConnection(type, flags, length);
-        } else if (stream == Streams.WELCOME) {
+        } else if (stream == StreamIds.WELCOME) {
             fits = fitsWelcome(type, flags, length);
         } else {
-            fits = fitsLane(Streams.laneOf(stream), frame, type, flags, length);
+            fits = fitsLane(StreamIds.laneOf(stream), frame, type, flags, length);
         }
         return fits
                 ? null
@@ -75,7 +75,7 @@ final class ProtocolGuard {
      * acceptor's certificate.
      */
     static boolean isConnectionError(ByteBuf frame) {
-        return RSocketFrame.stream(frame) == Streams.CONNECTION
+        return RSocketFrame.stream(frame) == StreamIds.CONNECTION
                 && RSocketFrame.type(frame) == ERROR
                 && fitsConnection(ERROR, RSocketFrame.flags(frame), frame.readableBytes());
     }

@@ -10,7 +10,7 @@ import dev.grapevine.transport.Handshake;
 import dev.grapevine.transport.Link;
 import dev.grapevine.transport.LinkLimits;
 import dev.grapevine.transport.LinkRefusedException;
-import dev.grapevine.transport.rsocket.tls.LinkSecurity;
+import dev.grapevine.transport.rsocket.tls.TlsCredentials;
 import dev.grapevine.wire.Hello;
 import dev.grapevine.wire.HelloCodec;
 import dev.grapevine.wire.Refusal;
@@ -60,12 +60,12 @@ final class RSocketEndpoint implements Endpoint {
     private final LinkLimits limits;
     private final Address requested;
     private final Handshake handshake;
-    private final Acceptance acceptance;
+    private final LinkAcceptor acceptance;
     private final Sinks.Many<Link> accepted = Sinks.many().unicast().onBackpressureBuffer();
     private final Sinks.Empty<Void> closing = Sinks.empty();
     private final Set<PeerConnection> connections = new LinkedHashSet<>();
-    private final TlsUpkeep upkeep;
-    private final TlsView view;
+    private final TlsRotator upkeep;
+    private final TlsStatusTracker view;
 
     /** The accepted connections that have not been admitted yet, oldest first. */
     private final Set<PeerConnection> strangers = new LinkedHashSet<>();
@@ -78,9 +78,9 @@ final class RSocketEndpoint implements Endpoint {
         this.limits = transport.limits();
         this.requested = address;
         this.handshake = handshake;
-        this.acceptance = new Acceptance(this, transport, handshake);
-        this.upkeep = new TlsUpkeep(transport, this::node, this::renew);
-        this.view = new TlsView(transport);
+        this.acceptance = new LinkAcceptor(this, transport, handshake);
+        this.upkeep = new TlsRotator(transport, this::node, this::renew);
+        this.view = new TlsStatusTracker(transport);
     }
 
     Mono<Endpoint> bind() {
@@ -112,7 +112,7 @@ final class RSocketEndpoint implements Endpoint {
                 .then(Mono.error(new IllegalStateException("it was closed meanwhile")));
     }
 
-    static Optional<String> setupWarning(InetSocketAddress local, @Nullable LinkSecurity security) {
+    static Optional<String> setupWarning(InetSocketAddress local, @Nullable TlsCredentials security) {
         if (security != null) {
             return security.fault().map(fault -> "TLS: peers with the same configuration refuse this member: " + fault);
         }
@@ -166,7 +166,7 @@ final class RSocketEndpoint implements Endpoint {
     private void install(Channel channel) {
         PeerConnection connection = connection(channel, false);
         connection.install();
-        LinkSecurity security = transport.security();
+        TlsCredentials security = transport.security();
         if (security != null) {
             connection.tls().accept(security);
         }
@@ -263,7 +263,7 @@ final class RSocketEndpoint implements Endpoint {
         InetSocketAddress remote =
                 (InetSocketAddress) old.connection().channel().remoteAddress();
         Address address = new Address(remote.getAddress().getHostAddress(), remote.getPort());
-        return new Dial(this, transport, handshake, address, transport.security())
+        return new LinkConnector(this, transport, handshake, address, transport.security())
                 .renew(old.remote().member().origin())
                 .doOnNext(this::handOver);
     }
@@ -294,7 +294,7 @@ final class RSocketEndpoint implements Endpoint {
     public Mono<Link> connect(Address address) {
         Mono<Link> dial = Mono.defer(() -> closed
                 ? Mono.error(notReady(address))
-                : new Dial(this, transport, handshake, address, transport.security()).connect());
+                : new LinkConnector(this, transport, handshake, address, transport.security()).connect());
         Mono<Link> end = closing.asMono().then(Mono.error(() -> notReady(address)));
         Mono<Link> dialling = Mono.firstWithSignal(dial, end).subscribeOn(transport.scheduler());
         // The link's user cancels when it has finished. That cancellation must not reach the dial, which would close

@@ -39,7 +39,7 @@ final class RSocketLink implements Link {
     private final EventLoop loop;
     private final Map<Lane, LaneSender> senders = new EnumMap<>(Lane.class);
     private final Map<Lane, LaneReceiver> receivers = new EnumMap<>(Lane.class);
-    private final Inbox inbox;
+    private final LaneMerger inbox;
     private final LaneScheduler scheduler;
     private final LongSupplier nanos;
     private final Set<Lane> open = EnumSet.noneOf(Lane.class);
@@ -59,11 +59,11 @@ final class RSocketLink implements Link {
         this.nanos = nanos;
         this.loop = connection.channel().eventLoop();
         boolean dialled = connection.dialled();
-        for (Lane lane : Streams.LANES) {
+        for (Lane lane : StreamIds.LANES) {
             senders.put(lane, new LaneSender(this, lane, dialled));
             receivers.put(lane, new LaneReceiver(this, lane, !dialled, limits.framesInFlight()));
         }
-        this.inbox = new Inbox(this, lane -> receiver(lane).consumed());
+        this.inbox = new LaneMerger(this, lane -> receiver(lane).consumed());
         connection.onWritable(this::writable);
         connection.end().then(this::ended);
     }
@@ -138,7 +138,7 @@ final class RSocketLink implements Link {
     }
 
     void grant(Lane lane, int frames) {
-        int stream = Streams.of(lane);
+        int stream = StreamIds.of(lane);
         try {
             connection.sendFrame(stream, RequestNFrameCodec.encode(connection.alloc(), stream, frames));
         } catch (OutOfMemoryError e) {

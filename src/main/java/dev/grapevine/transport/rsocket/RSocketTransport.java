@@ -6,7 +6,7 @@ import dev.grapevine.transport.Endpoint;
 import dev.grapevine.transport.Handshake;
 import dev.grapevine.transport.LinkLimits;
 import dev.grapevine.transport.Transport;
-import dev.grapevine.transport.rsocket.tls.LinkSecurity;
+import dev.grapevine.transport.rsocket.tls.TlsCredentials;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -45,7 +45,7 @@ public final class RSocketTransport implements Transport {
     private final List<RSocketEndpoint> endpoints = new CopyOnWriteArrayList<>();
 
     private final @Nullable Tls tls;
-    private volatile @Nullable LinkSecurity security;
+    private volatile @Nullable TlsCredentials security;
 
     private RSocketTransport(LinkLimits limits, String name, boolean daemon, @Nullable Tls tls) {
         this.limits = limits;
@@ -95,16 +95,16 @@ public final class RSocketTransport implements Transport {
     /** Loads and validates the key and certificates, so that invalid ones fail the bind. */
     void secure() {
         security =
-                tls == null ? null : new LinkSecurity(tls, tls.material(), limits.handshakeTimeout(), this::wallTime);
+                tls == null ? null : new TlsCredentials(tls, tls.material(), limits.handshakeTimeout(), this::wallTime);
     }
 
     /** Replaces the TLS material for new connections. */
-    void secure(LinkSecurity fresh) {
+    void secure(TlsCredentials fresh) {
         security = fresh;
     }
 
     /** Returns the current TLS material, or null for plaintext. */
-    @Nullable LinkSecurity security() {
+    @Nullable TlsCredentials security() {
         return security;
     }
 

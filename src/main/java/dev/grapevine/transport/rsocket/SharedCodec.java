@@ -2,7 +2,7 @@ package dev.grapevine.transport.rsocket;
 
 import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.Lane;
-import dev.grapevine.wire.Decoded;
+import dev.grapevine.wire.DecodedBatch;
 import dev.grapevine.wire.FrameCodec;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -42,12 +42,12 @@ final class SharedCodec {
      * @throws IllegalArgumentException as for {@link FrameCodec#encode}
      */
     ByteBuf encode(Lane lane, List<Frame> batch, ByteBufAllocator allocator) {
-        if (stream == Streams.of(lane) && isKept(batch)) {
+        if (stream == StreamIds.of(lane) && isKept(batch)) {
             return bytes.retainedDuplicate();
         }
         frames = NONE;
         ByteBuf encoded = codec.encode(batch, PREFIX_BYTES, size -> buffer(size, allocator));
-        stream = Streams.of(lane);
+        stream = StreamIds.of(lane);
         RSocketFrame.setPayload(encoded, stream);
         if (encoded.readableBytes() > KEPT_BYTES) {
             return encoded;
@@ -86,7 +86,7 @@ final class SharedCodec {
     }
 
     /** See {@link FrameCodec#decode}. */
-    Decoded decode(ByteBuf buffer) {
+    DecodedBatch decode(ByteBuf buffer) {
         return codec.decode(buffer);
     }
 

@@ -5,7 +5,7 @@ import dev.grapevine.protocol.step.LinkLoss;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.tls.Distrust;
 import dev.grapevine.tls.TlsMaterial;
-import dev.grapevine.transport.rsocket.tls.LinkSecurity;
+import dev.grapevine.transport.rsocket.tls.TlsCredentials;
 import dev.grapevine.transport.rsocket.tls.TlsFailure;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
@@ -35,7 +35,7 @@ final class TlsSession {
     private final Channel channel;
     private final PeerConnection connection;
     private final Sinks.Empty<Void> over = Sinks.empty();
-    private @Nullable LinkSecurity security;
+    private @Nullable TlsCredentials security;
     private @Nullable Set<String> names;
     private List<X509Certificate> chain = List.of();
     private Consumer<TlsFailure> refused = failure -> {};
@@ -51,26 +51,26 @@ final class TlsSession {
     }
 
     /** Starts TLS as the client; {@link #over} signals the end of the handshake. Call before the channel is active. */
-    void dial(LinkSecurity by) {
+    void dial(TlsCredentials by) {
         SslHandler handler = by.handler(true, channel.alloc(), RSocketTransport.WRITE_HIGH_WATER);
         channel.pipeline().addFirst(HANDLER, handler);
         judge(handler, by);
     }
 
     /** Accepts TLS, or plaintext if the mode allows it. Call before the channel is active. */
-    void accept(LinkSecurity by) {
+    void accept(TlsCredentials by) {
         channel.pipeline().addFirst(HANDLER, new Detector(by));
     }
 
     /** Starts TLS as the server, after the dialler's first bytes were recognized as TLS. */
-    private void begin(Detector detector, LinkSecurity by) {
+    private void begin(Detector detector, TlsCredentials by) {
         SslHandler handler = by.handler(false, channel.alloc(), RSocketTransport.WRITE_HIGH_WATER);
         channel.pipeline().replace(detector, HANDLER, handler);
         judge(handler, by);
     }
 
     /** Verifies the peer's names after its certificate is found trusted and before any of its data is read. */
-    private void judge(SslHandler handler, LinkSecurity by) {
+    private void judge(SslHandler handler, TlsCredentials by) {
         handler.handshakeFuture().addListener(handshake -> {
             if (handshake.isSuccess()) {
                 shown(chain(handler), by);
@@ -81,7 +81,7 @@ final class TlsSession {
         });
     }
 
-    private void shown(List<X509Certificate> shown, LinkSecurity by) {
+    private void shown(List<X509Certificate> shown, TlsCredentials by) {
         TlsFailure failure = by.verifier().verifyPeer(shown, by.now());
         if (failure == null) {
             security = by;
@@ -201,7 +201,7 @@ final class TlsSession {
     }
 
     /** Returns the local TLS material with which this connection was established. */
-    LinkSecurity security() {
+    TlsCredentials security() {
         return Objects.requireNonNull(security);
     }
 
@@ -211,10 +211,10 @@ final class TlsSession {
         /** The size of a TLS record header. The first frame of an RSocket peer is always longer. */
         private static final int HEADER_BYTES = 5;
 
-        private final LinkSecurity by;
+        private final TlsCredentials by;
         private boolean done;
 
-        Detector(LinkSecurity by) {
+        Detector(TlsCredentials by) {
             this.by = by;
         }
 

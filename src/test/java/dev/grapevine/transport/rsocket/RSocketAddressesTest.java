@@ -125,8 +125,8 @@ class RSocketAddressesTest {
             return addresses;
         });
         Address named = new Address("many.invalid", port);
-        return Mono.defer(() ->
-                        new Dial((RSocketEndpoint) red.endpoint, red.transport, red, named, null).linkToAny(resolved))
+        return Mono.defer(() -> new LinkConnector((RSocketEndpoint) red.endpoint, red.transport, red, named, null)
+                        .linkToAny(resolved))
                 .subscribeOn(red.transport.scheduler());
     }
 

@@ -162,7 +162,7 @@ class RSocketFailureTest {
             RSocket intruder = connect(
                     red,
                     RSocketConnector.create()
-                            .dataMimeType(Streams.MIME_TYPE)
+                            .dataMimeType(StreamIds.MIME_TYPE)
                             .setupPayload(DefaultPayload.create(hello)));
 
             intruder.fireAndForget(DefaultPayload.create("hello?")).subscribe();

@@ -177,7 +177,7 @@ class RSocketHostileTest {
                 RawPeer peer = new RawPeer(white)) {
             peer.shakeHands(red);
             Link accepted = white.nextAccepted();
-            flood(peer, many(ErrorFrameCodec.encode(ByteBufAllocator.DEFAULT, Streams.of(Lane.DATA), error()), 100));
+            flood(peer, many(ErrorFrameCodec.encode(ByteBufAllocator.DEFAULT, StreamIds.of(Lane.DATA), error()), 100));
 
             StepVerifier.create(accepted.onClose())
                     .expectNext(LinkLoss.MALFORMED)
@@ -194,7 +194,7 @@ class RSocketHostileTest {
                 RawPeer peer = new RawPeer(white)) {
             peer.shakeHands(red);
             Link accepted = white.nextAccepted();
-            flood(peer, many(ErrorFrameCodec.encode(ByteBufAllocator.DEFAULT, Streams.CONNECTION, error()), 100));
+            flood(peer, many(ErrorFrameCodec.encode(ByteBufAllocator.DEFAULT, StreamIds.CONNECTION, error()), 100));
 
             StepVerifier.create(accepted.onClose())
                     .expectNext(LinkLoss.LOST)
@@ -211,7 +211,7 @@ class RSocketHostileTest {
                 RawPeer peer = new RawPeer(white)) {
             peer.shakeHands(red);
             Link accepted = white.nextAccepted();
-            ByteBuf credit = RequestNFrameCodec.encode(ByteBufAllocator.DEFAULT, Streams.of(Lane.DATA), 1);
+            ByteBuf credit = RequestNFrameCodec.encode(ByteBufAllocator.DEFAULT, StreamIds.of(Lane.DATA), 1);
             peer.send(credit.copy());
             peer.send(credit.writeByte(0));
 
@@ -244,7 +244,7 @@ class RSocketHostileTest {
         try (Node white = Node.named("white");
                 Socket socket = new Socket("127.0.0.1", white.endpoint.address().port())) {
             socket.getOutputStream()
-                    .write(many(ErrorFrameCodec.encode(ByteBufAllocator.DEFAULT, Streams.CONNECTION, error()), 1));
+                    .write(many(ErrorFrameCodec.encode(ByteBufAllocator.DEFAULT, StreamIds.CONNECTION, error()), 1));
 
             assertThat(Node.next(white.rejections)).isEqualTo(RejectReason.MALFORMED_FRAME);
         }

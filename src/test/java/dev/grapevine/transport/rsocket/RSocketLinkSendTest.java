@@ -163,7 +163,7 @@ class RSocketLinkSendTest {
 
     @Test
     void aConsumerThatThrowsIsGivenWhatComesNext() {
-        Inbox inbox = new Inbox(link, lane -> {});
+        LaneMerger inbox = new LaneMerger(link, lane -> {});
         List<Frame> taken = new ArrayList<>();
         inbox.subscribe(new CoreSubscriber<>() {
             @Override

@@ -52,22 +52,28 @@ final class RawPeer implements AutoCloseable {
     void sendSetup(Node as) throws IOException {
         ByteBuf hello = HelloCodec.encode(as.hello(), ALLOCATOR);
         send(SetupFrameCodec.encode(
-                ALLOCATOR, false, 1000, 10_000, Streams.MIME_TYPE, Streams.MIME_TYPE, DefaultPayload.create(hello)));
+                ALLOCATOR,
+                false,
+                1000,
+                10_000,
+                StreamIds.MIME_TYPE,
+                StreamIds.MIME_TYPE,
+                DefaultPayload.create(hello)));
     }
 
     /** The whole handshake in the name of a member. */
     void shakeHands(Node as) throws IOException {
         sendSetup(as);
-        send(RequestResponseFrameCodec.encode(ALLOCATOR, Streams.WELCOME, false, null, Unpooled.EMPTY_BUFFER));
+        send(RequestResponseFrameCodec.encode(ALLOCATOR, StreamIds.WELCOME, false, null, Unpooled.EMPTY_BUFFER));
         for (Lane lane : Lane.values()) {
-            ByteBuf name = Unpooled.wrappedBuffer(new byte[] {(byte) Streams.of(lane)});
-            send(RequestChannelFrameCodec.encode(ALLOCATOR, Streams.of(lane), false, false, 32, null, name));
+            ByteBuf name = Unpooled.wrappedBuffer(new byte[] {(byte) StreamIds.of(lane)});
+            send(RequestChannelFrameCodec.encode(ALLOCATOR, StreamIds.of(lane), false, false, 32, null, name));
         }
     }
 
     void sendBatch(Lane lane, List<Frame> batch) throws IOException {
         ByteBuf encoded = new FrameCodec().encode(batch, ALLOCATOR);
-        send(PayloadFrameCodec.encode(ALLOCATOR, Streams.of(lane), false, false, true, null, encoded));
+        send(PayloadFrameCodec.encode(ALLOCATOR, StreamIds.of(lane), false, false, true, null, encoded));
     }
 
     void sendKeepAlive(byte[] data) throws IOException {

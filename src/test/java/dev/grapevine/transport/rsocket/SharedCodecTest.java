@@ -112,7 +112,7 @@ class SharedCodecTest {
         ByteBuf theirs = FrameLengthCodec.encode(
                 allocator,
                 wire.readableBytes() + 6,
-                PayloadFrameCodec.encode(allocator, Streams.of(Lane.BULK), false, false, true, null, wire));
+                PayloadFrameCodec.encode(allocator, StreamIds.of(Lane.BULK), false, false, true, null, wire));
 
         assertThat(ByteBufUtil.hexDump(ours)).isEqualTo(ByteBufUtil.hexDump(theirs));
         ours.release();
@@ -125,8 +125,8 @@ class SharedCodecTest {
         ByteBuf one = codec.encode(Lane.DATA, batch, allocator);
         ByteBuf other = codec.encode(Lane.CRITICAL, batch, allocator);
 
-        assertThat(one.getInt(3)).isEqualTo(Streams.of(Lane.DATA));
-        assertThat(other.getInt(3)).isEqualTo(Streams.of(Lane.CRITICAL));
+        assertThat(one.getInt(3)).isEqualTo(StreamIds.of(Lane.DATA));
+        assertThat(other.getInt(3)).isEqualTo(StreamIds.of(Lane.CRITICAL));
         one.release();
         other.release();
     }

@@ -8,7 +8,7 @@ import dev.grapevine.tls.Certificates;
 import dev.grapevine.tls.Tls;
 import dev.grapevine.transport.LinkLimits;
 import dev.grapevine.transport.LinkRefusedException;
-import dev.grapevine.transport.rsocket.tls.LinkSecurity;
+import dev.grapevine.transport.rsocket.tls.TlsCredentials;
 import io.netty.pkitesting.X509Bundle;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
@@ -62,7 +62,7 @@ class TlsHandshakeTest {
 
     @Test
     void onlyAPortBeyondLoopbackWithoutTlsIsWarnedOf() {
-        LinkSecurity security = new LinkSecurity(TLS, TLS.material(), Node.PATIENCE, Instant::now);
+        TlsCredentials security = new TlsCredentials(TLS, TLS.material(), Node.PATIENCE, Instant::now);
         assertThat(RSocketEndpoint.setupWarning(new InetSocketAddress(7946), null)
                         .orElseThrow())
                 .contains("7946 without TLS");

@@ -25,7 +25,7 @@ import reactor.core.publisher.Operators;
  *
  * <p>Signals are emitted on the event loop; demand may come from any thread.
  */
-final class Inbox extends Flux<List<Frame>> implements Subscription {
+final class LaneMerger extends Flux<List<Frame>> implements Subscription {
 
     private final Map<Lane, Queue<List<Frame>>> waiting = new EnumMap<>(Lane.class);
     private final RSocketLink link;
@@ -38,10 +38,10 @@ final class Inbox extends Flux<List<Frame>> implements Subscription {
     private boolean cancelled;
     private boolean completed;
 
-    Inbox(RSocketLink link, Consumer<Lane> consumed) {
+    LaneMerger(RSocketLink link, Consumer<Lane> consumed) {
         this.link = link;
         this.consumed = consumed;
-        Streams.LANES.forEach(lane -> waiting.put(lane, new ArrayDeque<>()));
+        StreamIds.LANES.forEach(lane -> waiting.put(lane, new ArrayDeque<>()));
     }
 
     @Override

@@ -12,27 +12,27 @@ import io.netty.channel.IoHandlerFactory;
  * publishers or subscribers may need. With this handler a timer fires up to a millisecond late, which is precise enough
  * for all timers of a node.
  */
-final class UnhurriedHandler extends ForwardingIoHandler {
+final class TimeoutRoundingIoHandler extends ForwardingIoHandler {
 
     /** The offset that turns rounding to the nearest millisecond into rounding up. */
     private static final long ROUND_UP_NANOS = 499_999;
 
-    private UnhurriedHandler(IoHandler handler) {
+    private TimeoutRoundingIoHandler(IoHandler handler) {
         super(handler);
     }
 
     /** Returns a factory that decorates the handlers of the given factory. */
     static IoHandlerFactory factory(IoHandlerFactory handlers) {
-        return executor -> new UnhurriedHandler(handlers.newHandler(executor));
+        return executor -> new TimeoutRoundingIoHandler(handlers.newHandler(executor));
     }
 
     @Override
     public int run(IoHandlerContext context) {
-        return super.run(new Unhurried(context));
+        return super.run(new RoundingContext(context));
     }
 
     /** A view of the event loop that adds the offset to the delay of timers that are not due yet. */
-    private record Unhurried(IoHandlerContext context) implements IoHandlerContext {
+    private record RoundingContext(IoHandlerContext context) implements IoHandlerContext {
 
         @Override
         public boolean canBlock() {

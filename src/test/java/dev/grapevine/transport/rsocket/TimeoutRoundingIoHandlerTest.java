@@ -13,7 +13,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** How an event loop waits for its timers. */
-class UnhurriedHandlerTest {
+class TimeoutRoundingIoHandlerTest {
 
     private static final int TIMERS = 30;
     private static final long WAIT_NANOS = TimeUnit.MICROSECONDS.toNanos(3_400);
@@ -21,7 +21,7 @@ class UnhurriedHandlerTest {
     private final AtomicLong turns = new AtomicLong();
     private final IoHandlerFactory nio = NioIoHandler.newFactory();
     private final MultiThreadIoEventLoopGroup group = new MultiThreadIoEventLoopGroup(
-            1, UnhurriedHandler.factory(executor -> new Counted(nio.newHandler(executor), turns)));
+            1, TimeoutRoundingIoHandler.factory(executor -> new Counted(nio.newHandler(executor), turns)));
 
     @AfterEach
     void stop() {

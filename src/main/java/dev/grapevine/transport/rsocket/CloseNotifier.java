@@ -12,9 +12,9 @@ import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
 /** Records why a connection closes, and notifies listeners when it has. Confined to the event loop. */
-final class ConnectionEnd {
+final class CloseNotifier {
 
-    private static final Logger LOG = LoggerFactory.getLogger(ConnectionEnd.class);
+    private static final Logger LOG = LoggerFactory.getLogger(CloseNotifier.class);
 
     private final Channel channel;
     private final List<Runnable> actions = new ArrayList<>();
@@ -24,7 +24,7 @@ final class ConnectionEnd {
     private @Nullable Refusal refusal;
     private boolean refusing;
 
-    ConnectionEnd(Channel channel) {
+    CloseNotifier(Channel channel) {
         this.channel = channel;
     }
 

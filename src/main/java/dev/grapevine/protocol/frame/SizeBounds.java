@@ -6,7 +6,7 @@ import dev.grapevine.membership.Origin;
 import org.jspecify.annotations.Nullable;
 
 /** Cheap upper bounds for the encoded size of frame components. */
-final class Sizes {
+final class SizeBounds {
 
     private static final int MAX_UTF8_BYTES_PER_CHAR = 3;
 
@@ -19,7 +19,7 @@ final class Sizes {
     /** A member id and an epoch. */
     static final int ORIGIN = 16 + 9;
 
-    private Sizes() {}
+    private SizeBounds() {}
 
     /** Returns an upper bound for a string, which is three times the actual size for ASCII. */
     static int text(String text) {

@@ -25,9 +25,9 @@ import reactor.util.context.ContextView;
  *
  * @param <T> the value type
  */
-final class Handling<T> {
+final class HandlerInvoker<T> {
 
-    private static final Logger log = LoggerFactory.getLogger(Handling.class);
+    private static final Logger log = LoggerFactory.getLogger(HandlerInvoker.class);
 
     private final Function<? super Message<T>, ? extends Publisher<?>> handler;
     private final Context context;
@@ -40,7 +40,7 @@ final class Handling<T> {
     private long missed;
     private long toldAt = 1;
 
-    private Handling(Function<? super Message<T>, ? extends Publisher<?>> handler, ContextView context) {
+    private HandlerInvoker(Function<? super Message<T>, ? extends Publisher<?>> handler, ContextView context) {
         this.handler = handler;
         this.context = Context.of(context);
     }
@@ -49,7 +49,7 @@ final class Handling<T> {
             Flux<Acknowledgeable<T>> messages, Function<? super Message<T>, ? extends Publisher<?>> handler) {
         Objects.requireNonNull(handler, "handler");
         return Flux.deferContextual(context -> {
-            Handling<T> handling = new Handling<>(handler, context);
+            HandlerInvoker<T> handling = new HandlerInvoker<>(handler, context);
             return messages.onErrorComplete(handling::failed)
                     .handle(handling::next)
                     .concatWith(handling.underWay())

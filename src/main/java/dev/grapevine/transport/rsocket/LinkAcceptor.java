@@ -28,13 +28,13 @@ import reactor.core.publisher.Mono;
  * dialler's single request with the local hello, and accepts the lanes in order. The link is emitted when the last lane
  * opens.
  */
-final class Acceptance {
+final class LinkAcceptor {
 
     private final RSocketEndpoint endpoint;
     private final RSocketTransport transport;
     private final Handshake handshake;
 
-    Acceptance(RSocketEndpoint endpoint, RSocketTransport transport, Handshake handshake) {
+    LinkAcceptor(RSocketEndpoint endpoint, RSocketTransport transport, Handshake handshake) {
         this.endpoint = endpoint;
         this.transport = transport;
         this.handshake = handshake;
@@ -129,10 +129,10 @@ final class Acceptance {
 
         @Override
         public Flux<Payload> requestChannel(Publisher<Payload> payloads) {
-            Lane lane = Streams.LANES.get(openLanes++);
+            Lane lane = StreamIds.LANES.get(openLanes++);
             RSocketLink opening = Objects.requireNonNull(link);
             payloads.subscribe(opening.receiver(lane));
-            if (openLanes == Streams.LANES.size() && connection.isOpen()) {
+            if (openLanes == StreamIds.LANES.size() && connection.isOpen()) {
                 deadline.run();
                 connection.startKeepAlive();
                 endpoint.watch(opening);

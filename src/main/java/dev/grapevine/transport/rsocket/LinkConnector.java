@@ -10,7 +10,7 @@ import dev.grapevine.transport.Handshake;
 import dev.grapevine.transport.Link;
 import dev.grapevine.transport.LinkLimits;
 import dev.grapevine.transport.LinkRefusedException;
-import dev.grapevine.transport.rsocket.tls.LinkSecurity;
+import dev.grapevine.transport.rsocket.tls.TlsCredentials;
 import dev.grapevine.wire.Hello;
 import dev.grapevine.wire.HelloCodec;
 import dev.grapevine.wire.MalformedFrameException;
@@ -38,7 +38,7 @@ import reactor.core.publisher.Mono;
  * local hello in the SETUP frame, requests and validates the peer's hello, and opens the lanes. If an address yields no
  * link, the host's next address is tried. The handshake timeout bounds the whole sequence.
  */
-final class Dial {
+final class LinkConnector {
 
     /** Rounds down to 0 ms, which disables RSocket-Java's keep-alive. {@link PeerConnection} runs its own. */
     private static final Duration NO_KEEP_ALIVE = Duration.ofNanos(1);
@@ -53,7 +53,7 @@ final class Dial {
     private final LinkLimits limits;
     private final Handshake handshake;
     private final Address address;
-    private final @Nullable LinkSecurity security;
+    private final @Nullable TlsCredentials security;
 
     /** The peer whose existing link this dial replaces, or null. */
     private @Nullable Origin linked;
@@ -66,12 +66,12 @@ final class Dial {
      *
      * @param security the TLS configuration, or null for plaintext
      */
-    Dial(
+    LinkConnector(
             RSocketEndpoint endpoint,
             RSocketTransport transport,
             Handshake handshake,
             Address address,
-            @Nullable LinkSecurity security) {
+            @Nullable TlsCredentials security) {
         this.security = security;
         this.endpoint = endpoint;
         this.transport = transport;
@@ -108,7 +108,7 @@ final class Dial {
     }
 
     private Mono<Link> plain(Throwable error) {
-        return new Dial(endpoint, transport, handshake, address, null)
+        return new LinkConnector(endpoint, transport, handshake, address, null)
                 .connect()
                 .onErrorMap(later -> isDistrust(error) && isDistrust(later) ? error : later);
     }
@@ -130,7 +130,7 @@ final class Dial {
      * explicit refusal from a peer takes precedence over a later address not responding.
      */
     private Mono<Link> linkToAny(List<InetAddress> hosts, Duration share) {
-        return new AddressRace(endpoint, transport, address.port(), security)
+        return new HappyEyeballsConnector(endpoint, transport, address.port(), security)
                 .run(hosts)
                 .flatMap(won -> shakeHands(won.connection())
                         .timeout(share, transport.scheduler())
@@ -169,7 +169,7 @@ final class Dial {
                 || !(connection.channel().remoteAddress() instanceof InetSocketAddress remote)) {
             return Mono.error(error);
         }
-        return new AddressRace(endpoint, transport, address.port(), null)
+        return new HappyEyeballsConnector(endpoint, transport, address.port(), null)
                 .run(List.of(remote.getAddress()))
                 .flatMap(won -> answersWithoutTls(won.connection()))
                 .onErrorReturn(false)
@@ -187,9 +187,9 @@ final class Dial {
     private static Mono<Boolean> answersWithoutTls(PeerConnection probe) {
         probe.tls().onRefusal(failure -> {});
         probe.sendFrame(
-                Streams.CONNECTION,
+                StreamIds.CONNECTION,
                 SetupFrameCodec.encode(
-                        probe.alloc(), false, 0, 0, Streams.MIME_TYPE, Streams.MIME_TYPE, EmptyPayload.INSTANCE));
+                        probe.alloc(), false, 0, 0, StreamIds.MIME_TYPE, StreamIds.MIME_TYPE, EmptyPayload.INSTANCE));
         return probe.end()
                 .closed()
                 .mapNotNull(loss -> probe.end().refusal())
@@ -202,7 +202,7 @@ final class Dial {
         return RSocketConnector.create()
                 .setupPayload(Mono.fromSupplier(
                         () -> DefaultPayload.create(HelloCodec.encode(handshake.hello(), connection.alloc()))))
-                .dataMimeType(Streams.MIME_TYPE)
+                .dataMimeType(StreamIds.MIME_TYPE)
                 .keepAlive(NO_KEEP_ALIVE, NO_KEEP_ALIVE)
                 .payloadDecoder(PayloadDecoder.ZERO_COPY)
                 .connect(over(connection))

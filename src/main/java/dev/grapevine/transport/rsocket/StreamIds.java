@@ -7,7 +7,7 @@ import java.util.List;
  * The RSocket stream ids of a link. The dialler opens all streams, in this order: one request-response for the
  * acceptor's hello, then one request-channel per lane. No other streams are opened.
  */
-final class Streams {
+final class StreamIds {
 
     /** The data MIME type declared in SETUP, for the hello and all later payloads. */
     static final String MIME_TYPE = "application/vnd.grapevine";
@@ -20,7 +20,7 @@ final class Streams {
 
     private static final int FIRST_LANE = 3;
 
-    private Streams() {}
+    private StreamIds() {}
 
     static int of(Lane lane) {
         return switch (lane) {

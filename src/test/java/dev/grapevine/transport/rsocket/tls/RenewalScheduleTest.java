@@ -9,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** The schedule of renewals, in virtual time. */
-class RenewalTimesTest {
+class RenewalScheduleTest {
 
     private static final Instant START = Instant.parse("2030-01-01T00:00:00Z");
 
@@ -24,7 +24,7 @@ class RenewalTimesTest {
             Instant from =
                     START.plus(issued.multipliedBy(Duration.between(START, now).dividedBy(issued)));
             Instant to = from.plus(life);
-            now = RenewalTimes.next(from, to, now, chance);
+            now = RenewalSchedule.next(from, to, now, chance);
             if (!now.isBefore(START.plus(span))) {
                 return times;
             }
@@ -62,7 +62,7 @@ class RenewalTimesTest {
         List<Long> times = new ArrayList<>();
         Instant now = START;
         for (int i = 0; i < 9; i++) {
-            now = RenewalTimes.next(START, end, now, 0);
+            now = RenewalSchedule.next(START, end, now, 0);
             times.add(Duration.between(START, now).toMillis());
         }
         assertThat(times)
@@ -71,9 +71,10 @@ class RenewalTimesTest {
 
     @Test
     void whatFailedIsTriedAgainWithinAMinute() {
-        assertThat(RenewalTimes.afterFailure(START.plusSeconds(86_400), START)).isEqualTo(START.plusSeconds(60));
-        assertThat(RenewalTimes.afterFailure(START.plusSeconds(10), START)).isEqualTo(START.plusSeconds(5));
-        assertThat(RenewalTimes.afterFailure(START.plusMillis(10), START)).isEqualTo(START.plusSeconds(1));
-        assertThat(RenewalTimes.afterFailure(START, START)).isEqualTo(START.plusSeconds(60));
+        assertThat(RenewalSchedule.afterFailure(START.plusSeconds(86_400), START))
+                .isEqualTo(START.plusSeconds(60));
+        assertThat(RenewalSchedule.afterFailure(START.plusSeconds(10), START)).isEqualTo(START.plusSeconds(5));
+        assertThat(RenewalSchedule.afterFailure(START.plusMillis(10), START)).isEqualTo(START.plusSeconds(1));
+        assertThat(RenewalSchedule.afterFailure(START, START)).isEqualTo(START.plusSeconds(60));
     }
 }

@@ -1,8 +1,8 @@
 package dev.grapevine.transport.rsocket;
 
 import dev.grapevine.tls.TlsMaterial;
-import dev.grapevine.transport.rsocket.tls.LinkSecurity;
-import dev.grapevine.transport.rsocket.tls.RenewalTimes;
+import dev.grapevine.transport.rsocket.tls.RenewalSchedule;
+import dev.grapevine.transport.rsocket.tls.TlsCredentials;
 import dev.grapevine.transport.rsocket.tls.TlsFailure;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -23,9 +23,9 @@ import reactor.core.publisher.Mono;
  * links (including plaintext ones), and closes links whose CA was removed from the trusted CAs. Confined to the event
  * loop, except for blocking work.
  */
-final class TlsUpkeep {
+final class TlsRotator {
 
-    private static final Logger LOG = LoggerFactory.getLogger(TlsUpkeep.class);
+    private static final Logger LOG = LoggerFactory.getLogger(TlsRotator.class);
 
     /** The interval at which the material is reloaded and the links are checked. */
     private static final Duration PERIOD = Duration.ofSeconds(2);
@@ -52,7 +52,7 @@ final class TlsUpkeep {
      * @param node supplies the prefix of log lines
      * @param renewal opens and emits a replacement for an outbound link
      */
-    TlsUpkeep(RSocketTransport transport, Supplier<String> node, Function<RSocketLink, Mono<?>> renewal) {
+    TlsRotator(RSocketTransport transport, Supplier<String> node, Function<RSocketLink, Mono<?>> renewal) {
         this.transport = transport;
         this.node = node;
         this.renewal = renewal;
@@ -71,7 +71,7 @@ final class TlsUpkeep {
             this.tls = link.connection().tls();
             this.since = now;
             double chance = (link.remote().member().origin().hashCode() & 0xff) / 255.0;
-            this.due = RenewalTimes.next(certificate().getNotBefore().toInstant(), end(), now, chance);
+            this.due = RenewalSchedule.next(certificate().getNotBefore().toInstant(), end(), now, chance);
         }
 
         private X509Certificate certificate() {
@@ -82,7 +82,7 @@ final class TlsUpkeep {
             return certificate().getNotAfter().toInstant();
         }
 
-        private boolean isDue(LinkSecurity latest, Instant now) {
+        private boolean isDue(TlsCredentials latest, Instant now) {
             boolean isOutdated = tls.security() != latest || !now.isBefore(due);
             return isOutdated && link.dialled() && link.connection().isOpen() && !now.isBefore(notBefore);
         }
@@ -132,12 +132,12 @@ final class TlsUpkeep {
                 .then();
     }
 
-    private LinkSecurity security() {
+    private TlsCredentials security() {
         return Objects.requireNonNull(transport.security());
     }
 
     private Mono<Void> readAgain() {
-        LinkSecurity present = security();
+        TlsCredentials present = security();
         Instant now = transport.wallTime();
         return transport
                 .resolver()
@@ -174,7 +174,7 @@ final class TlsUpkeep {
         }
     }
 
-    private void changed(LinkSecurity fresh) {
+    private void changed(TlsCredentials fresh) {
         LOG.info("{}: TLS: new links use the changed certificates: {}", node.get(), fresh.material());
         if (!fresh.material().trusted().equals(security().material().trusted())) {
             judgement = transport.wallTime().plus(TRUST_GRACE);
@@ -205,7 +205,7 @@ final class TlsUpkeep {
             return Mono.empty();
         }
         judgement = Instant.MAX;
-        LinkSecurity latest = security();
+        TlsCredentials latest = security();
         List<Secured> all = List.copyOf(links);
         return transport
                 .resolver()
@@ -230,7 +230,7 @@ final class TlsUpkeep {
             return Mono.empty();
         }
         // If the old link is still open at the retry time, the replacement failed or has closed.
-        return renew(old.link, () -> old.notBefore = RenewalTimes.afterFailure(old.end(), transport.wallTime()));
+        return renew(old.link, () -> old.notBefore = RenewalSchedule.afterFailure(old.end(), transport.wallTime()));
     }
 
     private Mono<Void> secure(Plain old) {

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Against a server of DNS that speaks the protocol, on loopback. */
-class ServiceRecordsTest {
+class SrvResolverTest {
 
     private static final int HEADER = 12;
     private static final int SRV = 33;
@@ -42,7 +42,7 @@ class ServiceRecordsTest {
     }
 
     private List<Address> lookUp() throws IOException {
-        return ServiceRecords.lookUp("_gossip._tcp.orders.test", "dns://127.0.0.1:" + socket.getLocalPort());
+        return SrvResolver.lookUp("_gossip._tcp.orders.test", "dns://127.0.0.1:" + socket.getLocalPort());
     }
 
     @Test

@@ -15,13 +15,13 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /** Encodes and decodes the value types that several frame families share. */
-final class Values {
+final class ValueWire {
 
     static final int MIN_ORIGIN_BYTES = 17;
     static final int MIN_DOT_BYTES = MIN_ORIGIN_BYTES + 1;
     private static final int MIN_LABEL_BYTES = 2;
 
-    private Values() {}
+    private ValueWire() {}
 
     static void writeOrigin(WireWriter out, Origin origin) {
         out.writeLong(origin.id().high());

@@ -21,7 +21,7 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 
 /** One validated version of a transport's key and certificates, with the TLS contexts built from it. */
-public final class LinkSecurity {
+public final class TlsCredentials {
 
     private final Tls tls;
     private final TlsMaterial material;
@@ -39,7 +39,7 @@ public final class LinkSecurity {
      * @param timeout the TLS handshake timeout
      * @throws IllegalArgumentException if the key or certificates are unusable
      */
-    public LinkSecurity(Tls tls, TlsMaterial material, Duration timeout, Supplier<Instant> clock) {
+    public TlsCredentials(Tls tls, TlsMaterial material, Duration timeout, Supplier<Instant> clock) {
         this.clock = clock;
         this.tls = tls;
         this.material = material;
@@ -110,7 +110,7 @@ public final class LinkSecurity {
         // A batch spans many TLS records. Wrapped one by one, each would need its own buffers and write.
         handler.setWrapDataSize(wrapBytes);
         if (contexts.provider() == SslProvider.JDK) {
-            handler.setCumulator(LinkSecurity::inArray);
+            handler.setCumulator(TlsCredentials::inArray);
         }
         SSLEngine engine = handler.engine();
         SSLParameters parameters = engine.getSSLParameters();
@@ -137,12 +137,12 @@ public final class LinkSecurity {
      * @return the new version, or empty if nothing changed
      * @throws IllegalArgumentException if the new material is unusable
      */
-    public Optional<LinkSecurity> renewed(Instant now) {
+    public Optional<TlsCredentials> renewed(Instant now) {
         TlsMaterial fresh = tls.material();
         if (fresh.equals(material)) {
             return Optional.empty();
         }
-        LinkSecurity next = new LinkSecurity(tls, fresh, timeout, clock);
+        TlsCredentials next = new TlsCredentials(tls, fresh, timeout, clock);
         // Members that pin each other's certificates need not accept their own, so only a new kind of fault counts.
         List<Distrust> known = Stream.concat(
                         verifier.verifyOwn(now).stream(),

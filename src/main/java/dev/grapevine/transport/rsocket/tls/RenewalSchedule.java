@@ -7,7 +7,7 @@ import java.time.Instant;
  * Schedules the renewal of a link, which makes the peer present its current certificate. A link is renewed before the
  * presented certificate expires, and at shrinking intervals while the peer keeps presenting the same one.
  */
-public final class RenewalTimes {
+public final class RenewalSchedule {
 
     private static final double EARLIEST = 0.75;
     private static final double LATEST = 0.85;
@@ -15,7 +15,7 @@ public final class RenewalTimes {
     private static final Duration SHORTEST_WAIT = Duration.ofSeconds(1);
     private static final Duration LONGEST_WAIT = Duration.ofMinutes(1);
 
-    private RenewalTimes() {}
+    private RenewalSchedule() {}
 
     /**
      * Returns when to renew an open link.

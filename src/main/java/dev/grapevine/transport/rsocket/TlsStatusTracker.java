@@ -4,7 +4,7 @@ import dev.grapevine.membership.MemberId;
 import dev.grapevine.tls.Distrust;
 import dev.grapevine.tls.TlsMaterial;
 import dev.grapevine.tls.TlsStatus;
-import dev.grapevine.transport.rsocket.tls.LinkSecurity;
+import dev.grapevine.transport.rsocket.tls.TlsCredentials;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.EnumMap;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 
 /** Computes the {@link TlsStatus} of an endpoint. Confined to the event loop. */
-final class TlsView {
+final class TlsStatusTracker {
 
     private static final Duration PERIOD = Duration.ofSeconds(1);
 
@@ -24,7 +24,7 @@ final class TlsView {
     private final Set<RSocketLink> links = new LinkedHashSet<>();
     private final Map<Distrust, Long> refused = new EnumMap<>(Distrust.class);
 
-    TlsView(RSocketTransport transport) {
+    TlsStatusTracker(RSocketTransport transport) {
         this.transport = transport;
     }
 
@@ -42,7 +42,7 @@ final class TlsView {
     /** Emits the current status, and then each change within a second. Empty without TLS. */
     Flux<TlsStatus> status() {
         return Flux.defer(() -> {
-            LinkSecurity security = transport.security();
+            TlsCredentials security = transport.security();
             return security == null
                     ? Flux.empty()
                     : Flux.interval(PERIOD, transport.scheduler())
@@ -52,9 +52,9 @@ final class TlsView {
         });
     }
 
-    private TlsStatus status(LinkSecurity atFirst) {
-        LinkSecurity latest = transport.security();
-        LinkSecurity security = latest == null ? atFirst : latest;
+    private TlsStatus status(TlsCredentials atFirst) {
+        TlsCredentials latest = transport.security();
+        TlsCredentials security = latest == null ? atFirst : latest;
         TlsMaterial own = security.material();
         Map<MemberId, Set<String>> peers = new TreeMap<>();
         int plain = 0;

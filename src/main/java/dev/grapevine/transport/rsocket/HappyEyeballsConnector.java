@@ -1,7 +1,7 @@
 package dev.grapevine.transport.rsocket;
 
 import dev.grapevine.protocol.step.LinkLoss;
-import dev.grapevine.transport.rsocket.tls.LinkSecurity;
+import dev.grapevine.transport.rsocket.tls.TlsCredentials;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.resolver.NoopAddressResolverGroup;
@@ -24,7 +24,7 @@ import reactor.netty.tcp.TcpClient;
  *
  * <p>An instance serves one dial and is confined to the event loop.
  */
-final class AddressRace {
+final class HappyEyeballsConnector {
 
     /** The connection attempt delay that RFC 8305 recommends. */
     static final Duration ATTEMPT_DELAY = Duration.ofMillis(250);
@@ -32,7 +32,7 @@ final class AddressRace {
     private final RSocketEndpoint endpoint;
     private final RSocketTransport transport;
     private final int port;
-    private final @Nullable LinkSecurity security;
+    private final @Nullable TlsCredentials security;
     private final List<InetAddress> failed = new ArrayList<>();
     private final List<Throwable> failures = new ArrayList<>();
 
@@ -44,7 +44,8 @@ final class AddressRace {
      */
     record Winner(PeerConnection connection, List<InetAddress> rest) {}
 
-    AddressRace(RSocketEndpoint endpoint, RSocketTransport transport, int port, @Nullable LinkSecurity security) {
+    HappyEyeballsConnector(
+            RSocketEndpoint endpoint, RSocketTransport transport, int port, @Nullable TlsCredentials security) {
         this.security = security;
         this.endpoint = endpoint;
         this.transport = transport;

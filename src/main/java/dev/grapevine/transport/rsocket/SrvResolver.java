@@ -14,14 +14,14 @@ import javax.naming.directory.DirContext;
 import javax.naming.directory.InitialDirContext;
 
 /** Looks up DNS SRV records (RFC 2782) with the JDK's DNS client, which follows the system's resolver settings. */
-final class ServiceRecords {
+final class SrvResolver {
 
     /** The maximum number of records read from a response. */
     static final int MAX_RECORDS = 256;
 
     private static final String SRV = "SRV";
 
-    private ServiceRecords() {}
+    private SrvResolver() {}
 
     /**
      * Looks up a service. This method blocks for up to a few seconds.
