@@ -23,29 +23,29 @@ public final class UserThreads implements Scheduler {
     /** Most threads of one kind a node. */
     public static final int MAX_THREADS = 16;
 
-    private static final Duration IDLE = Duration.ofSeconds(10);
+    private static final Duration KEEP_ALIVE = Duration.ofSeconds(10);
 
     private final String name;
     private final LongSupplier nanos;
     private final AtomicInteger started = new AtomicInteger();
-    private final Sinks.Empty<Void> gone = Sinks.empty();
-    private final IdleThreads waiting = new IdleThreads();
+    private final Sinks.Empty<Void> terminated = Sinks.empty();
+    private final LifoHandoffQueue queue = new LifoHandoffQueue();
     private final Pool pool;
     private final Scheduler tasks;
 
     public UserThreads(String name, LongSupplier nanos) {
-        this(name, IDLE, nanos);
+        this(name, KEEP_ALIVE, nanos);
     }
 
     /** Threads that end when they have been idle for so long. */
-    UserThreads(String name, Duration idle, LongSupplier nanos) {
+    UserThreads(String name, Duration keepAlive, LongSupplier nanos) {
         this.nanos = nanos;
         this.name = name;
-        this.pool = new Pool(idle);
+        this.pool = new Pool(keepAlive);
         this.tasks = Schedulers.fromExecutor(pool, true);
     }
 
-    private Thread thread(Runnable task) {
+    private Thread newThread(Runnable task) {
         Thread thread = new UserThread(task, name + "-" + started.incrementAndGet());
         thread.setDaemon(true);
         return thread;
@@ -57,7 +57,7 @@ public final class UserThreads implements Scheduler {
 
     /** Whether tasks wait for a thread, and another one can still queue up behind them. */
     public boolean hasWaitingTasks() {
-        return !tasks.isDisposed() && !waiting.isEmpty();
+        return !tasks.isDisposed() && !queue.isEmpty();
     }
 
     /** Whether the caller runs on one of these threads. */
@@ -86,7 +86,7 @@ public final class UserThreads implements Scheduler {
         return Mono.defer(() -> {
             tasks.dispose();
             pool.shutdown();
-            return gone.asMono();
+            return terminated.asMono();
         });
     }
 
@@ -94,9 +94,9 @@ public final class UserThreads implements Scheduler {
     @Override
     public void dispose() {
         tasks.dispose();
-        List<Runnable> left = pool.shutdownNow();
-        if (!left.isEmpty()) {
-            thread(() -> left.forEach(Runnable::run)).start();
+        List<Runnable> remaining = pool.shutdownNow();
+        if (!remaining.isEmpty()) {
+            newThread(() -> remaining.forEach(Runnable::run)).start();
         }
     }
 
@@ -125,10 +125,10 @@ public final class UserThreads implements Scheduler {
 
         private final AtomicInteger ended = new AtomicInteger();
 
-        Pool(Duration idle) {
-            super(0, MAX_THREADS, idle.toNanos(), TimeUnit.NANOSECONDS, waiting);
-            setThreadFactory(worker -> thread(() -> work(worker)));
-            setRejectedExecutionHandler((task, pool) -> queue(task));
+        Pool(Duration keepAlive) {
+            super(0, MAX_THREADS, keepAlive.toNanos(), TimeUnit.NANOSECONDS, queue);
+            setThreadFactory(worker -> newThread(() -> work(worker)));
+            setRejectedExecutionHandler((task, pool) -> enqueue(task));
         }
 
         @Override
@@ -137,7 +137,7 @@ public final class UserThreads implements Scheduler {
             do {
                 before = ended.get();
                 super.execute(task);
-            } while (ended.get() != before && waiting.remove(task));
+            } while (ended.get() != before && queue.remove(task));
         }
 
         private void work(Runnable worker) {
@@ -146,7 +146,7 @@ public final class UserThreads implements Scheduler {
             } finally {
                 ended.incrementAndGet();
                 // One at most: there is one thread fewer. Once shut down the last thread does what waits.
-                Runnable task = isShutdown() ? null : waiting.poll();
+                Runnable task = isShutdown() ? null : queue.poll();
                 if (task != null) {
                     executeOrRun(task);
                 }
@@ -162,20 +162,20 @@ public final class UserThreads implements Scheduler {
         }
 
         /** As many threads as may be are busy, or the pool is shut down. */
-        private void queue(Runnable task) {
-            boolean late = isShutdown();
-            if (!late) {
-                waiting.put(task);
-                late = isShutdown() && waiting.remove(task); // nobody may be left who would take it
+        private void enqueue(Runnable task) {
+            boolean rejected = isShutdown();
+            if (!rejected) {
+                queue.put(task);
+                rejected = isShutdown() && queue.remove(task); // nobody may be left who would take it
             }
-            if (late) {
+            if (rejected) {
                 throw new RejectedExecutionException("The threads are gone");
             }
         }
 
         @Override
         protected void terminated() {
-            gone.tryEmitEmpty();
+            terminated.tryEmitEmpty();
         }
     }
 }

@@ -25,14 +25,14 @@ public final class LocalAddresses {
         if (advertise != null) {
             return advertise.port() == 0 ? new Address(advertise.host(), bound.port()) : advertise;
         }
-        return isWildcard(bound.host()) ? new Address(firstOfMachine(), bound.port()) : bound;
+        return isWildcard(bound.host()) ? new Address(firstLocalAddress(), bound.port()) : bound;
     }
 
     private static boolean isWildcard(String host) {
         return host.equals("0.0.0.0") || host.equals("::") || host.equals("0:0:0:0:0:0:0:0");
     }
 
-    private static String firstOfMachine() {
+    private static String firstLocalAddress() {
         try {
             return NetworkInterface.networkInterfaces()
                     .filter(LocalAddresses::isUp)

@@ -24,7 +24,7 @@ public final class NodeHandshake implements Handshake {
     private final RefusalLog refusals;
     private @Nullable Member self;
     private @Nullable PeerLinks links;
-    private Function<Member, @Nullable DialFailure> verdict = member -> DialFailure.NOT_READY;
+    private Function<Member, @Nullable DialFailure> membershipCheck = member -> DialFailure.NOT_READY;
     private boolean open;
     private boolean warned;
 
@@ -47,7 +47,7 @@ public final class NodeHandshake implements Handshake {
 
     /** Who knows the members decides whose place is taken. */
     public void consult(Function<Member, @Nullable DialFailure> membership) {
-        verdict = membership;
+        membershipCheck = membership;
     }
 
     /** This member describes itself differently from now on. */
@@ -70,7 +70,7 @@ public final class NodeHandshake implements Handshake {
 
     @Override
     public @Nullable DialFailure judge(Hello remote, boolean dialled) {
-        DialFailure failure = verdict(remote, dialled);
+        DialFailure failure = check(remote, dialled);
         if (failure != null && !dialled) { // whom this side dialled is told with the dial
             refusals.refused(
                     remote.member().address(),
@@ -82,7 +82,7 @@ public final class NodeHandshake implements Handshake {
         return failure;
     }
 
-    private @Nullable DialFailure verdict(Hello remote, boolean dialled) {
+    private @Nullable DialFailure check(Hello remote, boolean dialled) {
         if (!open || self == null || links == null) {
             return DialFailure.NOT_READY;
         }
@@ -92,15 +92,15 @@ public final class NodeHandshake implements Handshake {
         if (remote.minVersion() > Hello.PROTOCOL_VERSION || remote.version() < Hello.MIN_PROTOCOL_VERSION) {
             return DialFailure.WRONG_VERSION;
         }
-        DialFailure refusal = verdict.apply(remote.member());
+        DialFailure refusal = membershipCheck.apply(remote.member());
         if (refusal != null) {
-            warnOfNamesake(remote.member(), refusal);
+            warnOfDuplicateId(remote.member(), refusal);
             return refusal;
         }
         return links.wants(remote.member().origin(), dialled) ? null : DialFailure.DUPLICATE;
     }
 
-    private void warnOfNamesake(Member remote, DialFailure refusal) {
+    private void warnOfDuplicateId(Member remote, DialFailure refusal) {
         if (refusal != DialFailure.SELF && self != null && remote.id().equals(self.id()) && !warned) {
             warned = true;
             log.warn(

@@ -28,9 +28,9 @@ public final class Outbox extends Flux<List<Frame>> implements Subscription {
      * @param frame the frame
      * @param size its size in bytes
      */
-    record Waiting(Frame frame, int size) {
-        static Waiting of(Frame frame) {
-            return new Waiting(frame, frame.size());
+    record SizedFrame(Frame frame, int size) {
+        static SizedFrame of(Frame frame) {
+            return new SizedFrame(frame, frame.size());
         }
     }
 
@@ -41,7 +41,7 @@ public final class Outbox extends Flux<List<Frame>> implements Subscription {
     private final long maxBytes;
     private final boolean dropOldest;
     private final Runnable onDrained;
-    private final ArrayDeque<Waiting> queue = new ArrayDeque<>();
+    private final ArrayDeque<SizedFrame> queue = new ArrayDeque<>();
     private long bytes;
     private long requested;
     private boolean full;
@@ -72,12 +72,12 @@ public final class Outbox extends Flux<List<Frame>> implements Subscription {
      * @param frame the frame with its size
      * @return how many frames were dropped for want of room, this one or older ones
      */
-    int offer(Waiting frame) {
+    int offer(SizedFrame frame) {
         return offer(frame, maxBytes);
     }
 
     /** As {@link #offer(Waiting)}, with a limit of the frame's own. */
-    int offer(Waiting frame, long limit) {
+    int offer(SizedFrame frame, long limit) {
         if (closed) {
             return 1;
         }
@@ -118,24 +118,24 @@ public final class Outbox extends Flux<List<Frame>> implements Subscription {
     }
 
     private List<Frame> nextBatch() {
-        Waiting first = queue.remove();
+        SizedFrame first = queue.remove();
         long size = first.size();
         if (queue.isEmpty() || size + queue.element().size() > maxBatchBytes) {
-            taken(size);
+            dequeued(size);
             return List.of(first.frame());
         }
         List<Frame> batch = new ArrayList<>();
         batch.add(first.frame());
         while (!queue.isEmpty() && size + queue.element().size() <= maxBatchBytes) {
-            Waiting next = queue.remove();
+            SizedFrame next = queue.remove();
             size += next.size();
             batch.add(next.frame());
         }
-        taken(size);
+        dequeued(size);
         return batch;
     }
 
-    private void taken(long size) {
+    private void dequeued(long size) {
         bytes -= size;
         full &= bytes >= HIGH_WATER; // whether or not anybody asks just now
         lagging &= bytes > 0;
@@ -210,7 +210,7 @@ public final class Outbox extends Flux<List<Frame>> implements Subscription {
     @Override
     public void request(long n) {
         if (n <= 0) {
-            refuse(Exceptions.nullOrNegativeRequestException(n));
+            fail(Exceptions.nullOrNegativeRequestException(n));
             return;
         }
         requested = Operators.addCap(requested, n);
@@ -218,7 +218,7 @@ public final class Outbox extends Flux<List<Frame>> implements Subscription {
     }
 
     /** The transport broke the rules of Reactive Streams (3.9). */
-    private void refuse(Throwable error) {
+    private void fail(Throwable error) {
         if (!closed) {
             cancel();
             if (subscriber != null) {

@@ -23,7 +23,7 @@ final class PeerLink {
     private final Outbox critical;
     private final Outbox data;
     private final Outbox bulk;
-    private final Sinks.Empty<Void> heard = Sinks.unsafe().empty();
+    private final Sinks.Empty<Void> firstReceived = Sinks.unsafe().empty();
 
     PeerLink(Link link, int maxBatchBytes, Runnable onDrained) {
         this.link = link;
@@ -85,13 +85,13 @@ final class PeerLink {
 
     /** Completes when the peer's node has this link, over which it says something at once, or when the link has ended. */
     Mono<Void> inUse() {
-        return Mono.firstWithSignal(heard.asMono(), link.onClose().then());
+        return Mono.firstWithSignal(firstReceived.asMono(), link.onClose().then());
     }
 
     /** What comes from the peer while the link lives; sending goes on beside it and gives nothing. */
     Flux<Input> traffic() {
         Flux<Input> received = link.receive().map(frames -> {
-            heard.tryEmitEmpty();
+            firstReceived.tryEmitEmpty();
             return new Input.Received(origin(), frames);
         });
         Mono<Input> sending = Flux.fromArray(Lane.values())

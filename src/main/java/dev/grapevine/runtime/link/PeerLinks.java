@@ -74,8 +74,8 @@ public final class PeerLinks implements AdmissionController.Room {
 
     private final List<PeerLink> dirty = new ArrayList<>();
     private final LongSupplier nanos;
-    private final Map<Lane, Long> toldBytes = new EnumMap<>(Lane.class);
-    private Outbox.@Nullable Waiting lastSent;
+    private final Map<Lane, Long> reportedBytes = new EnumMap<>(Lane.class);
+    private Outbox.@Nullable SizedFrame lastSent;
     private Runnable onDrained = () -> {};
     private @Nullable PublishRoom core;
 
@@ -98,8 +98,8 @@ public final class PeerLinks implements AdmissionController.Room {
     }
 
     /** Whom to ask what the node takes. */
-    public void consult(PublishRoom room) {
-        this.core = room;
+    public void consult(PublishRoom publishRoom) {
+        this.core = publishRoom;
     }
 
     /**
@@ -141,14 +141,14 @@ public final class PeerLinks implements AdmissionController.Room {
             Origin origin = link.remote().member().origin();
             PeerLink existing = links.get(origin);
             PeerLink peer = new PeerLink(link, limits.maxBatchBytes(), () -> onDrained.run());
-            Flux<Input> life = traffic(peer)
+            Flux<Input> inputs = traffic(peer)
                     .concatWith(Mono.defer(link::onClose).flatMap(cause -> Mono.justOrEmpty(ended(peer, cause))));
             if (isWanted.test(origin)) {
                 Mono<Input> retired = replace(origin, peer);
-                return life.startWith(peer.linkUp(dialled)).mergeWith(retired);
+                return inputs.startWith(peer.linkUp(dialled)).mergeWith(retired);
             }
             if (existing != null && !link.dialled()) { // the peer uses it until it hears of the one that stays
-                return life.mergeWith(retire(peer, existing));
+                return inputs.mergeWith(retire(peer, existing));
             }
             link.close();
             return Flux.empty();
@@ -180,8 +180,8 @@ public final class PeerLinks implements AdmissionController.Room {
      */
     private Mono<Input> retire(PeerLink old, PeerLink next) {
         replaced.addFirst(old);
-        Mono<Void> known = next.dialled() ? next.inUse() : Mono.empty();
-        return known.then(Mono.delay(REPLACED_GRACE, scheduler))
+        Mono<Void> adopted = next.dialled() ? next.inUse() : Mono.empty();
+        return adopted.then(Mono.delay(REPLACED_GRACE, scheduler))
                 .filter(tick -> replaced.remove(old))
                 .doOnNext(tick -> close(old))
                 .then(Mono.empty());
@@ -232,7 +232,7 @@ public final class PeerLinks implements AdmissionController.Room {
             observer.framesDropped(DropReason.LAGGING, lane, 1);
             return;
         }
-        Outbox.Waiting measured = measured(frame);
+        Outbox.SizedFrame measured = measured(frame);
         int dropped = isOwnWrite(lane, frame) ? outbox.offer(measured, WRITE_BYTES) : outbox.offer(measured);
         if (dropped > 0) {
             observer.framesDropped(DropReason.OUTBOX_FULL, lane, dropped);
@@ -262,9 +262,9 @@ public final class PeerLinks implements AdmissionController.Room {
     }
 
     /** The same frame often goes to every peer, one after the other: it is measured once. */
-    private Outbox.Waiting measured(Frame frame) {
+    private Outbox.SizedFrame measured(Frame frame) {
         if (lastSent == null || lastSent.frame() != frame) {
-            lastSent = Outbox.Waiting.of(frame);
+            lastSent = Outbox.SizedFrame.of(frame);
         }
         return lastSent;
     }
@@ -298,12 +298,12 @@ public final class PeerLinks implements AdmissionController.Room {
             return false;
         }
         Lane lane = priority == Priority.CRITICAL ? Lane.CRITICAL : Lane.DATA;
-        boolean room = true;
+        boolean hasCapacity = true;
         for (PeerLink peer : links.values()) {
             Outbox outbox = peer.outbox(lane);
-            room &= isLagging(outbox) || !outbox.isFull();
+            hasCapacity &= isLagging(outbox) || !outbox.isFull();
         }
-        return room;
+        return hasCapacity;
     }
 
     /** Whether a peer holds up publishers or, as soon as it lags, will not. */
@@ -333,7 +333,7 @@ public final class PeerLinks implements AdmissionController.Room {
             for (PeerLink peer : links.values()) {
                 bytes += peer.outbox(lane).bytes();
             }
-            @Nullable Long before = toldBytes.put(lane, bytes);
+            @Nullable Long before = reportedBytes.put(lane, bytes);
             if (bytes != (before == null ? 0 : before)) {
                 observer.outboxChanged(lane, bytes);
             }

@@ -15,23 +15,23 @@ public final class RefusalLog {
     static final int MAX_ADDRESSES = 256;
 
     /** Most warnings a minute. */
-    static final int MAX_A_MINUTE = 8;
+    static final int MAX_PER_MINUTE = 8;
 
     private static final long MINUTE = Duration.ofMinutes(1).toNanos();
 
-    private static final long REPEAT = 10 * MINUTE;
+    private static final long REPEAT_INTERVAL = 10 * MINUTE;
 
     private final LongSupplier nanos;
     private final Consumer<String> warn;
-    private final Map<String, Long> warned = new LinkedHashMap<>();
+    private final Map<String, Long> warnedAt = new LinkedHashMap<>();
     private boolean wasRefused;
-    private long minuteSince;
-    private int thisMinute;
+    private long windowStart;
+    private int windowCount;
 
     public RefusalLog(LongSupplier nanos, Consumer<String> warn) {
         this.nanos = nanos;
         this.warn = warn;
-        this.minuteSince = nanos.getAsLong();
+        this.windowStart = nanos.getAsLong();
     }
 
     /**
@@ -41,9 +41,9 @@ public final class RefusalLog {
      * @param detail what is wrong with it, for people
      */
     public void refused(Address address, DialFailure failure, String detail) {
-        boolean setUpWrongly = failure == DialFailure.FOREIGN_CLUSTER || failure == DialFailure.WRONG_VERSION;
+        boolean misconfigured = failure == DialFailure.FOREIGN_CLUSTER || failure == DialFailure.WRONG_VERSION;
         wasRefused |= failure == DialFailure.NOT_TRUSTED;
-        if (setUpWrongly) {
+        if (misconfigured) {
             warn(address.toString(), detail);
         }
     }
@@ -60,25 +60,25 @@ public final class RefusalLog {
 
     private void warn(String key, String line) {
         long now = nanos.getAsLong();
-        Long last = warned.get(key);
-        if ((last != null && now - last < REPEAT) || !mayWarn()) {
+        Long last = warnedAt.get(key);
+        if ((last != null && now - last < REPEAT_INTERVAL) || !mayWarn()) {
             return;
         }
-        warned.remove(key);
-        if (warned.size() >= MAX_ADDRESSES) {
-            warned.remove(warned.keySet().iterator().next());
+        warnedAt.remove(key);
+        if (warnedAt.size() >= MAX_ADDRESSES) {
+            warnedAt.remove(warnedAt.keySet().iterator().next());
         }
-        warned.put(key, now);
+        warnedAt.put(key, now);
         warn.accept(line);
     }
 
     private boolean mayWarn() {
         long now = nanos.getAsLong();
-        if (now - minuteSince >= MINUTE) {
-            minuteSince = now;
-            thisMinute = 0;
+        if (now - windowStart >= MINUTE) {
+            windowStart = now;
+            windowCount = 0;
         }
-        thisMinute++;
-        return thisMinute <= MAX_A_MINUTE;
+        windowCount++;
+        return windowCount <= MAX_PER_MINUTE;
     }
 }

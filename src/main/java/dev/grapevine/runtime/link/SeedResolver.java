@@ -31,11 +31,11 @@ public final class SeedResolver {
     static final int MAX_ADDRESSES = 256;
 
     /** So many hosts of a service are looked up at a time: one without an answer does not hold up all others. */
-    private static final int HOSTS_AT_ONCE = 16;
+    private static final int LOOKUP_CONCURRENCY = 16;
 
-    private static final Duration PATIENCE = Duration.ofSeconds(SeedProvider.PATIENCE_SECONDS);
+    private static final Duration TIMEOUT = Duration.ofSeconds(SeedProvider.PATIENCE_SECONDS);
     private static final Duration LOOKUP_REFRESH = Duration.ofSeconds(10);
-    private static final Duration SHORTEST_REFRESH = Duration.ofSeconds(1);
+    private static final Duration MIN_REFRESH = Duration.ofSeconds(1);
 
     /** The backoff of an unready node grows slowly, so that retries cover the whole grace period. */
     private static final Duration FIRST_RETRY = Duration.ofMillis(250);
@@ -54,12 +54,12 @@ public final class SeedResolver {
     private List<String> provided = List.of();
 
     /** The last answer for each seed that is named now, and for each host of a service. */
-    private SortedMap<String, List<Address>> known = new TreeMap<>();
+    private SortedMap<String, List<Address>> lastResults = new TreeMap<>();
 
     /** What went wrong the last time with what, so that each is logged once. */
-    private SortedMap<String, String> troubles = new TreeMap<>();
+    private SortedMap<String, String> lastErrors = new TreeMap<>();
 
-    private Input.@Nullable Seeds told;
+    private Input.@Nullable Seeds lastEmitted;
     private boolean incomplete;
     private long retries;
 
@@ -83,63 +83,63 @@ public final class SeedResolver {
     /** The seeds whenever they have changed; never ends. */
     public Flux<Input.Seeds> changes() {
         return Mono.defer(this::lookUp)
-                .repeatWhen(rounds -> rounds.concatMap(round -> Mono.delay(pause(), transport.scheduler())))
-                .concatMapIterable(this::news);
+                .repeatWhen(rounds -> rounds.concatMap(round -> Mono.delay(nextDelay(), transport.scheduler())))
+                .concatMapIterable(this::ifChanged);
     }
 
-    private Duration pause() {
+    private Duration nextDelay() {
         Duration refresh = provider == null ? LOOKUP_REFRESH : provider.refresh();
-        long nanos = (refresh.compareTo(SHORTEST_REFRESH) < 0 ? SHORTEST_REFRESH : refresh).toNanos();
+        long nanos = (refresh.compareTo(MIN_REFRESH) < 0 ? MIN_REFRESH : refresh).toNanos();
         if (incomplete && !ready.getAsBoolean()) {
             nanos = Math.min(nanos, FIRST_RETRY.toNanos() + retries++ * RETRY_INCREMENT.toNanos());
         }
         return Duration.ofNanos(nanos - nanos / 4 + random.nextLong(nanos / 2));
     }
 
-    private List<Input.Seeds> news(List<Address> addresses) {
+    private List<Input.Seeds> ifChanged(List<Address> addresses) {
         Input.Seeds seeds = new Input.Seeds(addresses, incomplete);
-        if (seeds.equals(told)) {
+        if (seeds.equals(lastEmitted)) {
             return List.of();
         }
-        told = seeds;
+        lastEmitted = seeds;
         return List.of(seeds);
     }
 
     /** One round: the addresses of everything that is named now. */
     private Mono<List<Address>> lookUp() {
         Round round = new Round(new TreeMap<>(), new TreeMap<>());
-        return ask(round.wrong())
-                .thenMany(Flux.defer(() -> Flux.fromIterable(named(round.wrong()))))
+        return queryProvider(round.errors())
+                .thenMany(Flux.defer(() -> Flux.fromIterable(parseSeeds(round.errors()))))
                 .concatMap(seed -> addresses(seed, round))
                 .then(Mono.fromSupplier(() -> {
-                    known = round.answers();
+                    lastResults = round.results();
                     // A failed look-up falls back on its previous answer, so only one without any is a gap.
-                    incomplete = known.isEmpty()
-                            || known.containsValue(List.<Address>of())
+                    incomplete = lastResults.isEmpty()
+                            || lastResults.containsValue(List.<Address>of())
                             || (provider != null && provided.isEmpty());
-                    List<Address> all = merged(round.answers(), round.wrong());
-                    tell(round.wrong());
+                    List<Address> all = merged(round.results(), round.errors());
+                    logErrors(round.errors());
                     return all;
                 }));
     }
 
     /** What the provider names now; if it fails, what it named last still holds. */
-    private Mono<Void> ask(SortedMap<String, String> wrong) {
-        SeedProvider asked = provider;
-        if (asked == null) {
+    private Mono<Void> queryProvider(SortedMap<String, String> errors) {
+        SeedProvider source = provider;
+        if (source == null) {
             return Mono.empty();
         }
-        return Mono.defer(asked::seeds)
-                .timeout(PATIENCE, transport.scheduler())
+        return Mono.defer(source::seeds)
+                .timeout(TIMEOUT, transport.scheduler())
                 .publishOn(transport.scheduler())
                 .defaultIfEmpty(List.of())
-                .doOnNext(named -> provided = named)
-                .doOnError(error -> wrong.put("the provider of seeds", String.valueOf(error)))
+                .doOnNext(seeds -> provided = seeds)
+                .doOnError(error -> errors.put("the provider of seeds", String.valueOf(error)))
                 .onErrorComplete()
                 .then();
     }
 
-    private List<Seed> named(SortedMap<String, String> wrong) {
+    private List<Seed> parseSeeds(SortedMap<String, String> errors) {
         TreeMap<String, Seed> seeds = new TreeMap<>();
         for (String text : Stream.concat(fixed.stream(), provided.stream())
                 .limit(MAX_ADDRESSES)
@@ -148,7 +148,7 @@ public final class SeedResolver {
                 Seed seed = Seed.parse(text, defaultPort);
                 seeds.put(seed.toString(), seed);
             } catch (IllegalArgumentException e) {
-                wrong.put(text, String.valueOf(e.getMessage()));
+                errors.put(text, String.valueOf(e.getMessage()));
             }
         }
         return List.copyOf(seeds.values());
@@ -158,65 +158,65 @@ public final class SeedResolver {
         String name = seed.toString();
         if (seed instanceof Seed.Service service) {
             Mono<List<Address>> hosts =
-                    transport.resolveService(service.name()).timeout(PATIENCE, transport.scheduler());
-            return answer(name, hosts.flatMap(found -> ofHosts(found, name, round)), round);
+                    transport.resolveService(service.name()).timeout(TIMEOUT, transport.scheduler());
+            return withFallback(name, hosts.flatMap(found -> resolveHosts(found, name, round)), round);
         }
-        return host(name, ((Seed.Host) seed).address(), round);
+        return resolveHost(name, ((Seed.Host) seed).address(), round);
     }
 
     /** A host of a service that is not found costs the others nothing. */
-    private Mono<List<Address>> ofHosts(List<Address> hosts, String service, Round round) {
+    private Mono<List<Address>> resolveHosts(List<Address> hosts, String service, Round round) {
         return Flux.fromIterable(hosts)
-                .flatMap(host -> host(readable(host) + " of " + service, host, round), HOSTS_AT_ONCE)
+                .flatMap(host -> resolveHost(displayName(host) + " of " + service, host, round), LOOKUP_CONCURRENCY)
                 .collectList()
                 .map(SeedResolver::flattened);
     }
 
     /** Without the dot of the root, which only a lookup needs. */
-    private static String readable(Address host) {
+    private static String displayName(Address host) {
         return host.toString().replace(".:", ":");
     }
 
-    private Mono<List<Address>> host(String name, Address host, Round round) {
-        return answer(name, transport.resolve(host).timeout(PATIENCE, transport.scheduler()), round);
+    private Mono<List<Address>> resolveHost(String name, Address host, Round round) {
+        return withFallback(name, transport.resolve(host).timeout(TIMEOUT, transport.scheduler()), round);
     }
 
     /** What a lookup finds; if it fails, what it found last still holds. */
-    private Mono<List<Address>> answer(String name, Mono<List<Address>> lookup, Round round) {
+    private Mono<List<Address>> withFallback(String name, Mono<List<Address>> lookup, Round round) {
         return lookup.onErrorResume(error -> {
-                    round.wrong().put(name, String.valueOf(error));
-                    return Mono.just(known.getOrDefault(name, List.of()));
+                    round.errors().put(name, String.valueOf(error));
+                    return Mono.just(lastResults.getOrDefault(name, List.of()));
                 })
-                .doOnNext(found -> round.answers().put(name, found));
+                .doOnNext(found -> round.results().put(name, found));
     }
 
     private static List<Address> flattened(List<List<Address>> lists) {
         return lists.stream().flatMap(List::stream).toList();
     }
 
-    private static List<Address> merged(SortedMap<String, List<Address>> answers, SortedMap<String, String> wrong) {
+    private static List<Address> merged(SortedMap<String, List<Address>> results, SortedMap<String, String> errors) {
         TreeSet<Address> all = new TreeSet<>();
-        answers.values().forEach(all::addAll);
+        results.values().forEach(all::addAll);
         if (all.size() > MAX_ADDRESSES) {
-            wrong.put(
+            errors.put(
                     "the number of seeds",
                     "of " + all.size() + " addresses only the first " + MAX_ADDRESSES + " are used");
         }
         return all.stream().limit(MAX_ADDRESSES).toList();
     }
 
-    private void tell(SortedMap<String, String> wrong) {
-        wrong.forEach((what, why) -> {
-            if (!troubles.containsKey(what)) {
-                log.warn("{}: trouble with {}: {}; it goes on with what it knew and asks again", node, what, why);
+    private void logErrors(SortedMap<String, String> errors) {
+        errors.forEach((subject, cause) -> {
+            if (!lastErrors.containsKey(subject)) {
+                log.warn("{}: trouble with {}: {}; it goes on with what it knew and asks again", node, subject, cause);
             }
         });
-        troubles.keySet().stream()
-                .filter(what -> !wrong.containsKey(what))
-                .forEach(what -> log.info("{}: no more trouble with {}", node, what));
-        troubles = wrong;
+        lastErrors.keySet().stream()
+                .filter(subject -> !errors.containsKey(subject))
+                .forEach(subject -> log.info("{}: no more trouble with {}", node, subject));
+        lastErrors = errors;
     }
 
     /** What one round has found, and what went wrong with what. */
-    private record Round(SortedMap<String, List<Address>> answers, SortedMap<String, String> wrong) {}
+    private record Round(SortedMap<String, List<Address>> results, SortedMap<String, String> errors) {}
 }

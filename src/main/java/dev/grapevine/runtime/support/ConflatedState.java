@@ -64,10 +64,10 @@ public final class ConflatedState<K extends Comparable<K>, S> {
      * @param changes what changes, in order
      * @param made called when they are made, before any subscriber is told; must be short
      */
-    public void changeAll(List<Change<K, S>> changes, Runnable made) {
+    public void changeAll(List<Change<K, S>> changes, Runnable afterApply) {
         synchronized (this) {
             changes.forEach(this::apply);
-            made.run();
+            afterApply.run();
         }
         wakeAll();
     }

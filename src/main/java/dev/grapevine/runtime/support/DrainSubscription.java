@@ -25,7 +25,7 @@ public abstract class DrainSubscription<T> implements Subscription, Runnable, Fe
     private static final Logger log = LoggerFactory.getLogger(DrainSubscription.class);
 
     /** Who was given so many elements in a turn, which a batch of messages of a few KiB is, is probably given more very soon. */
-    private static final long BUSY = 16;
+    private static final long YIELD_THRESHOLD = 16;
 
     @SuppressWarnings("rawtypes")
     private static final AtomicLongFieldUpdater<DrainSubscription> REQUESTED =
@@ -42,7 +42,7 @@ public abstract class DrainSubscription<T> implements Subscription, Runnable, Fe
     private volatile long requested;
     private volatile int work = 1; // until begin: nothing is signalled before the subscriber has its subscription
     private volatile boolean cancelled;
-    private volatile @Nullable Throwable wrongRequest;
+    private volatile @Nullable Throwable invalidRequest;
     private volatile boolean completed;
     private volatile boolean terminated;
 
@@ -58,7 +58,7 @@ public abstract class DrainSubscription<T> implements Subscription, Runnable, Fe
      * @param most how many at most, at least 1
      * @return how many were handed out; 0 only if nothing waits that may be
      */
-    protected abstract long emit(long most);
+    protected abstract long emit(long max);
 
     /** Whether nothing waits. */
     protected abstract boolean isEmpty();
@@ -121,7 +121,7 @@ public abstract class DrainSubscription<T> implements Subscription, Runnable, Fe
         if (n > 0) {
             Operators.addCap(REQUESTED, this, n);
         } else {
-            wrongRequest = new IllegalArgumentException("A request of " + n + " elements (Reactive Streams 3.9)");
+            invalidRequest = new IllegalArgumentException("A request of " + n + " elements (Reactive Streams 3.9)");
         }
         wake();
     }
@@ -158,24 +158,24 @@ public abstract class DrainSubscription<T> implements Subscription, Runnable, Fe
                 // here, late: it is served on its own thread.
                 run();
             } else {
-                broken(new IllegalStateException("The threads on which it is served take no more tasks", e));
+                abort(new IllegalStateException("The threads on which it is served take no more tasks", e));
             }
         }
     }
 
     /** The subscriber, or what it has chosen to read messages with, threw what nobody caught. */
-    private void broken(Throwable error) {
-        boolean told = terminated;
+    private void abort(Throwable error) {
+        boolean wasTerminated = terminated;
         terminated = true;
         log.warn("A subscription ends: {} was thrown while it was served", error.toString(), error);
         try {
             onCancel();
             clear();
-            if (!told && !cancelled) {
+            if (!wasTerminated && !cancelled) {
                 actual.onError(error);
             }
-        } catch (Throwable again) {
-            log.warn("A subscriber failed to be told that its subscription ends", again);
+        } catch (Throwable secondary) {
+            log.warn("A subscriber failed to be told that its subscription ends", secondary);
         }
     }
 
@@ -199,11 +199,11 @@ public abstract class DrainSubscription<T> implements Subscription, Runnable, Fe
         slice.start();
         do {
             try {
-                if (drain() >= BUSY) {
+                if (drain() >= YIELD_THRESHOLD) {
                     giveWay();
                 }
-            } catch (Throwable defect) {
-                broken(defect);
+            } catch (Throwable error) {
+                abort(error);
             }
             if (slice.isOver()) {
                 schedule(); // the work count stays positive, so nobody else does
@@ -226,10 +226,10 @@ public abstract class DrainSubscription<T> implements Subscription, Runnable, Fe
         if (terminated) {
             return 0;
         }
-        Throwable wrong = wrongRequest;
-        if (wrong != null && !cancelled) {
+        Throwable invalid = invalidRequest;
+        if (invalid != null && !cancelled) {
             clear();
-            terminate(wrong);
+            terminate(invalid);
             return 0;
         }
         long demand = requested;

@@ -26,7 +26,7 @@ final class StateSubscription<K extends Comparable<K>, S> extends DrainSubscript
     private final ConflatedState<K, S> state;
     private final Map<K, Pending<K, S>> pending = new LinkedHashMap<>();
     private @Nullable K cursor;
-    private boolean walking = true;
+    private boolean inSnapshot = true;
 
     StateSubscription(ConflatedState<K, S> state, CoreSubscriber<? super Change<K, S>> actual, Scheduler delivery) {
         super(actual, delivery);
@@ -40,7 +40,7 @@ final class StateSubscription<K extends Comparable<K>, S> extends DrainSubscript
      * @param appeared whether the key was not there before
      */
     void changed(Change<K, S> change, boolean appeared) {
-        if (walking && (cursor == null || change.key().compareTo(cursor) > 0)) {
+        if (inSnapshot && (cursor == null || change.key().compareTo(cursor) > 0)) {
             return; // the walk will find it as it then is
         }
         Pending<K, S> before = pending.get(change.key());
@@ -53,7 +53,7 @@ final class StateSubscription<K extends Comparable<K>, S> extends DrainSubscript
     }
 
     @Override
-    protected long emit(long most) {
+    protected long emit(long max) {
         Change<K, S> change = poll();
         if (change == null) {
             return 0;
@@ -64,13 +64,13 @@ final class StateSubscription<K extends Comparable<K>, S> extends DrainSubscript
 
     private @Nullable Change<K, S> poll() {
         synchronized (state) {
-            if (walking) {
+            if (inSnapshot) {
                 Map.Entry<K, S> entry = state.after(cursor);
                 if (entry != null) {
                     cursor = entry.getKey();
                     return new Change<>(entry.getKey(), entry.getValue(), false);
                 }
-                walking = false;
+                inSnapshot = false;
             }
             Iterator<Pending<K, S>> changes = pending.values().iterator();
             if (!changes.hasNext()) {
@@ -85,7 +85,7 @@ final class StateSubscription<K extends Comparable<K>, S> extends DrainSubscript
     @Override
     protected boolean isEmpty() {
         synchronized (state) {
-            return pending.isEmpty() && (!walking || state.after(cursor) == null);
+            return pending.isEmpty() && (!inSnapshot || state.after(cursor) == null);
         }
     }
 

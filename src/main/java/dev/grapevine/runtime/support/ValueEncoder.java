@@ -20,9 +20,9 @@ public final class ValueEncoder {
      * @throws NullPointerException if there is no value
      * @throws IllegalStateException in place of those errors, and if the codec gives no bytes
      */
-    public static <T> Bytes encode(Codec<T> codec, T value, String of, String name) {
+    public static <T> Bytes encode(Codec<T> codec, T value, String kind, String name) {
         if (value == null) {
-            throw new NullPointerException("null is no key, value or message of " + of + " '" + name
+            throw new NullPointerException("null is no key, value or message of " + kind + " '" + name
                     + "'; to remove a key from a map, call remove(key)");
         }
         Bytes bytes;
@@ -30,10 +30,10 @@ public final class ValueEncoder {
             bytes = codec.encode(value);
         } catch (StackOverflowError | LinkageError error) {
             throw new IllegalStateException(
-                    "Codec " + codec.name() + " of " + of + " '" + name + "' failed: " + error, error);
+                    "Codec " + codec.name() + " of " + kind + " '" + name + "' failed: " + error, error);
         }
         if (bytes == null) {
-            throw new IllegalStateException("Codec " + codec.name() + " of " + of + " '" + name + "' gave no bytes");
+            throw new IllegalStateException("Codec " + codec.name() + " of " + kind + " '" + name + "' gave no bytes");
         }
         return bytes;
     }

@@ -17,46 +17,49 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WeakValueCache<V> {
 
-    private static final class Place<V> extends WeakReference<V> {
+    private static final class NamedReference<V> extends WeakReference<V> {
         private final String name;
 
-        Place(String name, V value, ReferenceQueue<V> left) {
-            super(value, left);
+        NamedReference(String name, V value, ReferenceQueue<V> cleared) {
+            super(value, cleared);
             this.name = name;
         }
     }
 
-    private final Map<String, Place<V>> places = new ConcurrentHashMap<>();
-    private final ReferenceQueue<V> left = new ReferenceQueue<>();
+    private final Map<String, NamedReference<V>> references = new ConcurrentHashMap<>();
+    private final ReferenceQueue<V> cleared = new ReferenceQueue<>();
 
     /** The value of a name; made if nobody refers to one. */
-    public V of(String name, Supplier<V> making) {
-        forgetLeft();
+    public V of(String name, Supplier<V> factory) {
+        expungeCleared();
         V value = find(name);
         while (value == null) {
-            V made = making.get();
-            places.merge(name, new Place<>(name, made, left), (there, added) -> there.get() == null ? added : there);
+            V created = factory.get();
+            references.merge(
+                    name,
+                    new NamedReference<>(name, created, cleared),
+                    (existing, added) -> existing.get() == null ? added : existing);
             value = find(name);
         }
         return value;
     }
 
     public @Nullable V find(String name) {
-        Place<V> place = places.get(name);
-        return place == null ? null : place.get();
+        NamedReference<V> reference = references.get(name);
+        return reference == null ? null : reference.get();
     }
 
-    private void forgetLeft() {
-        for (Reference<?> gone = left.poll(); gone != null; gone = left.poll()) {
-            if (gone instanceof Place<?> place) {
-                places.remove(place.name, place);
+    private void expungeCleared() {
+        for (Reference<?> stale = cleared.poll(); stale != null; stale = cleared.poll()) {
+            if (stale instanceof NamedReference<?> reference) {
+                references.remove(reference.name, reference);
             }
         }
     }
 
     public void forEach(BiConsumer<String, V> visitor) {
-        places.forEach((name, place) -> {
-            V value = place.get();
+        references.forEach((name, reference) -> {
+            V value = reference.get();
             if (value != null) {
                 visitor.accept(name, value);
             }

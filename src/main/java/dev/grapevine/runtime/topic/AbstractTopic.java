@@ -82,6 +82,6 @@ public interface AbstractTopic<T> extends Topic<T> {
 
     @Override
     default Flux<Unhandled<T>> handle(Function<? super Message<T>, ? extends Publisher<?>> handler) {
-        return channel().acknowledging().track(Topic.super.handle(handler));
+        return channel().acknowledgeTimeouts().track(Topic.super.handle(handler));
     }
 }

@@ -47,12 +47,12 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
 
     private final AcknowledgeOptions options;
     private final long timeout;
-    private final RetryBackoff pauses;
+    private final RetryBackoff backoff;
     private final long retention;
     private final LongSupplier nanos;
-    private final LongConsumer givenUp;
+    private final LongConsumer onGivenUp;
     private final BooleanSupplier ending;
-    private final Consumer<AcknowledgeSubscription<T>> over;
+    private final Consumer<AcknowledgeSubscription<T>> onTerminate;
     private final @Nullable TopicChannel<?> pacedTopic;
     private final Upstream upstream = new Upstream();
 
@@ -63,11 +63,11 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
     /** Told before all that arrived later, in the order of their sequences, which they need not be given up in. */
     private final Queue<Gap<T>> lost = new PriorityQueue<>(Comparator.comparingLong(Gap::from));
 
-    private final Set<Attempt> unanswered = new LinkedHashSet<>();
+    private final Set<Attempt> inFlight = new LinkedHashSet<>();
     private final Queue<Attempt> rejected = new PriorityQueue<>(Attempt::compareTo);
 
     private long rejections;
-    private long asked;
+    private long outstanding;
     private long largeBytes;
     private volatile @Nullable Throwable failure;
 
@@ -80,27 +80,27 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
      */
     AcknowledgeSubscription(
             CoreSubscriber<? super Acknowledgeable<T>> actual,
-            SubscriberOptions chosen,
+            SubscriberOptions subscriberOptions,
             @Nullable TopicChannel<?> pacedTopic,
             Scheduler delivery,
             LongSupplier nanos,
-            LongConsumer givenUp,
+            LongConsumer onGivenUp,
             BooleanSupplier ending,
-            Consumer<AcknowledgeSubscription<T>> over) {
+            Consumer<AcknowledgeSubscription<T>> onTerminate) {
         super(actual, delivery);
-        this.options = chosen.acknowledge();
+        this.options = subscriberOptions.acknowledge();
         this.timeout = nanos(options.timeout());
         // Half of what there is: the time until then, and how long it has been by then, are differences that must not
         // overflow.
-        this.pauses = new RetryBackoff(
+        this.backoff = new RetryBackoff(
                 Math.min(nanos(options.redeliveryDelay()), Long.MAX_VALUE / 2),
-                Math.min(nanos(chosen.maxRedeliveryDelay()), Long.MAX_VALUE / 2),
+                Math.min(nanos(subscriberOptions.maxRedeliveryDelay()), Long.MAX_VALUE / 2),
                 nanos.getAsLong());
         this.retention = nanos(options.retention());
         this.nanos = nanos;
-        this.givenUp = givenUp;
+        this.onGivenUp = onGivenUp;
         this.ending = ending;
-        this.over = over;
+        this.onTerminate = onTerminate;
         this.pacedTopic = pacedTopic;
     }
 
@@ -115,7 +115,7 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
     }
 
     /** What the subscription below has to keep to. */
-    LargeMessageQuota largeRoom() {
+    LargeMessageQuota largeQuota() {
         return upstream;
     }
 
@@ -130,7 +130,7 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
         synchronized (lock) {
             long now = nanos.getAsLong();
             rejectOverdue(now);
-            giveUpAtTheEnd();
+            giveUpIfEnding();
             Attempt first = rejected.peek();
             due = (first != null && first.isDue(now)) || !lost.isEmpty() || !arrived.isEmpty();
         }
@@ -140,23 +140,23 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
     }
 
     /** It cannot go on: it ends once what waits is given. */
-    void fail(Throwable defect) {
-        failure = defect;
+    void fail(Throwable error) {
+        failure = error;
         wake();
     }
 
     @Override
-    protected long emit(long most) {
+    protected long emit(long max) {
         Acknowledgeable<T> next;
         synchronized (lock) {
             next = take(nanos.getAsLong());
         }
-        askForMore();
+        replenish();
         if (next == null) {
             return 0;
         }
         if (next.delivery() instanceof Gap<T> gap && gap.reason() == Gap.Reason.GIVEN_UP) {
-            givenUp.accept(gap.count());
+            onGivenUp.accept(gap.count());
         }
         next(next);
         return 1;
@@ -164,11 +164,11 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
 
     private @Nullable Acknowledgeable<T> take(long now) {
         rejectOverdue(now);
-        giveUpAtTheEnd();
-        Attempt again = rejected.peek();
-        if (again != null && again.isDue(now)) {
+        giveUpIfEnding();
+        Attempt retry = rejected.peek();
+        if (retry != null && retry.isDue(now)) {
             rejected.remove();
-            return given(new Attempt(again.message, again.largeBytes, again.number + 1, again.first, now));
+            return markInFlight(new Attempt(retry.message, retry.largeBytes, retry.number + 1, retry.first, now));
         }
         Gap<T> gap = lost.poll();
         if (gap != null) {
@@ -179,40 +179,40 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
             return null;
         }
         return fresh.delivery() instanceof Message<T> message
-                ? given(new Attempt(message, fresh.largeBytes(), 1, now, now))
+                ? markInFlight(new Attempt(message, fresh.largeBytes(), 1, now, now))
                 : new AcknowledgeableGap<>(fresh.delivery());
     }
 
-    private Attempt given(Attempt attempt) {
-        unanswered.add(attempt);
+    private Attempt markInFlight(Attempt attempt) {
+        inFlight.add(attempt);
         return attempt;
     }
 
     private void rejectOverdue(long now) {
-        while (!unanswered.isEmpty()) {
-            Attempt first = unanswered.iterator().next();
-            if (now - first.givenAt < timeout) {
+        while (!inFlight.isEmpty()) {
+            Attempt first = inFlight.iterator().next();
+            if (now - first.deliveredAt < timeout) {
                 return;
             }
-            unanswered.remove(first);
-            again(first, now);
+            inFlight.remove(first);
+            retryOrGiveUp(first, now);
         }
     }
 
     /** Puts a message back, or gives it up, which is told in its place among those that wait. */
-    private void again(Attempt attempt, long now) {
-        long due = now + pauses.after(attempt.number);
+    private void retryOrGiveUp(Attempt attempt, long now) {
+        long due = now + backoff.after(attempt.number);
         if (attempt.number >= options.maxAttempts() || due - attempt.first > retention) {
             giveUp(attempt);
         } else {
             attempt.due = due;
-            attempt.turn = rejections++;
+            attempt.rejectionOrder = rejections++;
             rejected.add(attempt);
         }
     }
 
     /** Time does not pass on a node that has stopped, so nothing would be given again. */
-    private void giveUpAtTheEnd() {
+    private void giveUpIfEnding() {
         while (ending.getAsBoolean() && !rejected.isEmpty()) {
             giveUp(rejected.remove());
         }
@@ -220,37 +220,37 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
 
     private void giveUp(Attempt attempt) {
         largeBytes -= attempt.largeBytes;
-        lost.add(givenUp(attempt.message));
+        lost.add(givenUpGap(attempt.message));
     }
 
-    private static <T> Gap<T> givenUp(Message<T> lost) {
+    private static <T> Gap<T> givenUpGap(Message<T> lost) {
         return new Gap<>(
                 lost.topic(), lost.publisher(), lost.priority(), lost.sequence(), lost.sequence(), Gap.Reason.GIVEN_UP);
     }
 
-    private boolean answer(Attempt attempt, boolean done) {
+    private boolean settle(Attempt attempt, boolean acknowledged) {
         boolean inTime;
         synchronized (lock) {
-            inTime = unanswered.remove(attempt);
-            if (inTime && done) {
+            inTime = inFlight.remove(attempt);
+            if (inTime && acknowledged) {
                 largeBytes -= attempt.largeBytes;
             } else if (inTime) {
-                again(attempt, nanos.getAsLong());
+                retryOrGiveUp(attempt, nanos.getAsLong());
             }
         }
         if (inTime) {
-            askForMore();
+            replenish();
             wake();
         }
         return inTime;
     }
 
-    private void askForMore() {
+    private void replenish() {
         long more;
         synchronized (lock) {
-            int held = arrived.size() + lost.size() + unanswered.size() + rejected.size();
-            more = options.maxUnacknowledged() - asked - held;
-            asked += Math.max(0, more);
+            int held = arrived.size() + lost.size() + inFlight.size() + rejected.size();
+            more = options.maxUnacknowledged() - outstanding - held;
+            outstanding += Math.max(0, more);
         }
         if (more > 0) {
             upstream.request(more);
@@ -274,7 +274,7 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
         synchronized (lock) {
             arrived.clear();
             lost.clear();
-            unanswered.clear();
+            inFlight.clear();
             rejected.clear();
             largeBytes = 0;
         }
@@ -284,7 +284,7 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
     protected void onCancel() {
         upstream.cancel();
         clear();
-        over.accept(this);
+        onTerminate.accept(this);
     }
 
     @Override
@@ -299,7 +299,7 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
         private int nextLargeBytes;
 
         @Override
-        public long left() {
+        public long remaining() {
             synchronized (lock) {
                 return MAX_LARGE_BYTES - largeBytes;
             }
@@ -317,13 +317,13 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
 
         @Override
         protected void hookOnSubscribe(Subscription subscription) {
-            askForMore();
+            replenish();
         }
 
         @Override
         protected void hookOnNext(Delivery<T> delivery) {
             synchronized (lock) {
-                asked--;
+                outstanding--;
                 arrived.add(new Arrived<>(delivery, nextLargeBytes));
                 largeBytes += nextLargeBytes;
                 nextLargeBytes = 0;
@@ -350,21 +350,21 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
         private final int largeBytes;
         private final int number;
         private final long first;
-        private final long givenAt;
+        private final long deliveredAt;
         private long due;
-        private long turn;
+        private long rejectionOrder;
 
-        Attempt(Message<T> message, int largeBytes, int number, long first, long givenAt) {
+        Attempt(Message<T> message, int largeBytes, int number, long first, long deliveredAt) {
             this.message = message;
             this.largeBytes = largeBytes;
             this.number = number;
             this.first = first;
-            this.givenAt = givenAt;
+            this.deliveredAt = deliveredAt;
         }
 
         /** Which is due first: by their difference, as the clock may overflow in between. */
         int compareTo(Attempt other) {
-            return due != other.due ? Long.signum(due - other.due) : Long.compare(turn, other.turn);
+            return due != other.due ? Long.signum(due - other.due) : Long.compare(rejectionOrder, other.rejectionOrder);
         }
 
         boolean isDue(long now) {
@@ -388,12 +388,12 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
 
         @Override
         public boolean acknowledge() {
-            return answer(this, true);
+            return settle(this, true);
         }
 
         @Override
         public boolean reject() {
-            return answer(this, false);
+            return settle(this, false);
         }
 
         @Override

@@ -62,9 +62,9 @@ public final class AcknowledgeTimeouts {
     private static void tick(AcknowledgeSubscription<?> subscription) {
         try {
             subscription.tick();
-        } catch (Throwable defect) {
-            log.warn("A subscription that acknowledges ends: {} was thrown as time passed", defect.toString(), defect);
-            subscription.fail(defect);
+        } catch (Throwable error) {
+            log.warn("A subscription that acknowledges ends: {} was thrown as time passed", error.toString(), error);
+            subscription.fail(error);
         }
     }
 }

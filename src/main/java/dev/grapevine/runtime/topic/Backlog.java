@@ -102,8 +102,8 @@ public final class Backlog {
         return warnings;
     }
 
-    boolean isOwn(MessageBatch run) {
-        return run.origin().equals(self);
+    boolean isOwn(MessageBatch batch) {
+        return batch.origin().equals(self);
     }
 
     /** Counts a topic with backpressure, unless there are too many. From any thread. */
@@ -153,7 +153,7 @@ public final class Backlog {
     }
 
     /** Evicts until a run of this size fits. A run that is large for the budget is admitted on top of it. */
-    void makeRoom(StreamBacklog stream, long size) {
+    void ensureCapacity(StreamBacklog stream, long size) {
         active.add(stream);
         long limit = budget - Math.min(size, budget / 4);
         if (bytes() > limit + overdraft) {
@@ -227,8 +227,8 @@ public final class Backlog {
         }
     }
 
-    Charge charge(MessageBatch run) {
-        return new Charge(run.payloads());
+    Charge charge(MessageBatch batch) {
+        return new Charge(batch.payloads());
     }
 
     /** The cost of a run, whose payloads count once however many logs of a stream hold them. Guarded by that stream's lock. */
@@ -243,8 +243,8 @@ public final class Backlog {
         }
 
         @SuppressWarnings("ReferenceEquality") // equal payloads in another list take memory of their own
-        boolean isFor(MessageBatch run) {
-            return run.payloads() == payloads;
+        boolean isFor(MessageBatch batch) {
+            return batch.payloads() == payloads;
         }
 
         long bytes() {

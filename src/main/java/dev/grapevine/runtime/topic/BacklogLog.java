@@ -59,11 +59,11 @@ final class BacklogLog {
         return cursor;
     }
 
-    void append(MessageBatch run, Backlog.Charge charge, long now) {
+    void append(MessageBatch batch, Backlog.Charge charge, long now) {
         if (!cursors.isEmpty()) {
             charge.retain();
-            Entry next = new Entry(tail.position + charge.bytes(), tail.index + run.messages());
-            tail.content = new Content(run, charge, now, next);
+            Entry next = new Entry(tail.position + charge.bytes(), tail.index + batch.messages());
+            tail.content = new Content(batch, charge, now, next);
             tail = next;
         }
     }
@@ -111,7 +111,7 @@ final class BacklogLog {
         Map<Origin, MessageBatch> openEnded = new TreeMap<>();
         Map<Origin, MessageBatch> missing = new TreeMap<>();
         for (Entry entry : newestFirst) {
-            MessageBatch gap = asGap(Objects.requireNonNull(entry.content).run, 0);
+            MessageBatch gap = asGap(Objects.requireNonNull(entry.content).batch, 0);
             readers.getOrDefault(entry, List.of())
                     .forEach(cursor -> cursor.skipTo(kept, openEnded.values(), missing.values()));
             if (gap.isOpenEnded()) {
@@ -122,11 +122,13 @@ final class BacklogLog {
         }
     }
 
-    private static MessageBatch asGap(MessageBatch run, int taken) {
-        return run.isGap() ? run : MessageBatch.gap(run.origin(), run.first() + taken, run.last(), Gap.Reason.OVERFLOW);
+    private static MessageBatch asGap(MessageBatch batch, int taken) {
+        return batch.isGap()
+                ? batch
+                : MessageBatch.gap(batch.origin(), batch.first() + taken, batch.last(), Gap.Reason.OVERFLOW);
     }
 
-    private record Content(MessageBatch run, Backlog.Charge charge, long arrivedAt, Entry next) {}
+    private record Content(MessageBatch batch, Backlog.Charge charge, long arrivedAt, Entry next) {}
 
     private static final class Entry {
         /** The bytes appended before this entry. */
@@ -168,7 +170,8 @@ final class BacklogLog {
 
         private long pendingBytes() {
             Content content = entry.content;
-            long taken = content == null || offset == 0 ? 0 : content.charge.bytes() * offset / content.run.messages();
+            long taken =
+                    content == null || offset == 0 ? 0 : content.charge.bytes() * offset / content.batch.messages();
             return tail.position - entry.position - taken;
         }
 
@@ -191,22 +194,22 @@ final class BacklogLog {
         }
 
         @Override
-        public long offer(MessageBatch run) {
-            stream.append(BacklogLog.this, run);
+        public long offer(MessageBatch batch) {
+            stream.append(BacklogLog.this, batch);
             return 0;
         }
 
         @Override
-        public @Nullable MessageBatch poll(int most, long mostLargeBytes) {
+        public @Nullable MessageBatch poll(int max, long maxLargeBytes) {
             synchronized (stream) {
-                MessageBatch gap = evicted == null ? null : evicted.poll(most, mostLargeBytes);
+                MessageBatch gap = evicted == null ? null : evicted.poll(max, maxLargeBytes);
                 Content content = entry.content;
                 if (gap != null || closed || content == null) {
                     return gap;
                 }
                 evicted = null;
                 long before = pendingBytes();
-                MessageBatch taken = take(content, most, mostLargeBytes);
+                MessageBatch taken = take(content, max, maxLargeBytes);
                 consumedBytes += before - pendingBytes();
                 if (consumedBytes >= updateAt) {
                     updateAt = Long.MAX_VALUE;
@@ -216,18 +219,18 @@ final class BacklogLog {
             }
         }
 
-        private @Nullable MessageBatch take(Content content, int most, long mostLargeBytes) {
-            MessageBatch taken = content.run;
+        private @Nullable MessageBatch take(Content content, int max, long maxLargeBytes) {
+            MessageBatch taken = content.batch;
             if (!taken.isGap()) {
                 MessageBatch rest = taken.tail(offset);
-                int count = DeliveryBuffer.within(rest, Math.min(most, rest.messages()), mostLargeBytes);
+                int count = DeliveryBuffer.within(rest, Math.min(max, rest.messages()), maxLargeBytes);
                 if (count == 0) {
                     return null;
                 }
                 taken = rest.head(count);
                 offset += count;
             }
-            if (offset == content.run.messages()) {
+            if (offset == content.batch.messages()) {
                 moveTo(content.next);
                 trim();
             }
@@ -245,7 +248,7 @@ final class BacklogLog {
             DeliveryBuffer gaps = evicted != null ? evicted : new DeliveryBuffer(1, Overflow.DROP_OLDEST);
             evicted = gaps;
             if (subscriber.showsGaps()) {
-                gaps.offer(asGap(Objects.requireNonNull(entry.content).run, offset));
+                gaps.offer(asGap(Objects.requireNonNull(entry.content).batch, offset));
                 openEnded.forEach(gaps::offer);
                 missing.forEach(gaps::offer);
             }

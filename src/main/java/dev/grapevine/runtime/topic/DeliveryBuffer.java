@@ -25,19 +25,19 @@ final class DeliveryBuffer implements DeliveryQueue {
 
     private final int capacity;
     private final Overflow overflow;
-    private final ArrayDeque<MessageBatch> runs = new ArrayDeque<>();
+    private final ArrayDeque<MessageBatch> batches = new ArrayDeque<>();
     /** Oldest messages that gave way, by publisher: to be told before anything else of that publisher. */
-    private final Map<Origin, MessageBatch> droppedBefore = new TreeMap<>();
+    private final Map<Origin, MessageBatch> leadingGaps = new TreeMap<>();
     /** What is missing behind the last message that waits, by publisher: to be told before the next one. */
-    private final Map<Origin, MessageBatch> untold = new TreeMap<>();
+    private final Map<Origin, MessageBatch> trailingGaps = new TreeMap<>();
 
     /** Publishers that may have said more than what is known, always behind all that is. */
-    private final Map<Origin, MessageBatch> unheard = new TreeMap<>();
+    private final Map<Origin, MessageBatch> openEndedGaps = new TreeMap<>();
 
     private int messages;
     private long largeBytes;
     private long takenSinceGaps;
-    private volatile boolean overflown;
+    private volatile boolean overflowed;
 
     DeliveryBuffer(int capacity, Overflow overflow) {
         this.capacity = capacity;
@@ -50,127 +50,128 @@ final class DeliveryBuffer implements DeliveryQueue {
      * @return how many messages the subscriber will not get because of it
      */
     @Override
-    public synchronized long offer(MessageBatch run) {
-        if (overflown) {
+    public synchronized long offer(MessageBatch batch) {
+        if (overflowed) {
             return 0;
         }
-        if (run.isOpenEnded()) {
-            unheard.put(run.origin(), run);
+        if (batch.isOpenEnded()) {
+            openEndedGaps.put(batch.origin(), batch);
             return 0;
         }
-        if (!unheard.isEmpty()) {
-            unheard.computeIfPresent(run.origin(), (origin, before) -> MessageBatch.unheard(origin, run.last() + 1));
+        if (!openEndedGaps.isEmpty()) {
+            openEndedGaps.computeIfPresent(
+                    batch.origin(), (origin, before) -> MessageBatch.openEndedGap(origin, batch.last() + 1));
         }
-        if (run.isGap()) {
+        if (batch.isGap()) {
             // Between two messages of a publisher there is one gap at most, so gaps cannot pile up without messages.
-            untold.merge(run.origin(), run, DeliveryBuffer::cover);
+            trailingGaps.merge(batch.origin(), batch, DeliveryBuffer::cover);
             return 0;
         }
-        int room = room(run);
-        if (room == run.messages()) {
-            accept(run);
+        int fitting = countFitting(batch);
+        if (fitting == batch.messages()) {
+            accept(batch);
             return 0;
         }
         switch (overflow) {
             case ERROR -> {
-                overflown = true;
-                acceptHead(run, room);
+                overflowed = true;
+                acceptHead(batch, fitting);
             }
             case DROP_NEWEST -> {
-                acceptHead(run, room);
-                remember(untold, run.tail(room));
+                acceptHead(batch, fitting);
+                recordDropped(trailingGaps, batch.tail(fitting));
             }
             case DROP_OLDEST -> {
-                return dropOldest(run);
+                return dropOldest(batch);
             }
         }
-        return (long) run.messages() - room;
+        return (long) batch.messages() - fitting;
     }
 
     /** How many messages of a run, from its first on, have room. */
-    private int room(MessageBatch run) {
-        return within(run, Math.min(run.messages(), capacity - messages), MAX_LARGE_BYTES - largeBytes);
+    private int countFitting(MessageBatch batch) {
+        return within(batch, Math.min(batch.messages(), capacity - messages), MAX_LARGE_BYTES - largeBytes);
     }
 
     /** How many of the first messages of a run there are before the large ones among them pass a number of bytes. */
-    static int within(MessageBatch run, int most, long bytes) {
-        long left = bytes;
-        for (int i = 0; run.mayBeLarge() && i < most; i++) {
-            left -= run.largeBytes(i);
-            if (left < 0) {
+    static int within(MessageBatch batch, int max, long bytes) {
+        long remaining = bytes;
+        for (int i = 0; batch.mayBeLarge() && i < max; i++) {
+            remaining -= batch.largeBytes(i);
+            if (remaining < 0) {
                 return i;
             }
         }
-        return most;
+        return max;
     }
 
-    private void acceptHead(MessageBatch run, int room) {
-        if (room > 0) {
-            accept(run.head(room));
+    private void acceptHead(MessageBatch batch, int fitting) {
+        if (fitting > 0) {
+            accept(batch.head(fitting));
         }
     }
 
-    private void accept(MessageBatch run) {
-        MessageBatch refused = untold.remove(run.origin());
+    private void accept(MessageBatch batch) {
+        MessageBatch refused = trailingGaps.remove(batch.origin());
         if (refused != null) {
-            runs.add(refused);
+            batches.add(refused);
         }
-        runs.add(run);
-        messages += run.messages();
-        largeBytes += run.largeBytes();
+        batches.add(batch);
+        messages += batch.messages();
+        largeBytes += batch.largeBytes();
     }
 
-    private void taken(MessageBatch run) {
-        messages -= run.messages();
-        largeBytes -= run.largeBytes();
+    private void release(MessageBatch batch) {
+        messages -= batch.messages();
+        largeBytes -= batch.largeBytes();
     }
 
-    private long dropOldest(MessageBatch run) {
+    private long dropOldest(MessageBatch batch) {
         long dropped = 0;
-        while (room(run) < run.messages() && !runs.isEmpty()) {
-            MessageBatch oldest = runs.remove();
+        while (countFitting(batch) < batch.messages() && !batches.isEmpty()) {
+            MessageBatch oldest = batches.remove();
             if (oldest.isGap()) {
-                remember(droppedBefore, oldest);
+                recordDropped(leadingGaps, oldest);
                 continue;
             }
-            int excess = Math.max(1, messages + run.messages() - capacity);
+            int excess = Math.max(1, messages + batch.messages() - capacity);
             MessageBatch first = oldest.head(Math.min(excess, oldest.messages()));
-            remember(droppedBefore, first);
+            recordDropped(leadingGaps, first);
             if (first.messages() < oldest.messages()) {
-                runs.addFirst(oldest.tail(first.messages()));
+                batches.addFirst(oldest.tail(first.messages()));
             }
-            taken(first);
+            release(first);
             dropped += first.messages();
         }
-        int skipped = tooMany(run);
+        int skipped = countExcess(batch);
         if (skipped > 0) {
-            MessageBatch missing = untold.remove(run.origin());
+            MessageBatch missing = trailingGaps.remove(batch.origin());
             if (missing != null) {
-                remember(droppedBefore, missing);
+                recordDropped(leadingGaps, missing);
             }
-            remember(droppedBefore, run.head(skipped));
+            recordDropped(leadingGaps, batch.head(skipped));
         }
-        accept(run.tail(skipped));
+        accept(batch.tail(skipped));
         return dropped + skipped;
     }
 
     /** How many messages of a run, from its first on, the empty buffer would have no room for beside those behind them. */
-    private int tooMany(MessageBatch run) {
-        int tooMany = Math.max(0, run.messages() - capacity);
-        long left = MAX_LARGE_BYTES;
-        for (int i = run.messages() - 1; run.mayBeLarge() && i >= tooMany; i--) {
-            left -= run.largeBytes(i);
-            if (left < 0) {
+    private int countExcess(MessageBatch batch) {
+        int excess = Math.max(0, batch.messages() - capacity);
+        long remaining = MAX_LARGE_BYTES;
+        for (int i = batch.messages() - 1; batch.mayBeLarge() && i >= excess; i--) {
+            remaining -= batch.largeBytes(i);
+            if (remaining < 0) {
                 return i + 1;
             }
         }
-        return tooMany;
+        return excess;
     }
 
-    private static void remember(Map<Origin, MessageBatch> dropped, MessageBatch run) {
+    private static void recordDropped(Map<Origin, MessageBatch> dropped, MessageBatch batch) {
         dropped.merge(
-                run.origin(),
-                MessageBatch.gap(run.origin(), run.first(), run.last(), Gap.Reason.OVERFLOW),
+                batch.origin(),
+                MessageBatch.gap(batch.origin(), batch.first(), batch.last(), Gap.Reason.OVERFLOW),
                 (a, b) -> cover(a, b));
     }
 
@@ -189,30 +190,30 @@ final class DeliveryBuffer implements DeliveryQueue {
      * @return messages, one gap, or null if nothing waits that may be taken
      */
     @Override
-    public synchronized @Nullable MessageBatch poll(int most, long mostLargeBytes) {
-        MessageBatch next = runs.peek();
+    public synchronized @Nullable MessageBatch poll(int max, long maxLargeBytes) {
+        MessageBatch next = batches.peek();
         if (next == null) {
-            MessageBatch before = takeAny(droppedBefore);
-            MessageBatch behind = before != null ? before : takeAny(untold);
-            return behind != null ? behind : takeAny(unheard);
+            MessageBatch before = takeAny(leadingGaps);
+            MessageBatch trailing = before != null ? before : takeAny(trailingGaps);
+            return trailing != null ? trailing : takeAny(openEndedGaps);
         }
-        MessageBatch before = takenSinceGaps >= capacity ? overdue() : droppedBefore.remove(next.origin());
+        MessageBatch before = takenSinceGaps >= capacity ? pollOverdueGap() : leadingGaps.remove(next.origin());
         if (before != null) {
             return before;
         }
         if (next.isGap()) {
-            return runs.remove();
+            return batches.remove();
         }
-        int taken = within(next, Math.min(most, next.messages()), mostLargeBytes);
+        int taken = within(next, Math.min(max, next.messages()), maxLargeBytes);
         if (taken == 0) {
             return null;
         }
-        runs.remove();
+        batches.remove();
         if (taken < next.messages()) {
-            runs.addFirst(next.tail(taken));
+            batches.addFirst(next.tail(taken));
             next = next.head(taken);
         }
-        taken(next);
+        release(next);
         takenSinceGaps += taken;
         return next;
     }
@@ -221,24 +222,24 @@ final class DeliveryBuffer implements DeliveryQueue {
      * A gap of a publisher of whom nothing waits, as there may always be something of others: looked for once in so many
      * messages as may wait. Null if there is none.
      */
-    private @Nullable MessageBatch overdue() {
-        MessageBatch before = takeAny(droppedBefore);
+    private @Nullable MessageBatch pollOverdueGap() {
+        MessageBatch before = takeAny(leadingGaps);
         if (before != null) {
             return before;
         }
         Set<Origin> waiting = new HashSet<>();
-        runs.forEach(run -> waiting.add(run.origin()));
-        MessageBatch behind = takeBut(waiting, untold);
-        if (behind == null) {
-            behind = takeBut(waiting, unheard);
+        batches.forEach(batch -> waiting.add(batch.origin()));
+        MessageBatch trailing = takeExcept(waiting, trailingGaps);
+        if (trailing == null) {
+            trailing = takeExcept(waiting, openEndedGaps);
         }
-        if (behind == null) {
+        if (trailing == null) {
             takenSinceGaps = 0;
         }
-        return behind;
+        return trailing;
     }
 
-    private static @Nullable MessageBatch takeBut(Set<Origin> waiting, Map<Origin, MessageBatch> gaps) {
+    private static @Nullable MessageBatch takeExcept(Set<Origin> waiting, Map<Origin, MessageBatch> gaps) {
         for (Origin origin : gaps.keySet()) {
             if (!waiting.contains(origin)) {
                 return gaps.remove(origin);
@@ -265,21 +266,21 @@ final class DeliveryBuffer implements DeliveryQueue {
 
     @Override
     public synchronized boolean isEmpty() {
-        return runs.isEmpty() && droppedBefore.isEmpty() && untold.isEmpty() && unheard.isEmpty();
+        return batches.isEmpty() && leadingGaps.isEmpty() && trailingGaps.isEmpty() && openEndedGaps.isEmpty();
     }
 
     /** Whether the buffer has overflown and its strategy ends the subscription once what waits is delivered. */
     @Override
-    public boolean isOverflown() {
-        return overflown;
+    public boolean hasOverflowed() {
+        return overflowed;
     }
 
     @Override
     public synchronized void clear() {
-        runs.clear();
-        droppedBefore.clear();
-        untold.clear();
-        unheard.clear();
+        batches.clear();
+        leadingGaps.clear();
+        trailingGaps.clear();
+        openEndedGaps.clear();
         messages = 0;
         largeBytes = 0;
     }

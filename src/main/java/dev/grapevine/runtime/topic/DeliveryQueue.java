@@ -6,10 +6,10 @@ import org.jspecify.annotations.Nullable;
 interface DeliveryQueue {
 
     /** Adds a run for this subscriber alone, and returns how many messages its overflow strategy dropped. */
-    long offer(MessageBatch run);
+    long offer(MessageBatch batch);
 
     /** Takes one gap, or messages within both limits; null if nothing can be taken. */
-    @Nullable MessageBatch poll(int most, long mostLargeBytes);
+    @Nullable MessageBatch poll(int max, long maxLargeBytes);
 
     /** How many retained messages may be fetched ahead. */
     int replayCapacity();
@@ -17,7 +17,7 @@ interface DeliveryQueue {
     boolean isEmpty();
 
     /** Whether the subscription must fail once the queue is empty. */
-    default boolean isOverflown() {
+    default boolean hasOverflowed() {
         return false;
     }
 

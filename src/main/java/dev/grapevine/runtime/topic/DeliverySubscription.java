@@ -42,9 +42,9 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
     private final DeliveryQueue normal;
     private final DeliveryQueue critical;
     private final Codec<T> codec;
-    private final LargeMessageQuota room;
-    private final AtomicBoolean replayWaits = new AtomicBoolean();
-    private volatile long replay;
+    private final LargeMessageQuota quota;
+    private final AtomicBoolean replayPending = new AtomicBoolean();
+    private volatile long replayId;
 
     /** Counts single messages, since a slow subscriber spends long on one slice. Written by the draining thread only. */
     private final AtomicLong taken = new AtomicLong();
@@ -54,15 +54,15 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
             CoreSubscriber<? super Delivery<T>> actual,
             SubscriberOptions options,
             boolean showGaps,
-            LargeMessageQuota room) {
+            LargeMessageQuota quota) {
         super(actual, channel.delivery(options));
         this.channel = channel;
         this.buffer = options.acknowledge().buffer();
         this.showGaps = showGaps;
-        UndecodableHandler chosen = options.undecodable();
-        this.undecodable = chosen != null ? chosen : channel::logUndecodable;
+        UndecodableHandler custom = options.undecodable();
+        this.undecodable = custom != null ? custom : channel::logUndecodable;
         this.codec = channel.codec();
-        this.room = room;
+        this.quota = quota;
         this.options = options;
         // Last, since the event loop sees a cursor as soon as it is open.
         this.normal = openQueue(Priority.NORMAL);
@@ -98,123 +98,123 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
     }
 
     /** Adds a run, for when it is woken; on the node's thread. */
-    void offer(Priority priority, MessageBatch run) {
-        if (isOverflown() || (!options.ownMessages() && channel.isOwn(run))) {
+    void offer(Priority priority, MessageBatch batch) {
+        if (hasOverflowed() || (!options.ownMessages() && channel.isOwn(batch))) {
             return;
         }
-        if (run.isGap() && !showGaps) {
+        if (batch.isGap() && !showGaps) {
             if (options.start() == Start.RETAINED) {
-                channel.warnOfHiddenGap(run);
+                channel.warnOfHiddenGap(batch);
             }
             return;
         }
-        missed((priority == Priority.CRITICAL ? critical : normal).offer(run), DeliveryWarnings.Cause.BUFFER);
+        missed((priority == Priority.CRITICAL ? critical : normal).offer(batch), DeliveryWarnings.Cause.BUFFER);
     }
 
     /** Reports messages that were dropped for this subscriber; on the event loop. */
     void missed(long count, DeliveryWarnings.Cause cause) {
         if (count > 0) {
             channel.observer().subscriberMissed(channel.name(), count);
-            if (!showGaps && (usesBacklog() || !isOverflown())) {
+            if (!showGaps && (usesBacklog() || !hasOverflowed())) {
                 channel.warnings().add(channel.name(), cause, count);
             }
         }
     }
 
     /** The number under which it is given what is retained; 0 if it did not ask for that. */
-    long replay() {
-        return replay;
+    long replayId() {
+        return replayId;
     }
 
-    void replay(long number) {
-        replay = number;
+    void replayId(long id) {
+        replayId = id;
     }
 
     /** More is retained for this subscription: says how much it takes, now or once half of its buffer is free. */
-    void replayWaits() {
+    void onReplayPending() {
         if (pacedTopic() != null) {
             channel.backlog(Priority.NORMAL).replaying();
         }
-        replayWaits.set(true);
-        tellRoom();
+        replayPending.set(true);
+        grantReplayCredit();
     }
 
-    private void tellRoom() {
-        if (replayWaits.get()) {
-            int room = Math.min(
+    private void grantReplayCredit() {
+        if (replayPending.get()) {
+            int credit = Math.min(
                     normal.replayCapacity(), critical.isEmpty() ? Integer.MAX_VALUE : critical.replayCapacity());
-            if (room > 0 && replayWaits.compareAndSet(true, false)) {
-                channel.replays().room(replay, room);
+            if (credit > 0 && replayPending.compareAndSet(true, false)) {
+                channel.replays().grant(replayId, credit);
             }
         }
     }
 
     @Override
-    protected long emit(long most) {
+    protected long emit(long max) {
         // Runs that show nothing (gaps unseen, undecodable messages) cost no demand: go on until something was shown.
         while (true) {
-            int slice = (int) Math.min(SLICE, most);
+            int slice = (int) Math.min(SLICE, max);
             Priority priority = Priority.CRITICAL;
-            MessageBatch run = critical.poll(slice, room.left());
-            if (run == null) {
+            MessageBatch batch = critical.poll(slice, quota.remaining());
+            if (batch == null) {
                 priority = Priority.NORMAL;
-                run = normal.poll(slice, room.left());
+                batch = normal.poll(slice, quota.remaining());
             }
-            if (run == null) {
+            if (batch == null) {
                 return 0;
             }
-            tellRoom();
-            long shown = run.gap() != null ? showGap(priority, run, run.gap()) : show(priority, run);
-            if (shown > 0 || isCancelled()) {
-                return shown;
+            grantReplayCredit();
+            long emitted = batch.gap() != null ? emitGap(priority, batch, batch.gap()) : emitMessages(priority, batch);
+            if (emitted > 0 || isCancelled()) {
+                return emitted;
             }
         }
     }
 
-    private long showGap(Priority priority, MessageBatch run, Gap.Reason reason) {
+    private long emitGap(Priority priority, MessageBatch batch, Gap.Reason reason) {
         if (!showGaps) {
             return 0;
         }
-        next(new Gap<>(channel.name(), run.origin(), priority, run.first(), run.last(), reason));
+        next(new Gap<>(channel.name(), batch.origin(), priority, batch.first(), batch.last(), reason));
         return 1;
     }
 
-    private long show(Priority priority, MessageBatch run) {
-        long sequence = run.first();
-        long shown = 0;
-        int messages = run.messages();
+    private long emitMessages(Priority priority, MessageBatch batch) {
+        long sequence = batch.first();
+        long emitted = 0;
+        int messages = batch.messages();
         for (int i = 0; i < messages; i++) {
             if (isCancelled()) {
-                return shown;
+                return emitted;
             }
             taken.lazySet(taken.getPlain() + 1);
-            Bytes payload = run.message(i);
-            T value = decode(priority, run, sequence, payload);
+            Bytes payload = batch.message(i);
+            T value = decode(priority, batch, sequence, payload);
             if (value != null) {
-                room.taken(run.largeBytes(i));
-                next(new Message<>(channel.name(), run.origin(), priority, sequence, value));
-                shown++;
+                quota.taken(batch.largeBytes(i));
+                next(new Message<>(channel.name(), batch.origin(), priority, sequence, value));
+                emitted++;
             } else if (showGaps) {
-                next(new Gap<>(channel.name(), run.origin(), priority, sequence, sequence, Gap.Reason.UNDECODABLE));
-                shown++;
+                next(new Gap<>(channel.name(), batch.origin(), priority, sequence, sequence, Gap.Reason.UNDECODABLE));
+                emitted++;
             }
             sequence++;
         }
-        return shown;
+        return emitted;
     }
 
-    private @Nullable T decode(Priority priority, MessageBatch run, long sequence, Bytes payload) {
+    private @Nullable T decode(Priority priority, MessageBatch batch, long sequence, Bytes payload) {
         try {
             return codec.decode(payload);
         } catch (Throwable error) {
             DecodingErrors.throwIfOutOfMemory(error);
             channel.observer().rejected(RejectReason.UNDECODABLE, channel.name() + ": " + error);
-            tell(new Message<>(channel.name(), run.origin(), priority, sequence, payload), error);
+            notifyUndecodable(new Message<>(channel.name(), batch.origin(), priority, sequence, payload), error);
             return null;
         }
     }
 
-    private void tell(Message<Bytes> message, Throwable error) {
+    private void notifyUndecodable(Message<Bytes> message, Throwable error) {
         try {
             undecodable.undecodable(message, error);
         } catch (Throwable e) {
@@ -240,12 +240,12 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
         clear(); // now, since a blocked subscriber must not keep holding publishers back
     }
 
-    private boolean isOverflown() {
-        return critical.isOverflown() || normal.isOverflown();
+    private boolean hasOverflowed() {
+        return critical.hasOverflowed() || normal.hasOverflowed();
     }
 
     @Override
     protected @Nullable Throwable failure() {
-        return isOverflown() ? new SubscriberOverflowException(channel.name(), buffer) : null;
+        return hasOverflowed() ? new SubscriberOverflowException(channel.name(), buffer) : null;
     }
 }

@@ -6,7 +6,7 @@ interface LargeMessageQuota {
     /** Of a subscriber that is done with each message as it is given. */
     LargeMessageQuota UNLIMITED = new LargeMessageQuota() {
         @Override
-        public long left() {
+        public long remaining() {
             return Long.MAX_VALUE;
         }
 
@@ -15,7 +15,7 @@ interface LargeMessageQuota {
     };
 
     /** How many bytes more; only who takes them makes it less. */
-    long left();
+    long remaining();
 
     /** The message that is given next takes so many. */
     void taken(int bytes);

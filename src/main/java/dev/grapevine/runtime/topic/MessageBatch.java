@@ -50,7 +50,7 @@ public record MessageBatch(
     }
 
     /** From a sequence on messages may have been published of which nobody here has heard. */
-    static MessageBatch unheard(Origin origin, long next) {
+    static MessageBatch openEndedGap(Origin origin, long next) {
         return gap(origin, next, next - 1, Gap.Reason.LOST);
     }
 

@@ -21,8 +21,8 @@ public final class ReplayRegistry {
 
     private final CommandQueue commands;
     private final Map<Long, DeliverySubscription<?>> subscriptions = new ConcurrentSkipListMap<>();
-    private @Nullable Scheduler scheduler;
-    private long last;
+    private @Nullable Scheduler eventLoop;
+    private long lastId;
 
     public ReplayRegistry(CommandQueue commands) {
         this.commands = commands;
@@ -37,10 +37,10 @@ public final class ReplayRegistry {
         if (subscriptions.size() >= MAX_SUBSCRIPTIONS) {
             return false;
         }
-        last++;
-        subscription.replay(last);
-        subscriptions.put(last, subscription);
-        submit(new Input.Replay(last, subscription.topic()));
+        lastId++;
+        subscription.replayId(lastId);
+        subscriptions.put(lastId, subscription);
+        submit(new Input.Replay(lastId, subscription.topic()));
         return true;
     }
 
@@ -50,28 +50,27 @@ public final class ReplayRegistry {
     }
 
     /** It takes so many messages more. */
-    void room(long subscription, int messages) {
+    void grant(long subscription, int messages) {
         submit(new Input.ReplayRoom(subscription, messages));
     }
 
     /** It is over. */
     void end(DeliverySubscription<?> subscription) {
-        subscriptions.remove(subscription.replay());
-        submit(new Input.ReplayEnd(subscription.replay()));
+        subscriptions.remove(subscription.replayId());
+        submit(new Input.ReplayEnd(subscription.replayId()));
     }
 
     /** The node is bound; on its thread. */
-    public synchronized void open(Scheduler thread) {
-        scheduler = thread;
-        subscriptions.forEach(
-                (number, subscription) -> commands.accept(new Input.Replay(number, subscription.topic())));
+    public synchronized void open(Scheduler loop) {
+        eventLoop = loop;
+        subscriptions.forEach((id, subscription) -> commands.accept(new Input.Replay(id, subscription.topic())));
     }
 
     private synchronized void submit(Input input) {
-        Scheduler thread = scheduler;
-        if (thread != null) {
+        Scheduler loop = eventLoop;
+        if (loop != null) {
             try {
-                thread.schedule(() -> commands.accept(input));
+                loop.schedule(() -> commands.accept(input));
             } catch (RejectedExecutionException stopped) {
                 // Nothing comes of it: the node has stopped, and completes the subscription.
             }
@@ -98,7 +97,7 @@ public final class ReplayRegistry {
         } else if (effect instanceof Effect.ReplayWaits waits) {
             DeliverySubscription<?> subscription = subscriptions.get(waits.subscription());
             if (subscription != null) {
-                subscription.replayWaits();
+                subscription.onReplayPending();
             }
         }
     }

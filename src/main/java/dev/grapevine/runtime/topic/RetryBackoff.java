@@ -5,8 +5,8 @@ import java.util.SplittableRandom;
 /** How long a message that was rejected waits until it is given again: longer each time, and not as long as at other members. */
 final class RetryBackoff {
 
-    private final long shortest;
-    private final long longest;
+    private final long minDelay;
+    private final long maxDelay;
     private final SplittableRandom random;
 
     /**
@@ -15,16 +15,16 @@ final class RetryBackoff {
      * @param longest not less than the shortest
      * @param seed of the chance in them
      */
-    RetryBackoff(long shortest, long longest, long seed) {
-        this.shortest = shortest;
-        this.longest = longest;
+    RetryBackoff(long minDelay, long maxDelay, long seed) {
+        this.minDelay = minDelay;
+        this.maxDelay = maxDelay;
         this.random = new SplittableRandom(seed);
     }
 
     /** The pause after so many attempts, at least one. */
     long after(int attempts) {
-        boolean grows = attempts < Long.SIZE && shortest <= longest >> attempts;
-        long most = grows ? shortest << attempts : longest;
-        return most == shortest ? shortest : random.nextLong(shortest, most + 1);
+        boolean grows = attempts < Long.SIZE && minDelay <= maxDelay >> attempts;
+        long upperBound = grows ? minDelay << attempts : maxDelay;
+        return upperBound == minDelay ? minDelay : random.nextLong(minDelay, upperBound + 1);
     }
 }

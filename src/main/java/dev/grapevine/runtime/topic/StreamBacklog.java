@@ -87,7 +87,7 @@ final class StreamBacklog {
     }
 
     /** Stores a run once for all live subscribers. */
-    void append(MessageBatch run) {
+    void append(MessageBatch batch) {
         BacklogLog all;
         BacklogLog remote;
         synchronized (this) {
@@ -95,19 +95,19 @@ final class StreamBacklog {
             remote = remoteMessages;
         }
         if (all != null) {
-            append(all, run);
+            append(all, batch);
         }
-        if (remote != null && !backlog.isOwn(run)) {
-            append(remote, run);
+        if (remote != null && !backlog.isOwn(batch)) {
+            append(remote, batch);
         }
     }
 
-    void append(BacklogLog log, MessageBatch run) {
-        Backlog.Charge charge = latest != null && latest.isFor(run) ? latest : backlog.charge(run);
+    void append(BacklogLog log, MessageBatch batch) {
+        Backlog.Charge charge = latest != null && latest.isFor(batch) ? latest : backlog.charge(batch);
         latest = charge;
-        backlog.makeRoom(this, charge.bytes());
+        backlog.ensureCapacity(this, charge.bytes());
         synchronized (this) {
-            log.append(run, charge, backlog.now());
+            log.append(batch, charge, backlog.now());
         }
         untilUpdate -= charge.bytes();
         if (untilUpdate <= 0) {

@@ -49,13 +49,13 @@ public final class TopicChannel<T> implements AbstractTopic<T> {
     private final String name;
     private final Codec<T> codec;
     private final boolean isCausal;
-    private final PublishIngress publishing;
+    private final PublishIngress ingress;
     private final ReplayRegistry replays;
     private final Scheduler delivery;
     private final GrapevineObserver observer;
-    private final AcknowledgeTimeouts acknowledging;
+    private final AcknowledgeTimeouts acknowledgeTimeouts;
     private final List<DeliverySubscription<T>> subscribers = new CopyOnWriteArrayList<>();
-    private final List<DeliverySubscription<T>> replaying = new CopyOnWriteArrayList<>();
+    private final List<DeliverySubscription<T>> replaySubscribers = new CopyOnWriteArrayList<>();
     private final Set<TopicChannel<?>> subscribed;
     private final Backlog backlog;
     private final StreamBacklog normal;
@@ -63,26 +63,26 @@ public final class TopicChannel<T> implements AbstractTopic<T> {
     private final AtomicInteger pacingSubscribers = new AtomicInteger();
     private volatile boolean completed;
     private boolean warnedOfBypass;
-    private boolean toldOfOtherOrder;
+    private boolean warnedOfOrderMismatch;
 
     public TopicChannel(
             String name,
             Codec<T> codec,
             boolean isCausal,
-            PublishIngress publishing,
+            PublishIngress ingress,
             ReplayRegistry replays,
             Scheduler delivery,
-            AcknowledgeTimeouts acknowledging,
+            AcknowledgeTimeouts acknowledgeTimeouts,
             GrapevineObserver observer,
             Set<TopicChannel<?>> subscribed,
             Backlog backlog) {
         this.name = name;
         this.codec = codec;
         this.isCausal = isCausal;
-        this.publishing = publishing;
+        this.ingress = ingress;
         this.replays = replays;
         this.delivery = delivery;
-        this.acknowledging = acknowledging;
+        this.acknowledgeTimeouts = acknowledgeTimeouts;
         this.observer = observer;
         this.subscribed = subscribed;
         this.backlog = backlog;
@@ -108,8 +108,8 @@ public final class TopicChannel<T> implements AbstractTopic<T> {
         return isCausal ? "CAUSAL" : "PUBLISHER";
     }
 
-    AcknowledgeTimeouts acknowledging() {
-        return acknowledging;
+    AcknowledgeTimeouts acknowledgeTimeouts() {
+        return acknowledgeTimeouts;
     }
 
     ReplayRegistry replays() {
@@ -128,13 +128,13 @@ public final class TopicChannel<T> implements AbstractTopic<T> {
         return backlog.warnings();
     }
 
-    boolean isOwn(MessageBatch run) {
-        return backlog.isOwn(run);
+    boolean isOwn(MessageBatch batch) {
+        return backlog.isOwn(batch);
     }
 
     @Override
     public Mono<Void> publish(T value, Priority priority) {
-        return call(feedback -> publishing.publish(published(priority), priority, encode(value), feedback));
+        return call(feedback -> ingress.publish(streamFor(priority), priority, encode(value), feedback));
     }
 
     @Override
@@ -142,10 +142,10 @@ public final class TopicChannel<T> implements AbstractTopic<T> {
         return call(feedback -> {
             // The source may itself be a subscription to this topic, which shows only once it is subscribed to.
             AtomicBoolean loops = new AtomicBoolean(feedback);
-            Flux<Bytes> payloads = ForeignSource.<T>flux(values)
+            Flux<Bytes> payloads = NullCheckingFlux.<T>wrap(values)
                     .doOnSubscribe(source -> loops.compareAndSet(false, FeedbackDetector.isFedBy(this, source)))
                     .map(this::encode);
-            return publishing.publishAll(published(priority), priority, payloads, loops::get);
+            return ingress.publishAll(streamFor(priority), priority, payloads, loops::get);
         });
     }
 
@@ -162,7 +162,7 @@ public final class TopicChannel<T> implements AbstractTopic<T> {
     }
 
     /** Under which name messages are published, but for the mark of critical ones. */
-    private String published(Priority priority) {
+    private String streamFor(Priority priority) {
         if (isCausal && priority == Priority.CRITICAL) {
             throw new IllegalArgumentException(
                     "A critical message would pass what it depends on: topic '" + name + "' is causal");
@@ -176,7 +176,7 @@ public final class TopicChannel<T> implements AbstractTopic<T> {
     }
 
     private Bytes encode(T value) {
-        return publishing.withinLimit(stream(), ValueEncoder.encode(codec, value, "topic", name));
+        return ingress.withinLimit(stream(), ValueEncoder.encode(codec, value, "topic", name));
     }
 
     @Override
@@ -199,8 +199,8 @@ public final class TopicChannel<T> implements AbstractTopic<T> {
 
     /** Where such subscribers are called. */
     Scheduler delivery(SubscriberOptions options) {
-        Scheduler chosen = options.scheduler();
-        return chosen != null ? chosen : delivery;
+        Scheduler custom = options.scheduler();
+        return custom != null ? custom : delivery;
     }
 
     @SuppressWarnings("unchecked") // without gaps all deliveries are messages: no operator need look at each
@@ -213,7 +213,7 @@ public final class TopicChannel<T> implements AbstractTopic<T> {
         return open(options, true, LargeMessageQuota.UNLIMITED);
     }
 
-    private Flux<Delivery<T>> open(SubscriberOptions options, boolean showGaps, LargeMessageQuota room) {
+    private Flux<Delivery<T>> open(SubscriberOptions options, boolean showGaps, LargeMessageQuota quota) {
         return new Flux<>() {
             @Override
             public void subscribe(CoreSubscriber<? super Delivery<T>> actual) {
@@ -225,14 +225,14 @@ public final class TopicChannel<T> implements AbstractTopic<T> {
                     return;
                 }
                 DeliverySubscription<T> subscription =
-                        new DeliverySubscription<>(TopicChannel.this, actual, options, showGaps, room);
+                        new DeliverySubscription<>(TopicChannel.this, actual, options, showGaps, quota);
                 // First: a subscriber may cancel as it is given its subscription.
                 if (options.start() == Start.NOW) {
                     subscribers.add(subscription);
-                    settle();
+                    updateSubscribed();
                 } else if (replays.begin(subscription)) {
-                    replaying.add(subscription);
-                    settle();
+                    replaySubscribers.add(subscription);
+                    updateSubscribed();
                 } else {
                     subscription.clear();
                     removeIfPacing(subscription);
@@ -262,12 +262,12 @@ public final class TopicChannel<T> implements AbstractTopic<T> {
                 options,
                 options.stallTimeout() != null ? this : null,
                 delivery(options),
-                acknowledging.nanos(),
+                acknowledgeTimeouts.nanos(),
                 count -> observer.subscriberMissed(name, count),
                 () -> completed,
-                acknowledging::remove);
-        acknowledging.add(subscription);
-        subscription.begin(open(options, true, subscription.largeRoom()));
+                acknowledgeTimeouts::remove);
+        acknowledgeTimeouts.add(subscription);
+        subscription.begin(open(options, true, subscription.largeQuota()));
     }
 
     /** The error hook of subscribers that have none. */
@@ -282,38 +282,38 @@ public final class TopicChannel<T> implements AbstractTopic<T> {
     }
 
     /** Hands a run of a stream to every subscriber, unless its topic is of another order, as {@link #offer(Priority, Run, Consumer)}. */
-    void offer(String stream, MessageBatch run, Consumer<? super DrainSubscription<?>> given) {
+    void offer(String stream, MessageBatch batch, Consumer<? super DrainSubscription<?>> toWake) {
         if (StreamName.isCausal(stream) == isCausal) {
-            offer(priority(stream), run, given);
+            offer(priority(stream), batch, toWake);
             return;
         }
-        observer.rejected(RejectReason.OTHER_ORDER, name + " of " + run.origin());
-        if (!toldOfOtherOrder) {
-            toldOfOtherOrder = true;
+        observer.rejected(RejectReason.OTHER_ORDER, name + " of " + batch.origin());
+        if (!warnedOfOrderMismatch) {
+            warnedOfOrderMismatch = true;
             log.warn(
                     "Topic {} has order {} here and another one at {}: nobody here is given what is published there",
                     name,
                     order(),
-                    run.origin());
+                    batch.origin());
         }
     }
 
     /** Hands a run to every subscriber and tells whom it was given, for them to be woken; on the node's thread. */
-    void offer(Priority priority, MessageBatch run, Consumer<? super DrainSubscription<?>> given) {
+    void offer(Priority priority, MessageBatch batch, Consumer<? super DrainSubscription<?>> toWake) {
         if (subscribers.isEmpty()) {
             return;
         }
-        backlog(priority).append(run);
+        backlog(priority).append(batch);
         for (DeliverySubscription<T> subscriber : subscribers) {
             if (!subscriber.usesBacklog()) {
-                subscriber.offer(priority, run);
-                given.accept(subscriber);
+                subscriber.offer(priority, batch);
+                toWake.accept(subscriber);
             } else if (subscriber.hasDemand()) { // otherwise its next request wakes it
-                given.accept(subscriber);
+                toWake.accept(subscriber);
             }
         }
-        if (run.isGap() && !subscribers.stream().allMatch(DeliverySubscription::showsGaps)) {
-            warnOfHiddenGap(run);
+        if (batch.isGap() && !subscribers.stream().allMatch(DeliverySubscription::showsGaps)) {
+            warnOfHiddenGap(batch);
         }
     }
 
@@ -355,31 +355,31 @@ public final class TopicChannel<T> implements AbstractTopic<T> {
      * Tells subscribers that a publisher may have said more; on the node's thread. Those that began at the retained window may yet be
      * given what others were: the core tells them.
      */
-    void offer(Effect.Unheard unheard, Consumer<? super DrainSubscription<?>> given) {
-        offer(Priority.NORMAL, unheard.nextOf(stream()), unheard.publisher(), given);
-        offer(Priority.CRITICAL, unheard.nextOf(StreamName.critical(name)), unheard.publisher(), given);
+    void offer(Effect.Unheard unheard, Consumer<? super DrainSubscription<?>> toWake) {
+        offer(Priority.NORMAL, unheard.nextOf(stream()), unheard.publisher(), toWake);
+        offer(Priority.CRITICAL, unheard.nextOf(StreamName.critical(name)), unheard.publisher(), toWake);
     }
 
     private void offer(
-            Priority priority, @Nullable Long next, Origin publisher, Consumer<? super DrainSubscription<?>> given) {
+            Priority priority, @Nullable Long next, Origin publisher, Consumer<? super DrainSubscription<?>> toWake) {
         if (next != null) {
-            offer(priority, MessageBatch.unheard(publisher, next), given);
+            offer(priority, MessageBatch.openEndedGap(publisher, next), toWake);
         }
     }
 
     void remove(DeliverySubscription<T> subscription) {
         if (subscribers.remove(subscription)) {
             removeIfPacing(subscription);
-        } else if (replaying.remove(subscription)) {
+        } else if (replaySubscribers.remove(subscription)) {
             replays.end(subscription);
             removeIfPacing(subscription);
         }
-        settle();
+        updateSubscribed();
     }
 
     /** While it has subscribers it is there, though nobody else may refer to it. */
-    private synchronized void settle() {
-        if (subscribers.isEmpty() && replaying.isEmpty()) {
+    private synchronized void updateSubscribed() {
+        if (subscribers.isEmpty() && replaySubscribers.isEmpty()) {
             subscribed.remove(this);
         } else {
             subscribed.add(this);
@@ -389,7 +389,7 @@ public final class TopicChannel<T> implements AbstractTopic<T> {
     void complete() {
         completed = true;
         subscribers.forEach(DrainSubscription::complete);
-        replaying.forEach(DrainSubscription::complete);
+        replaySubscribers.forEach(DrainSubscription::complete);
     }
 
     /** The priority of a stream's messages. */

@@ -27,8 +27,8 @@ public final class TopicViews {
      * @param name the name
      * @param opening makes it, if nobody uses it; is given those that have subscribers, for it to be one of them while it has
      */
-    public TopicChannel<?> of(String name, Function<Set<TopicChannel<?>>, TopicChannel<?>> opening) {
-        TopicChannel<?> topic = topics.of(name, () -> opening.apply(subscribed));
+    public TopicChannel<?> of(String name, Function<Set<TopicChannel<?>>, TopicChannel<?>> factory) {
+        TopicChannel<?> topic = topics.of(name, () -> factory.apply(subscribed));
         if (completed) {
             topic.complete();
         }
@@ -36,16 +36,16 @@ public final class TopicViews {
     }
 
     /** Hands a run of a stream to the subscribers of its topic; on the node's thread. */
-    public void offer(String stream, MessageBatch run, Consumer<? super DrainSubscription<?>> given) {
+    public void offer(String stream, MessageBatch batch, Consumer<? super DrainSubscription<?>> toWake) {
         TopicChannel<?> topic = topics.find(StreamName.topic(stream));
         if (topic != null) {
-            topic.offer(stream, run, given);
+            topic.offer(stream, batch, toWake);
         }
     }
 
     /** Tells all subscribers that a publisher may have said more; on the node's thread. */
-    public void offer(Effect.Unheard unheard, Consumer<? super DrainSubscription<?>> given) {
-        subscribed.forEach(topic -> topic.offer(unheard, given));
+    public void offer(Effect.Unheard unheard, Consumer<? super DrainSubscription<?>> toWake) {
+        subscribed.forEach(topic -> topic.offer(unheard, toWake));
     }
 
     public void bypassed(Effect.BackpressureBypassed bypass) {

@@ -24,8 +24,8 @@ class OutboxTest {
 
     private final List<String> calls = new ArrayList<>();
 
-    private static Outbox.Waiting frame(long sequence, int bytes) {
-        return Outbox.Waiting.of(new Publications(ORIGIN, "t", sequence, List.of(Bytes.wrap(new byte[bytes]))));
+    private static Outbox.SizedFrame frame(long sequence, int bytes) {
+        return Outbox.SizedFrame.of(new Publications(ORIGIN, "t", sequence, List.of(Bytes.wrap(new byte[bytes]))));
     }
 
     private static List<Long> firsts(List<Frame> batch) {

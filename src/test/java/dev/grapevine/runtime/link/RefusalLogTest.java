@@ -34,11 +34,11 @@ class RefusalLogTest {
         for (int port = 1; port <= 1000; port++) {
             refused(port, DialFailure.FOREIGN_CLUSTER);
         }
-        assertThat(warnings).hasSize(RefusalLog.MAX_A_MINUTE);
+        assertThat(warnings).hasSize(RefusalLog.MAX_PER_MINUTE);
         nanos += Duration.ofMinutes(1).toNanos();
         refused(1, DialFailure.FOREIGN_CLUSTER);
         refused(2000, DialFailure.FOREIGN_CLUSTER);
-        assertThat(warnings).hasSize(RefusalLog.MAX_A_MINUTE + 1).last().isEqualTo("FOREIGN_CLUSTER at 2000");
+        assertThat(warnings).hasSize(RefusalLog.MAX_PER_MINUTE + 1).last().isEqualTo("FOREIGN_CLUSTER at 2000");
     }
 
     @Test

@@ -148,7 +148,7 @@ class DeliveryBufferTest {
     void anErrorStrategyDeliversWhatWaitsAndTakesNothingMore() {
         DeliveryBuffer buffer = new DeliveryBuffer(2, Overflow.ERROR);
         buffer.offer(messages(A, 1, 3));
-        assertThat(buffer.isOverflown()).isTrue();
+        assertThat(buffer.hasOverflowed()).isTrue();
         buffer.offer(messages(A, 4, 1));
         assertThat(drain(buffer, 9)).containsExactly("A1..2");
     }

@@ -12,11 +12,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-class IdleThreadsTest {
+class LifoHandoffQueueTest {
 
     private static final long PATIENCE = 60;
 
-    private final IdleThreads queue = new IdleThreads();
+    private final LifoHandoffQueue queue = new LifoHandoffQueue();
 
     /** A thread that waits for one task and tells its number once it has one; waits until it waits. */
     private Thread waiter(int number, BlockingQueue<Integer> served) throws InterruptedException {

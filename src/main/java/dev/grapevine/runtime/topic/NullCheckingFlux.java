@@ -14,25 +14,25 @@ import reactor.util.context.Context;
  *
  * @param <T> type of the values
  */
-final class ForeignSource<T> extends Flux<T> {
+final class NullCheckingFlux<T> extends Flux<T> {
 
     private final Publisher<? extends T> source;
 
-    private ForeignSource(Publisher<? extends T> source) {
+    private NullCheckingFlux(Publisher<? extends T> source) {
         this.source = source;
     }
 
     /** The source as a flux, whosever it is. */
-    static <T> Flux<T> flux(Publisher<? extends T> source) {
-        return source instanceof CorePublisher ? Flux.from(source) : new ForeignSource<>(source);
+    static <T> Flux<T> wrap(Publisher<? extends T> source) {
+        return source instanceof CorePublisher ? Flux.from(source) : new NullCheckingFlux<>(source);
     }
 
     @Override
     public void subscribe(CoreSubscriber<? super T> actual) {
-        source.subscribe(new NullRefusing<>(actual));
+        source.subscribe(new NullCheckingSubscriber<>(actual));
     }
 
-    private record NullRefusing<T>(CoreSubscriber<? super T> actual) implements CoreSubscriber<T> {
+    private record NullCheckingSubscriber<T>(CoreSubscriber<? super T> actual) implements CoreSubscriber<T> {
 
         @Override
         public Context currentContext() {

@@ -21,16 +21,16 @@ import org.jspecify.annotations.Nullable;
  * <p>{@link #offer} takes a task only if a thread waits for it, so that a pool starts another thread rather than queue;
  * {@link #put} takes it in any case. Nothing is bounded here: that is the callers'.
  */
-final class IdleThreads extends AbstractQueue<Runnable> implements BlockingQueue<Runnable> {
+final class LifoHandoffQueue extends AbstractQueue<Runnable> implements BlockingQueue<Runnable> {
 
     /** A thread that waits, and the task that it was given; null until it was. */
-    private static final class Idle {
-        final Condition called;
+    private static final class Waiter {
+        final Condition assigned;
 
         @Nullable Runnable task;
 
-        Idle(Condition called) {
-            this.called = called;
+        Waiter(Condition assigned) {
+            this.assigned = assigned;
         }
     }
 
@@ -39,14 +39,14 @@ final class IdleThreads extends AbstractQueue<Runnable> implements BlockingQueue
     /** While threads wait there are none. */
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
 
-    private final ArrayDeque<Idle> idle = new ArrayDeque<>();
+    private final ArrayDeque<Waiter> idle = new ArrayDeque<>();
 
     /**
      * The lock is held for some instructions at a time. Whoever finds it taken tries again: it may be a node's thread, which must
      * not be put to sleep, as it would be if it waited. It spins without {@code Thread.onSpinWait}, which BlockHound takes for a
      * call that blocks.
      */
-    private void enter() {
+    private void spinLock() {
         boolean entered;
         do {
             entered = lock.tryLock();
@@ -55,12 +55,12 @@ final class IdleThreads extends AbstractQueue<Runnable> implements BlockingQueue
 
     @Override
     public boolean offer(Runnable task) {
-        enter();
+        spinLock();
         try {
-            Idle last = idle.pollLast();
+            Waiter last = idle.pollLast();
             if (last != null) {
                 last.task = task;
-                last.called.signal();
+                last.assigned.signal();
             }
             return last != null;
         } finally {
@@ -70,7 +70,7 @@ final class IdleThreads extends AbstractQueue<Runnable> implements BlockingQueue
 
     @Override
     public void put(Runnable task) {
-        enter();
+        spinLock();
         try {
             if (!offer(task)) {
                 tasks.add(task);
@@ -101,11 +101,11 @@ final class IdleThreads extends AbstractQueue<Runnable> implements BlockingQueue
     }
 
     private @Nullable Runnable await(long nanos) throws InterruptedException {
-        Idle self = new Idle(lock.newCondition());
+        Waiter self = new Waiter(lock.newCondition());
         idle.addLast(self);
         try {
             for (long left = nanos; left > 0 && self.task == null; ) {
-                left = self.called.awaitNanos(left);
+                left = self.assigned.awaitNanos(left);
             }
         } catch (InterruptedException e) {
             if (self.task == null) {
@@ -159,20 +159,20 @@ final class IdleThreads extends AbstractQueue<Runnable> implements BlockingQueue
     }
 
     @Override
-    public int drainTo(Collection<? super Runnable> to, int most) {
+    public int drainTo(Collection<? super Runnable> to, int max) {
         return locked(() -> {
             int count = 0;
-            for (; count < most && !tasks.isEmpty(); count++) {
+            for (; count < max && !tasks.isEmpty(); count++) {
                 to.add(tasks.remove());
             }
             return count;
         });
     }
 
-    private <T extends @Nullable Object> T locked(Supplier<T> look) {
-        enter();
+    private <T extends @Nullable Object> T locked(Supplier<T> action) {
+        spinLock();
         try {
-            return look.get();
+            return action.get();
         } finally {
             lock.unlock();
         }
