@@ -6,18 +6,19 @@ import java.util.random.RandomGenerator;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * Where a node's time, chance and delivery threads come from. Nothing in the library asks the machine for them
- * elsewhere, so that a simulation can replay a run exactly.
+ * Supplies a node's clocks, randomness and schedulers for user code. The library obtains them only from here, so that a
+ * simulation can reproduce a run exactly.
  *
- * @param delivery on which subscribers are called; never the transport's scheduler in production, since a subscriber may
- *     be slow
- * @param answers on which writes complete, and publish calls that had to wait; apart from {@code delivery}, so that subscribers that hold their threads hold up
- *     no call
- * @param lifecycle on which binding, joining, leaving and relabelling complete; apart from {@code answers}, so that what
- *     users do when a publish call completes does not hold up a leave beyond its timeout
- * @param nanos monotonic time in nanoseconds
- * @param wallMillis wall clock in milliseconds since 1970
- * @param random source of chance; used on the transport's scheduler only
+ * @param delivery the scheduler on which subscribers are called; never the transport's event loop in production,
+ *     because a subscriber may be slow
+ * @param answers the scheduler on which writes, and publish calls that had to wait, complete; separate from
+ *     {@code delivery}, so that subscribers that block their threads do not delay these calls
+ * @param lifecycle the scheduler on which binding, joining, leaving and label updates complete; separate from
+ *     {@code answers}, so that user code that runs when a publish call completes cannot delay a leave beyond its
+ *     timeout
+ * @param nanos the monotonic clock, in nanoseconds
+ * @param wallMillis the wall clock, in milliseconds since the Unix epoch
+ * @param random the source of randomness; used only on the transport's event loop
  */
 public record Environment(
         Scheduler delivery,
@@ -28,9 +29,9 @@ public record Environment(
         RandomGenerator random) {
 
     /**
-     * The time now.
+     * Returns the current time.
      *
-     * @return both clocks read once
+     * @return one reading of each clock
      */
     public Time now() {
         return new Time(nanos.getAsLong(), wallMillis.getAsLong());

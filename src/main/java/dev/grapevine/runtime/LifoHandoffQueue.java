@@ -13,17 +13,17 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The queue between those that have tasks and the threads of a pool that wait for them. A task goes to the thread that has been
- * idle for the shortest time: what it needs is still in that processor's cache, and a pool that has grown in a rush shrinks
- * again, since the other threads stay idle until they end. (The queues of {@code java.util.concurrent} that can hold tasks wake the
- * thread that has waited longest, so that all are used in turn, each with what it needs long gone.)
+ * A thread pool's work queue that hands each task to the most recently idle thread. That thread's working set is still
+ * in the CPU cache, and a pool that grew during a burst shrinks again because the other threads stay idle until they
+ * time out. The buffering queues of {@code java.util.concurrent} wake the thread that has waited longest, which cycles
+ * through all threads with cold caches.
  *
- * <p>{@link #offer} takes a task only if a thread waits for it, so that a pool starts another thread rather than queue;
- * {@link #put} takes it in any case. Nothing is bounded here: that is the callers'.
+ * <p>{@link #offer} accepts a task only if a thread is waiting, so the pool starts another thread instead of queueing.
+ * {@link #put} always accepts it. The queue is unbounded: callers must limit their tasks.
  */
 final class LifoHandoffQueue extends AbstractQueue<Runnable> implements BlockingQueue<Runnable> {
 
-    /** A thread that waits, and the task that it was given; null until it was. */
+    /** A waiting thread and the task assigned to it, which is null until the handoff. */
     private static final class Waiter {
         final Condition assigned;
 
@@ -36,15 +36,14 @@ final class LifoHandoffQueue extends AbstractQueue<Runnable> implements Blocking
 
     private final ReentrantLock lock = new ReentrantLock();
 
-    /** While threads wait there are none. */
+    /** Empty while any thread is waiting. */
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
 
     private final ArrayDeque<Waiter> idle = new ArrayDeque<>();
 
     /**
-     * The lock is held for some instructions at a time. Whoever finds it taken tries again: it may be a node's thread, which must
-     * not be put to sleep, as it would be if it waited. It spins without {@code Thread.onSpinWait}, which BlockHound takes for a
-     * call that blocks.
+     * Acquires the lock by spinning, because the caller may be an event loop, which must not be parked. The lock is
+     * held for only a few instructions. Avoids {@code Thread.onSpinWait}, which BlockHound reports as a blocking call.
      */
     private void spinLock() {
         boolean entered;
@@ -111,7 +110,7 @@ final class LifoHandoffQueue extends AbstractQueue<Runnable> implements Blocking
             if (self.task == null) {
                 throw e;
             }
-            Thread.currentThread().interrupt(); // to be told behind the task, which must not be lost
+            Thread.currentThread().interrupt(); // preserves the interrupt without losing the assigned task
         } finally {
             idle.remove(self);
         }

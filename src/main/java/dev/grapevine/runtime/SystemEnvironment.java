@@ -4,8 +4,8 @@ import java.security.SecureRandom;
 import java.util.SplittableRandom;
 
 /**
- * The machine's own time, chance and threads. The only class that asks the machine for them; everything else is given an
- * {@link Environment}.
+ * Creates the production {@link Environment} from the system clocks, system randomness and real threads. No other class
+ * accesses these directly.
  */
 public final class SystemEnvironment {
 
@@ -14,11 +14,11 @@ public final class SystemEnvironment {
     private SystemEnvironment() {}
 
     /**
-     * The environment of a node in production.
+     * Creates the environment of a production node.
      *
-     * @param threadPrefix first part of the names of its threads, which are daemons, at most 16 of a kind, and started only
-     *     when there is something to do for them
-     * @return a new environment; {@code stop()} of its node disposes the threads
+     * @param threadPrefix the prefix of the thread names; the threads are daemons, started on demand, and limited to 16
+     *     per scheduler
+     * @return a new environment, whose threads are disposed by the node's {@code stop()}
      */
     public static Environment create(String threadPrefix) {
         return new Environment(
@@ -31,7 +31,7 @@ public final class SystemEnvironment {
     }
 
     /**
-     * The default budget of a node's subscriber backlog.
+     * Returns the default budget of a node's subscriber backlog.
      *
      * @return an eighth of the maximum heap, in bytes
      */

@@ -14,13 +14,13 @@ import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 
 /**
- * Daemon threads on which users' code runs. A thread is started when a task comes and none is idle, up to a bound, and
- * ends when it has been idle for long; tasks beyond the bound wait in one queue for whichever thread is free next. So
- * code that holds its thread holds up nothing else until as many of its kind as there may be threads do.
+ * A bounded, elastic scheduler of daemon threads that run user code. A thread is started when a task arrives and none
+ * is idle, and ends after an idle timeout. At the thread limit, tasks wait in one shared queue for the next free
+ * thread, so blocking code delays other tasks only when all threads are blocked.
  */
 public final class UserThreads implements Scheduler {
 
-    /** Most threads of one kind a node. */
+    /** The maximum number of threads per scheduler. */
     public static final int MAX_THREADS = 16;
 
     private static final Duration KEEP_ALIVE = Duration.ofSeconds(10);
@@ -37,7 +37,7 @@ public final class UserThreads implements Scheduler {
         this(name, KEEP_ALIVE, nanos);
     }
 
-    /** Threads that end when they have been idle for so long. */
+    /** Creates a scheduler whose threads end after being idle for {@code keepAlive}. */
     UserThreads(String name, Duration keepAlive, LongSupplier nanos) {
         this.nanos = nanos;
         this.name = name;
@@ -55,12 +55,12 @@ public final class UserThreads implements Scheduler {
         return nanos.getAsLong();
     }
 
-    /** Whether tasks wait for a thread, and another one can still queue up behind them. */
+    /** Returns whether tasks are waiting for a thread and the scheduler still accepts new ones. */
     public boolean hasWaitingTasks() {
         return !tasks.isDisposed() && !queue.isEmpty();
     }
 
-    /** Whether the caller runs on one of these threads. */
+    /** Returns whether the current thread belongs to this scheduler. */
     public boolean isCurrent() {
         return Thread.currentThread() instanceof UserThread thread && thread.owner() == this;
     }
@@ -80,7 +80,7 @@ public final class UserThreads implements Scheduler {
         return pool.isShutdown();
     }
 
-    /** Takes no more tasks; completes when those that were taken are done and the threads are gone. */
+    /** Rejects new tasks, and completes when the accepted ones have run and all threads have ended. */
     @Override
     public Mono<Void> disposeGracefully() {
         return Mono.defer(() -> {
@@ -90,7 +90,7 @@ public final class UserThreads implements Scheduler {
         });
     }
 
-    /** Takes no more tasks, interrupts those that run, and still does those that wait behind them. */
+    /** Rejects new tasks and interrupts the running ones. Queued tasks still run. */
     @Override
     public void dispose() {
         tasks.dispose();
@@ -117,9 +117,10 @@ public final class UserThreads implements Scheduler {
     }
 
     /**
-     * A thread that was idle for long is still counted for a moment in which it takes nothing more. If the others are held, a task
-     * that comes then is queued, since there are as many threads as may be, and nobody looks into the queue again. So the thread
-     * looks itself once it is not counted any more, and whoever queues looks whether one has ended meanwhile: one of them is later.
+     * A pool that does not strand a task when an idle thread times out. Such a thread briefly counts towards the limit
+     * although it takes no more tasks. If all other threads are blocked, a task submitted at that moment is queued and
+     * no thread would poll it. The ending thread therefore polls the queue once it is uncounted, and the submitter
+     * checks whether a thread has ended meanwhile. Whichever comes later finds the task.
      */
     private final class Pool extends ThreadPoolExecutor {
 
@@ -145,7 +146,7 @@ public final class UserThreads implements Scheduler {
                 worker.run();
             } finally {
                 ended.incrementAndGet();
-                // One at most: there is one thread fewer. Once shut down the last thread does what waits.
+                // One task only, because one slot became free. After shutdown, the last thread drains the queue.
                 Runnable task = isShutdown() ? null : queue.poll();
                 if (task != null) {
                     executeOrRun(task);
@@ -157,19 +158,19 @@ public final class UserThreads implements Scheduler {
             try {
                 execute(task);
             } catch (RejectedExecutionException shutDown) {
-                task.run(); // it was taken before
+                task.run(); // it was accepted before the shutdown
             }
         }
 
-        /** As many threads as may be are busy, or the pool is shut down. */
+        /** Handles a task that the pool rejected because it is at its thread limit or shut down. */
         private void enqueue(Runnable task) {
             boolean rejected = isShutdown();
             if (!rejected) {
                 queue.put(task);
-                rejected = isShutdown() && queue.remove(task); // nobody may be left who would take it
+                rejected = isShutdown() && queue.remove(task); // no thread may be left to run it
             }
             if (rejected) {
-                throw new RejectedExecutionException("The threads are gone");
+                throw new RejectedExecutionException("Scheduler " + name + " has been disposed");
             }
         }
 

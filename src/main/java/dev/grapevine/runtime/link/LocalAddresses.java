@@ -8,18 +8,18 @@ import java.net.SocketException;
 import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
-/** Which address of this machine peers can dial. */
+/** Selects the local address that peers can dial. */
 public final class LocalAddresses {
 
     private LocalAddresses() {}
 
     /**
-     * The address to tell peers.
+     * Returns the address to advertise to peers.
      *
-     * @param bound what is listened on, with the port in use
-     * @param advertise what the user wants told, or null; its port 0 means the bound port
-     * @return the address; for a wildcard bind the first address of an interface that is up, IPv4 and routable ones
-     *     first, and the loopback if there is no other
+     * @param bound the listening address, with the actual port
+     * @param advertise the configured address to advertise, or null; port 0 stands for the bound port
+     * @return the address; for a wildcard bind, the first routable address of an interface that is up, preferring IPv4,
+     *     or the loopback address if there is none
      */
     public static Address reachable(Address bound, @Nullable Address advertise) {
         if (advertise != null) {
@@ -45,7 +45,8 @@ public final class LocalAddresses {
                     .orElse("127.0.0.1");
         } catch (SocketException e) {
             throw new IllegalStateException(
-                    "The addresses of this machine cannot be read; set the address to advertise", e);
+                    "Cannot list the network interfaces to choose an address; set the address to advertise explicitly",
+                    e);
         }
     }
 
@@ -53,7 +54,7 @@ public final class LocalAddresses {
         try {
             return candidate.isUp();
         } catch (SocketException e) {
-            return false; // it vanished while it was looked at
+            return false; // the interface was removed during the enumeration
         }
     }
 }

@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Whom a node admits: members of its cluster, of a version it speaks, one connection a pair, and never itself. */
+/**
+ * The node's side of the link handshake. Admits members of the same cluster with a compatible protocol version, allows
+ * one connection per pair of members, and refuses connections from the node to itself.
+ */
 public final class NodeHandshake implements Handshake {
 
     private static final Logger log = LoggerFactory.getLogger(NodeHandshake.class);
@@ -34,28 +37,28 @@ public final class NodeHandshake implements Handshake {
         this.refusals = refusals;
     }
 
-    /** Warns of those with whom there can be no link as they are set up. */
+    /** Returns the log for peers that cannot be linked because of their configuration. */
     public RefusalLog refusals() {
         return refusals;
     }
 
-    /** The port is known, so the node knows who it is. */
+    /** Sets the local member and its links, once the bound port is known. */
     public void identify(Member member, PeerLinks peerLinks) {
         self = member;
         links = peerLinks;
     }
 
-    /** Who knows the members decides whose place is taken. */
+    /** Sets the membership check that detects conflicting ids and addresses. */
     public void consult(Function<Member, @Nullable DialFailure> membership) {
         membershipCheck = membership;
     }
 
-    /** This member describes itself differently from now on. */
+    /** Updates the description of the local member that is sent in hellos. */
     public void describe(Member member) {
         self = member;
     }
 
-    /** From now on peers are admitted, or no longer. */
+    /** Sets whether peers are admitted. */
     public void setOpen(boolean open) {
         this.open = open;
     }
@@ -63,7 +66,7 @@ public final class NodeHandshake implements Handshake {
     @Override
     public Hello hello() {
         if (self == null) {
-            throw new IllegalStateException("No hello before the node is bound");
+            throw new IllegalStateException("Cannot create a hello before the node is bound");
         }
         return new Hello(cluster, Hello.MIN_PROTOCOL_VERSION, Hello.PROTOCOL_VERSION, self);
     }
@@ -71,11 +74,12 @@ public final class NodeHandshake implements Handshake {
     @Override
     public @Nullable DialFailure judge(Hello remote, boolean dialled) {
         DialFailure failure = check(remote, dialled);
-        if (failure != null && !dialled) { // whom this side dialled is told with the dial
+        if (failure != null && !dialled) { // an outbound refusal is logged when its dial fails
             refusals.refused(
                     remote.member().address(),
                     failure,
-                    "refuses " + MembershipLog.described(remote.member()) + " of cluster '" + remote.cluster()
+                    "refused a connection from " + MembershipLog.described(remote.member()) + " of cluster '"
+                            + remote.cluster()
                             + "', protocol versions " + remote.minVersion() + " to " + remote.version() + ": "
                             + failure);
         }
@@ -104,7 +108,7 @@ public final class NodeHandshake implements Handshake {
         if (refusal != DialFailure.SELF && self != null && remote.id().equals(self.id()) && !warned) {
             warned = true;
             log.warn(
-                    "Another process runs with the id of this member, {}: {}. The one that started later stays",
+                    "Duplicate member id: this member, {}, has the same id as {}. The process that started later stays in the cluster",
                     self,
                     LogSanitizer.sanitize(remote.toString()));
         }
@@ -112,7 +116,7 @@ public final class NodeHandshake implements Handshake {
 
     @Override
     public void rejected(RejectReason reason, String detail) {
-        log.debug("Refused: {} {}", reason, detail);
+        log.debug("Rejected a connection or input: {} {}", reason, detail);
         observer.rejected(reason, detail);
     }
 

@@ -12,18 +12,20 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Operators;
 
 /**
- * What waits for one lane of one link, as the publisher of its batches. Whatever is ready when the transport asks goes
- * out as one batch (natural batching): an idle link adds no latency, a busy one fills its frames by itself.
+ * The send queue of one lane of one link, exposed as a publisher of frame batches. The frames that are queued when the
+ * transport requests are sent as one batch (natural batching), so an idle link adds no latency and a busy one sends
+ * full batches.
  *
- * <p>Bounded by bytes. At the limit either the oldest frames give way (control: fresh news is worth more) or the new one
- * is refused (data: what was sent first is needed first); both are counted by the caller and repaired by the protocols.
+ * <p>Bounded by bytes. At the limit, the control lane drops the oldest frames, because recent updates matter more. The
+ * other lanes drop the new frame, because earlier data is needed first. The caller counts the drops, and the protocols
+ * repair them.
  *
- * <p>Confined to the node's thread, on which the transport also asks and cancels.
+ * <p>Confined to the event loop, on which the transport also requests and cancels.
  */
 public final class Outbox extends Flux<List<Frame>> implements Subscription {
 
     /**
-     * A frame and its size, measured once for all the outboxes that it goes to.
+     * A frame and its size, computed once for all the outboxes that it is added to.
      *
      * @param frame the frame
      * @param size its size in bytes
@@ -34,7 +36,7 @@ public final class Outbox extends Flux<List<Frame>> implements Subscription {
         }
     }
 
-    /** From this many bytes on an outbox counts as full: publishers are asked for no more. */
+    /** The size in bytes at which an outbox counts as full and applies backpressure to publishers. */
     public static final long HIGH_WATER = 512 << 10;
 
     private final int maxBatchBytes;
@@ -52,12 +54,12 @@ public final class Outbox extends Flux<List<Frame>> implements Subscription {
     private @Nullable CoreSubscriber<? super List<Frame>> subscriber;
 
     /**
-     * An empty outbox.
+     * Creates an empty outbox.
      *
-     * @param maxBatchBytes how much goes into one batch, unless a single frame is longer
-     * @param maxBytes how much may wait
-     * @param dropOldest what gives way at the limit: the oldest, or the new one
-     * @param onDrained called when the transport has taken something
+     * @param maxBatchBytes the maximum size of a batch, unless a single frame is larger
+     * @param maxBytes the capacity in bytes
+     * @param dropOldest whether an overflow drops the oldest frames rather than the new one
+     * @param onDrained called after the transport has taken frames
      */
     Outbox(int maxBatchBytes, long maxBytes, boolean dropOldest, Runnable onDrained) {
         this.maxBatchBytes = maxBatchBytes;
@@ -67,16 +69,16 @@ public final class Outbox extends Flux<List<Frame>> implements Subscription {
     }
 
     /**
-     * Adds a frame; it is not sent before {@link #flush()}.
+     * Adds a frame without sending it; see {@link #flush()}.
      *
      * @param frame the frame with its size
-     * @return how many frames were dropped for want of room, this one or older ones
+     * @return the number of frames dropped, either this one or older ones
      */
     int offer(SizedFrame frame) {
         return offer(frame, maxBytes);
     }
 
-    /** As {@link #offer(Waiting)}, with a limit of the frame's own. */
+    /** Like {@link #offer(SizedFrame)}, with a different capacity for this frame. */
     int offer(SizedFrame frame, long limit) {
         if (closed) {
             return 1;
@@ -96,10 +98,10 @@ public final class Outbox extends Flux<List<Frame>> implements Subscription {
         return dropped;
     }
 
-    /** Sends what the transport has asked for. */
+    /** Emits as many batches as the transport has requested. */
     void flush() {
         if (draining || subscriber == null) {
-            return; // the loop below picks up what a nested call came for
+            return; // a reentrant call is served by the loop below
         }
         draining = true;
         boolean sent = false;
@@ -137,11 +139,11 @@ public final class Outbox extends Flux<List<Frame>> implements Subscription {
 
     private void dequeued(long size) {
         bytes -= size;
-        full &= bytes >= HIGH_WATER; // whether or not anybody asks just now
+        full &= bytes >= HIGH_WATER; // resets the lag timer even if isLagging is not called in between
         lagging &= bytes > 0;
     }
 
-    /** Leaves what waits, and whether that has been so for long, to an outbox that is empty. */
+    /** Moves the queued frames and the lag state to an empty outbox. */
     void moveTo(Outbox next) {
         next.queue.addAll(queue);
         next.bytes = bytes;
@@ -154,17 +156,17 @@ public final class Outbox extends Flux<List<Frame>> implements Subscription {
         lagging = false;
     }
 
-    /** How many bytes wait. */
+    /** Returns the number of queued bytes. */
     long bytes() {
         return bytes;
     }
 
     /**
-     * Whether it has waited with at least {@link #HIGH_WATER} bytes for a while, as far as anybody asked, and has not been
-     * empty since.
+     * Returns whether the outbox stayed full for longer than the grace period and has not been empty since. The period
+     * starts at the first call that finds it full.
      *
-     * @param now time in nanoseconds
-     * @param grace for how long it may, in nanoseconds
+     * @param now the current time in nanoseconds
+     * @param grace the grace period in nanoseconds
      */
     boolean isLagging(long now, long grace) {
         if (!lagging && isFull()) {
@@ -177,12 +179,12 @@ public final class Outbox extends Flux<List<Frame>> implements Subscription {
         return lagging;
     }
 
-    /** Whether at least {@link #HIGH_WATER} bytes wait. */
+    /** Returns whether at least {@link #HIGH_WATER} bytes are queued. */
     boolean isFull() {
         return bytes >= HIGH_WATER;
     }
 
-    /** Ends the publisher; what waits is dropped. */
+    /** Discards the queued frames and completes the publisher. */
     void close() {
         if (!closed) {
             closed = true;
@@ -197,7 +199,7 @@ public final class Outbox extends Flux<List<Frame>> implements Subscription {
     @Override
     public void subscribe(CoreSubscriber<? super List<Frame>> actual) {
         if (subscriber != null) {
-            Operators.error(actual, new IllegalStateException("A lane has one sender"));
+            Operators.error(actual, new IllegalStateException("An outbox allows only a single subscriber"));
             return;
         }
         subscriber = actual;
@@ -217,7 +219,7 @@ public final class Outbox extends Flux<List<Frame>> implements Subscription {
         flush();
     }
 
-    /** The transport broke the rules of Reactive Streams (3.9). */
+    /** Terminates with an error, because the transport violated Reactive Streams rule 3.9. */
     private void fail(Throwable error) {
         if (!closed) {
             cancel();

@@ -10,7 +10,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
-/** One open link with an outbox for each of its lanes. Confined to the node's thread. */
+/** An open link with one outbox per lane. Confined to the event loop. */
 final class PeerLink {
 
     private static final long CONTROL_BYTES = 1 << 20;
@@ -69,7 +69,7 @@ final class PeerLink {
         return control.bytes() + critical.bytes() + data.bytes() + bulk.bytes() == 0;
     }
 
-    /** What waits goes over another link, which has the same peer. */
+    /** Moves the queued frames to another link to the same peer. */
     void moveTo(PeerLink next) {
         for (Lane lane : Lane.values()) {
             outbox(lane).moveTo(next.outbox(lane));
@@ -83,12 +83,17 @@ final class PeerLink {
         bulk.close();
     }
 
-    /** Completes when the peer's node has this link, over which it says something at once, or when the link has ended. */
+    /**
+     * Completes when the peer has adopted this link, or when the link closes. A peer sends a frame as soon as it adopts
+     * a link.
+     */
     Mono<Void> inUse() {
         return Mono.firstWithSignal(firstReceived.asMono(), link.onClose().then());
     }
 
-    /** What comes from the peer while the link lives; sending goes on beside it and gives nothing. */
+    /**
+     * Returns the inputs received from the peer until the link closes. Subscribing also starts sending on all lanes.
+     */
     Flux<Input> traffic() {
         Flux<Input> received = link.receive().map(frames -> {
             firstReceived.tryEmitEmpty();

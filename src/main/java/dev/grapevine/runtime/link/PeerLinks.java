@@ -37,27 +37,27 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * The open links of a node, one a peer whoever dialled. Confined to the node's thread.
+ * Tracks the open links of a node, one per peer regardless of which side dialled. Confined to the event loop.
  *
- * <p>When two members dial each other at the same time, both keep the connection that the member with the smaller id
- * dialled. The other one is closed a moment after both use that, so that what is under way on it still arrives, and neither sees
- * it end before it knows of the one that stays.
+ * <p>When two members dial each other simultaneously, both keep the connection dialled by the member with the smaller
+ * id. The other connection is closed shortly after both have switched, so that its in-flight frames still arrive and
+ * neither side sees it close before it knows of the replacement.
  */
 public final class PeerLinks implements AdmissionController.Room {
 
     private static final Logger log = LoggerFactory.getLogger(PeerLinks.class);
 
     /**
-     * For how long one full outbox may hold up this node's publishers. After that the peer counts as lagging until the outbox
-     * is empty: it no longer holds up anybody, and no payloads are put into its outbox, only digests, by which it finds out
-     * what to pull.
+     * The longest time for which one full outbox may apply backpressure to local publishers. After that, the peer
+     * counts as lagging until the outbox is empty: it does not delay publishers, and it is sent digests instead of
+     * payloads, from which it learns what to pull.
      */
     public static final Duration LAG_GRACE = Duration.ofSeconds(1);
 
     /**
-     * Until so much waits in an outbox, it takes writes of this node's own. A write is carried out before its caller waits, so
-     * this is what all callers may have under way before a write is dropped. A peer that does not take so much in a second
-     * lags anyway.
+     * The outbox capacity for local writes. A write is applied before its caller is subject to backpressure, so this is
+     * how much all callers together may have in flight before a write's frame is dropped. A peer that cannot take this
+     * much in a second is lagging anyway.
      */
     static final long WRITE_BYTES = 16 << 20;
 
@@ -69,7 +69,7 @@ public final class PeerLinks implements AdmissionController.Room {
     private final GrapevineObserver observer;
     private final TreeMap<Origin, PeerLink> links = new TreeMap<>();
 
-    /** What is still open beside the link of its peer, the latest first: should that one break off, it is the link again. */
+    /** Replaced links that are still open, newest first. One is reinstated if its peer's current link fails. */
     private final Deque<PeerLink> replaced = new ArrayDeque<>();
 
     private final List<PeerLink> dirty = new ArrayList<>();
@@ -80,9 +80,9 @@ public final class PeerLinks implements AdmissionController.Room {
     private @Nullable PublishRoom core;
 
     /**
-     * No links.
+     * Creates an instance without links.
      *
-     * @param nanos the time in nanoseconds
+     * @param nanos the monotonic clock, in nanoseconds
      */
     public PeerLinks(
             MemberId self, LinkLimits limits, Scheduler scheduler, LongSupplier nanos, GrapevineObserver observer) {
@@ -97,17 +97,17 @@ public final class PeerLinks implements AdmissionController.Room {
         this.onDrained = callback;
     }
 
-    /** Whom to ask what the node takes. */
+    /** Sets the core's view of the capacity for publishing. */
     public void consult(PublishRoom publishRoom) {
         this.core = publishRoom;
     }
 
     /**
-     * Whether a connection to a peer would be kept.
+     * Returns whether a new connection to a peer would be kept.
      *
      * @param peer the peer
      * @param dialled whether this side opens the new connection
-     * @return false if there is a link already that stays
+     * @return false if an existing link takes precedence
      */
     boolean wants(Origin peer, boolean dialled) {
         PeerLink existing = links.get(peer);
@@ -115,19 +115,19 @@ public final class PeerLinks implements AdmissionController.Room {
     }
 
     /**
-     * The life of a link as inputs of the core: up, what is received, down.
+     * Returns the lifecycle of a link as inputs for the core: link up, received frames, link down.
      *
      * @param link a new link
-     * @param dialled the address that was dialled for it, or null if the peer did
-     * @return empty if the pair has a link that stays
+     * @param dialled the dialled address, or null for an inbound link
+     * @return the inputs; no link-up is emitted if an existing link takes precedence
      */
     public Flux<Input> session(Link link, @Nullable Address dialled) {
         return session(link, dialled, origin -> wants(origin, link.dialled()));
     }
 
     /**
-     * As {@link #session}, of a link that is to replace one that this side has dialled: empty if there is none, nor one that
-     * would give way to any that this side dials.
+     * Like {@link #session}, for a link that replaces one dialled by this side. Empty unless the peer's current link
+     * was dialled by this side, or would be replaced by any link that this side dials.
      */
     public Flux<Input> renewal(Link link) {
         return session(link, null, origin -> {
@@ -147,7 +147,7 @@ public final class PeerLinks implements AdmissionController.Room {
                 Mono<Input> retired = replace(origin, peer);
                 return inputs.startWith(peer.linkUp(dialled)).mergeWith(retired);
             }
-            if (existing != null && !link.dialled()) { // the peer uses it until it hears of the one that stays
+            if (existing != null && !link.dialled()) { // the peer uses it until it learns of the link that is kept
                 return inputs.mergeWith(retire(peer, existing));
             }
             link.close();
@@ -155,10 +155,13 @@ public final class PeerLinks implements AdmissionController.Room {
         });
     }
 
-    /** A link that breaks the transport's contract ends; it does not take the node with it. */
+    /** Closes a link that violates the transport's contract, instead of failing the node's pipeline. */
     private Flux<Input> traffic(PeerLink peer) {
         return peer.traffic().onErrorResume(error -> {
-            log.warn("The link to {} failed in a way that no transport should; it is closed", peer.origin(), error);
+            log.warn(
+                    "Closing the link to {}: the transport violated its contract by signalling an error",
+                    peer.origin(),
+                    error);
             close(peer);
             return Flux.empty();
         });
@@ -175,8 +178,8 @@ public final class PeerLinks implements AdmissionController.Room {
     }
 
     /**
-     * Closes a link whose peer has another. Who dialled that one has it first: a peer that is slow could see the old one end
-     * before, and take this member for lost.
+     * Closes a replaced link after a grace period. If this side dialled the new link, the period starts when the peer
+     * has adopted it: a slow peer could otherwise see the old link close first and consider this member lost.
      */
     private Mono<Input> retire(PeerLink old, PeerLink next) {
         replaced.addFirst(old);
@@ -187,7 +190,7 @@ public final class PeerLinks implements AdmissionController.Room {
                 .then(Mono.empty());
     }
 
-    /** What the end of a connection is to the core: nothing if it was not the link. */
+    /** Returns the core's input for a closed connection, or null if it was not the peer's current link. */
     private @Nullable Input ended(PeerLink peer, LinkLoss cause) {
         Origin origin = peer.origin();
         peer.closeOutboxes();
@@ -196,14 +199,14 @@ public final class PeerLinks implements AdmissionController.Room {
             return null;
         }
         for (PeerLink other : replaced) {
-            if (other.origin().equals(origin) && cause != LinkLoss.LOCAL) { // else this side wants no link
+            if (other.origin().equals(origin) && cause != LinkLoss.LOCAL) { // LOCAL: this side wants no link
                 replaced.remove(other);
                 links.put(origin, other);
-                return other.linkUp(null); // what was on its way may be lost
+                return other.linkUp(null); // frames in flight may have been lost
             }
         }
         observer.linksChanged(links.size());
-        onDrained.run(); // a peer that is gone holds up no publisher
+        onDrained.run(); // a disconnected peer applies no backpressure
         return new Input.LinkDown(origin, cause);
     }
 
@@ -212,7 +215,7 @@ public final class PeerLinks implements AdmissionController.Room {
         peer.link().close();
     }
 
-    /** Closes the link of a peer, if there is one. */
+    /** Closes the link to a peer, if there is one. */
     public void close(Origin origin) {
         @Nullable PeerLink peer = links.get(origin);
         if (peer != null) {
@@ -220,7 +223,7 @@ public final class PeerLinks implements AdmissionController.Room {
         }
     }
 
-    /** Puts a frame into a peer's outbox; {@link #flush()} sends it. */
+    /** Adds a frame to a peer's outbox; {@link #flush()} sends it. */
     public void send(Origin to, Lane lane, Frame frame) {
         PeerLink peer = links.get(to);
         if (peer == null) {
@@ -240,19 +243,22 @@ public final class PeerLinks implements AdmissionController.Room {
         dirty.add(peer);
     }
 
-    /** Whether a peer is sent what travels there without having asked for it. */
+    /** Returns whether the lane carries frames that the peer has not requested. */
     private static boolean isPushed(Lane lane) {
         return lane == Lane.DATA || lane == Lane.CRITICAL;
     }
 
-    /** Whether a peer finds out later what it misses without it, by digests and anti-entropy. */
+    /** Returns whether the frame is a payload that a peer can recover later through digests and anti-entropy. */
     private static boolean isPayload(Frame frame) {
         return frame instanceof DisseminationFrame.Pushed
                 || frame instanceof AntiEntropyFrame.Operations
                 || frame instanceof EpidemicFrame;
     }
 
-    /** Whether a user of this node waits for it: what repairs others goes on the bulk lane, and rumors are frames of their own. */
+    /**
+     * Returns whether the frame carries a local write, for which a caller is waiting. Repairs use the bulk lane, and
+     * rumors have their own frame types.
+     */
     private static boolean isOwnWrite(Lane lane, Frame frame) {
         return lane == Lane.DATA && frame instanceof AntiEntropyFrame.Operations;
     }
@@ -261,7 +267,7 @@ public final class PeerLinks implements AdmissionController.Room {
         return outbox.isLagging(nanos.getAsLong(), LAG_GRACE.toNanos());
     }
 
-    /** The same frame often goes to every peer, one after the other: it is measured once. */
+    /** Caches the size of the last frame, because the same frame is often sent to every peer in turn. */
     private Outbox.SizedFrame measured(Frame frame) {
         if (lastSent == null || lastSent.frame() != frame) {
             lastSent = Outbox.SizedFrame.of(frame);
@@ -270,9 +276,9 @@ public final class PeerLinks implements AdmissionController.Room {
     }
 
     /**
-     * Sends what the last step put into outboxes, as far as the peers have granted it.
+     * Sends the frames queued by the last step, as far as the peers have requested them.
      *
-     * @return whether there was anything
+     * @return whether any frame was queued
      */
     public boolean flush() {
         boolean any = !dirty.isEmpty();
@@ -285,12 +291,12 @@ public final class PeerLinks implements AdmissionController.Room {
     }
 
     /**
-     * Whether publishers may go on.
+     * Returns whether there is capacity for publishing. Lagging peers are ignored.
      *
-     * @param priority what they publish
+     * @param priority the priority of the message
      * @param isLarge whether it is a large message
-     * @return false while the outbox for it of a peer that is not lagging is above the high-water mark, or for a large
-     *     message while such a peer has much to fetch
+     * @return false while a peer's outbox for this priority is at its high-water mark or, for a large message, while a
+     *     peer still has much of the earlier ones to fetch
      */
     @Override
     public boolean isThere(Priority priority, boolean isLarge) {
@@ -306,9 +312,9 @@ public final class PeerLinks implements AdmissionController.Room {
         return hasCapacity;
     }
 
-    /** Whether a peer holds up publishers or, as soon as it lags, will not. */
+    /** Returns whether any outbox for published messages is full, so that its peer may time out as lagging. */
     public boolean isAnyFull() {
-        for (PeerLink peer : links.values()) { // asked after every step, so without what a stream allocates
+        for (PeerLink peer : links.values()) { // called after every step, so it avoids allocating a stream
             if (peer.outbox(Lane.DATA).isFull() || peer.outbox(Lane.CRITICAL).isFull()) {
                 return true;
             }
@@ -326,7 +332,7 @@ public final class PeerLinks implements AdmissionController.Room {
         return core == null ? Long.MAX_VALUE : core.credit(flow);
     }
 
-    /** Tells the observer how much waits, if that has changed since it was told. */
+    /** Reports the queued bytes of each lane to the observer, if they have changed. */
     public void tellBytes() {
         for (Lane lane : Lane.values()) {
             long bytes = 0;
@@ -340,7 +346,7 @@ public final class PeerLinks implements AdmissionController.Room {
         }
     }
 
-    /** Whether the peers have fetched the large messages that they were told of. */
+    /** Returns whether all peers, except lagging ones, have fetched the large messages announced to them. */
     public boolean isFetched() {
         return core == null || core.isLargeFetched(nanos.getAsLong());
     }

@@ -8,13 +8,16 @@ import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
-/** Warns of peers that do not fit by cluster name, version or TLS. Rate-limited per peer and overall, because anybody can connect. */
+/**
+ * Logs warnings about peers that are refused because of their cluster name, protocol version or TLS. Rate-limited per
+ * peer and overall, because any host can connect.
+ */
 public final class RefusalLog {
 
-    /** Most addresses that are remembered; the one warned of longest ago is forgotten. */
+    /** The maximum number of tracked addresses. The least recently logged one is evicted. */
     static final int MAX_ADDRESSES = 256;
 
-    /** Most warnings a minute. */
+    /** The maximum number of warnings per minute. */
     static final int MAX_PER_MINUTE = 8;
 
     private static final long MINUTE = Duration.ofMinutes(1).toNanos();
@@ -35,10 +38,10 @@ public final class RefusalLog {
     }
 
     /**
-     * A peer was refused, or has refused this member.
+     * Records that a peer was refused or has refused this member.
      *
-     * @param address the peer
-     * @param detail what is wrong with it, for people
+     * @param address the peer's address
+     * @param detail the text to log
      */
     public void refused(Address address, DialFailure failure, String detail) {
         boolean misconfigured = failure == DialFailure.FOREIGN_CLUSTER || failure == DialFailure.WRONG_VERSION;
@@ -48,12 +51,12 @@ public final class RefusalLog {
         }
     }
 
-    /** The port is not part of the key, because each accepted connection has another. */
+    /** Logs a TLS or admission failure. The key omits the port, which differs for each accepted connection. */
     void distrusted(Address peer, String cause) {
         warn(peer.host() + " " + cause.hashCode(), "connection with " + peer + " refused: " + cause);
     }
 
-    /** Whether a dial has reached a peer and failed for TLS or the admission rule. */
+    /** Returns whether a dial has reached a peer and then failed because of TLS or the admission rule. */
     public boolean wasRefused() {
         return wasRefused;
     }

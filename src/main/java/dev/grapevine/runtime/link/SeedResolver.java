@@ -20,17 +20,18 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * Asks for the seeds and looks up every address of each, for as long as the node runs, and tells the core when that
- * changes. What fails is asked again; meanwhile the last answer holds. Confined to the node's thread.
+ * Periodically queries the seed provider, resolves each seed to all its addresses, and emits changes to the core for as
+ * long as the node runs. A failed lookup is retried, and its last result stays in use meanwhile. Confined to the event
+ * loop.
  */
 public final class SeedResolver {
 
     private static final Logger log = LoggerFactory.getLogger(SeedResolver.class);
 
-    /** Most addresses that the core is told. */
+    /** The maximum number of addresses passed to the core. */
     static final int MAX_ADDRESSES = 256;
 
-    /** So many hosts of a service are looked up at a time: one without an answer does not hold up all others. */
+    /** The hosts of a service are resolved concurrently, so that one slow lookup does not delay all others. */
     private static final int LOOKUP_CONCURRENCY = 16;
 
     private static final Duration TIMEOUT = Duration.ofSeconds(SeedProvider.PATIENCE_SECONDS);
@@ -50,13 +51,13 @@ public final class SeedResolver {
     private final RandomGenerator random;
     private final BooleanSupplier ready;
 
-    /** What the provider named last. */
+    /** The provider's last result. */
     private List<String> provided = List.of();
 
-    /** The last answer for each seed that is named now, and for each host of a service. */
+    /** The last result for each current seed, and for each host of a service. */
     private SortedMap<String, List<Address>> lastResults = new TreeMap<>();
 
-    /** What went wrong the last time with what, so that each is logged once. */
+    /** The errors of the last round by subject, so that each is logged once. */
     private SortedMap<String, String> lastErrors = new TreeMap<>();
 
     private Input.@Nullable Seeds lastEmitted;
@@ -80,7 +81,7 @@ public final class SeedResolver {
         this.ready = ready;
     }
 
-    /** The seeds whenever they have changed; never ends. */
+    /** Returns the seed addresses, emitted whenever they change. Never completes. */
     public Flux<Input.Seeds> changes() {
         return Mono.defer(this::lookUp)
                 .repeatWhen(rounds -> rounds.concatMap(round -> Mono.delay(nextDelay(), transport.scheduler())))
@@ -105,7 +106,7 @@ public final class SeedResolver {
         return List.of(seeds);
     }
 
-    /** One round: the addresses of everything that is named now. */
+    /** Runs one round, which resolves all current seeds. */
     private Mono<List<Address>> lookUp() {
         Round round = new Round(new TreeMap<>(), new TreeMap<>());
         return queryProvider(round.errors())
@@ -113,7 +114,7 @@ public final class SeedResolver {
                 .concatMap(seed -> addresses(seed, round))
                 .then(Mono.fromSupplier(() -> {
                     lastResults = round.results();
-                    // A failed look-up falls back on its previous answer, so only one without any is a gap.
+                    // A failed lookup falls back on its previous result, so only a seed without any is missing.
                     incomplete = lastResults.isEmpty()
                             || lastResults.containsValue(List.<Address>of())
                             || (provider != null && provided.isEmpty());
@@ -123,7 +124,7 @@ public final class SeedResolver {
                 }));
     }
 
-    /** What the provider names now; if it fails, what it named last still holds. */
+    /** Queries the provider. If it fails, its last result stays in use. */
     private Mono<Void> queryProvider(SortedMap<String, String> errors) {
         SeedProvider source = provider;
         if (source == null) {
@@ -134,7 +135,7 @@ public final class SeedResolver {
                 .publishOn(transport.scheduler())
                 .defaultIfEmpty(List.of())
                 .doOnNext(seeds -> provided = seeds)
-                .doOnError(error -> errors.put("the provider of seeds", String.valueOf(error)))
+                .doOnError(error -> errors.put("the seed provider", String.valueOf(error)))
                 .onErrorComplete()
                 .then();
     }
@@ -164,7 +165,7 @@ public final class SeedResolver {
         return resolveHost(name, ((Seed.Host) seed).address(), round);
     }
 
-    /** A host of a service that is not found costs the others nothing. */
+    /** Resolves the hosts of a service. A host that fails does not affect the others. */
     private Mono<List<Address>> resolveHosts(List<Address> hosts, String service, Round round) {
         return Flux.fromIterable(hosts)
                 .flatMap(host -> resolveHost(displayName(host) + " of " + service, host, round), LOOKUP_CONCURRENCY)
@@ -172,7 +173,7 @@ public final class SeedResolver {
                 .map(SeedResolver::flattened);
     }
 
-    /** Without the dot of the root, which only a lookup needs. */
+    /** Returns the address without the trailing DNS root dot, which only the lookup needs. */
     private static String displayName(Address host) {
         return host.toString().replace(".:", ":");
     }
@@ -181,7 +182,7 @@ public final class SeedResolver {
         return withFallback(name, transport.resolve(host).timeout(TIMEOUT, transport.scheduler()), round);
     }
 
-    /** What a lookup finds; if it fails, what it found last still holds. */
+    /** Records the result of a lookup, falling back on its last result if it fails. */
     private Mono<List<Address>> withFallback(String name, Mono<List<Address>> lookup, Round round) {
         return lookup.onErrorResume(error -> {
                     round.errors().put(name, String.valueOf(error));
@@ -199,8 +200,8 @@ public final class SeedResolver {
         results.values().forEach(all::addAll);
         if (all.size() > MAX_ADDRESSES) {
             errors.put(
-                    "the number of seeds",
-                    "of " + all.size() + " addresses only the first " + MAX_ADDRESSES + " are used");
+                    "the address limit",
+                    "only the first " + MAX_ADDRESSES + " of " + all.size() + " addresses are used");
         }
         return all.stream().limit(MAX_ADDRESSES).toList();
     }
@@ -208,15 +209,19 @@ public final class SeedResolver {
     private void logErrors(SortedMap<String, String> errors) {
         errors.forEach((subject, cause) -> {
             if (!lastErrors.containsKey(subject)) {
-                log.warn("{}: trouble with {}: {}; it goes on with what it knew and asks again", node, subject, cause);
+                log.warn(
+                        "{}: seed resolution failed for {}: {}; continuing with the known addresses and retrying",
+                        node,
+                        subject,
+                        cause);
             }
         });
         lastErrors.keySet().stream()
                 .filter(subject -> !errors.containsKey(subject))
-                .forEach(subject -> log.info("{}: no more trouble with {}", node, subject));
+                .forEach(subject -> log.info("{}: seed resolution error cleared for {}", node, subject));
         lastErrors = errors;
     }
 
-    /** What one round has found, and what went wrong with what. */
+    /** The results and errors of one round, by subject. */
     private record Round(SortedMap<String, List<Address>> results, SortedMap<String, String> errors) {}
 }

@@ -10,23 +10,23 @@ import reactor.core.publisher.Flux;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * A keyed state that can be read from any thread and watched: each subscriber is given every key that is there, then
- * every change, conflated by key while it is slow. So it never misses the latest of any key, and what waits for it is
- * bounded by the number of keys that are there or that it was told of.
+ * An observable map that can be read from any thread. Each subscriber receives every existing key and then every
+ * change, conflated by key while the subscriber is slow. It therefore never misses the latest state of a key, and its
+ * backlog is bounded by the number of keys that exist or that it has already received.
  *
- * <p>Changed on the node's thread only.
+ * <p>Modified only on the event loop.
  *
- * @param <K> type of the keys
- * @param <S> type of the states
+ * @param <K> the type of the keys
+ * @param <S> the type of the states
  */
 public final class ConflatedState<K extends Comparable<K>, S> {
 
     /**
-     * One key as it stands.
+     * The latest state of one key.
      *
      * @param key the key
-     * @param state its state; for a key that is gone, what was last told of it
-     * @param gone whether the key is gone
+     * @param state its state, or its final state if the key was removed
+     * @param gone whether the key was removed
      */
     public record Change<K, S>(K key, S state, boolean gone) {}
 
@@ -46,7 +46,7 @@ public final class ConflatedState<K extends Comparable<K>, S> {
         change(new Change<>(key, state, false));
     }
 
-    /** Takes a key away; its subscribers are told the given last state. */
+    /** Removes a key and emits the given final state to subscribers. */
     void remove(K key, S last) {
         change(new Change<>(key, last, true));
     }
@@ -59,10 +59,10 @@ public final class ConflatedState<K extends Comparable<K>, S> {
     }
 
     /**
-     * Several changes that no subscriber is told the first of before all are made.
+     * Applies several changes atomically: no subscriber receives the first before all are applied.
      *
-     * @param changes what changes, in order
-     * @param made called when they are made, before any subscriber is told; must be short
+     * @param changes the changes, in order
+     * @param afterApply runs under the lock after the changes are applied and before any is emitted; must be short
      */
     public void changeAll(List<Change<K, S>> changes, Runnable afterApply) {
         synchronized (this) {
@@ -92,7 +92,7 @@ public final class ConflatedState<K extends Comparable<K>, S> {
         }
     }
 
-    /** The next key of a snapshot that a subscriber walks through, under the lock so that no change slips between. */
+    /** Returns the entry after a subscriber's snapshot cursor. Holds the lock so that no change is missed. */
     synchronized Map.@Nullable Entry<K, S> after(@Nullable K cursor) {
         return cursor == null ? states.firstEntry() : states.higherEntry(cursor);
     }

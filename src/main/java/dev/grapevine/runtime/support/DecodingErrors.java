@@ -1,15 +1,15 @@
 package dev.grapevine.runtime.support;
 
 /**
- * What may be thrown when a user's code reads a payload. A deep payload ends a recursive codec with {@link
- * StackOverflowError}, and one of another version with {@link LinkageError}: both say something of the payload, and the
- * next one may be fine.
+ * Classifies errors thrown by user code that decodes a payload. A deeply nested payload can cause a
+ * {@link StackOverflowError} in a recursive codec, and a payload of another version a {@link LinkageError}. Both are
+ * specific to that payload, so the next one may decode normally.
  */
 public final class DecodingErrors {
 
     private DecodingErrors() {}
 
-    /** Memory that is gone says nothing of the payload. */
+    /** Rethrows an {@link OutOfMemoryError}, which does not indicate a bad payload. */
     public static void throwIfOutOfMemory(Throwable error) {
         if (error instanceof OutOfMemoryError memory) {
             throw memory;

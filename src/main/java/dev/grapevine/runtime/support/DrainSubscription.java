@@ -13,18 +13,18 @@ import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 
 /**
- * A subscription that is filled on the node's thread and drained on delivery threads, or where the subscriber wants it, one
- * at a time, as far as the subscriber asks. What waits, and its bound, are the subclass's.
+ * A queue-drain subscription: elements are queued on the event loop and emitted serially, within the subscriber's
+ * demand, on the delivery scheduler or one that the subscriber chose. Subclasses own the queue and its bound.
  *
- * <p>Whatever is thrown while it is drained ends the subscription with that error and nothing else.
+ * <p>An exception thrown while draining terminates only this subscription, with that error.
  *
- * @param <T> type of the elements
+ * @param <T> the type of the elements
  */
 public abstract class DrainSubscription<T> implements Subscription, Runnable, FeedbackDetector.Source {
 
     private static final Logger log = LoggerFactory.getLogger(DrainSubscription.class);
 
-    /** Who was given so many elements in a turn, which a batch of messages of a few KiB is, is probably given more very soon. */
+    /** A drain that emits this many elements, about one batch of messages of a few KiB, predicts more very soon. */
     private static final long YIELD_THRESHOLD = 16;
 
     @SuppressWarnings("rawtypes")
@@ -40,7 +40,7 @@ public abstract class DrainSubscription<T> implements Subscription, Runnable, Fe
     private final TimeSlice slice;
 
     private volatile long requested;
-    private volatile int work = 1; // until begin: nothing is signalled before the subscriber has its subscription
+    private volatile int work = 1; // held until begin(), so that no signal precedes onSubscribe
     private volatile boolean cancelled;
     private volatile @Nullable Throwable invalidRequest;
     private volatile boolean completed;
@@ -53,23 +53,23 @@ public abstract class DrainSubscription<T> implements Subscription, Runnable, Fe
     }
 
     /**
-     * Hands out elements with {@link #next}.
+     * Emits queued elements through {@link #next}.
      *
-     * @param most how many at most, at least 1
-     * @return how many were handed out; 0 only if nothing waits that may be
+     * @param max the maximum number of elements, at least 1
+     * @return the number of elements emitted; 0 only if none can be emitted now
      */
     protected abstract long emit(long max);
 
-    /** Whether nothing waits. */
+    /** Returns whether the queue is empty. */
     protected abstract boolean isEmpty();
 
-    /** Drops what waits. */
+    /** Discards the queued elements. */
     protected abstract void clear();
 
-    /** Called once when the subscriber cancels, on its thread. */
+    /** Releases resources on cancellation or termination, on the thread that causes it. May be called again. */
     protected abstract void onCancel();
 
-    /** An error with which the subscription ends once nothing waits, or null. */
+    /** Returns the error to signal once the queue is empty, or null. */
     protected abstract @Nullable Throwable failure();
 
     public final void next(T element) {
@@ -93,24 +93,24 @@ public abstract class DrainSubscription<T> implements Subscription, Runnable, Fe
         return cancelled;
     }
 
-    /** Gives the subscriber its subscription, then drains. Called once. */
+    /** Signals {@code onSubscribe} and starts draining. Called once. */
     public final void begin() {
         actual.onSubscribe(this);
         schedule();
     }
 
-    /** Whether no more will come, or soon none: the threads on which it is served may be gone. */
+    /** Returns whether the source has completed or is about to, in which case the scheduler may be disposed. */
     protected boolean isEnding() {
         return completed;
     }
 
-    /** No more will come: the subscription completes once what waits is delivered. */
+    /** Completes the subscription once the queued elements are delivered. */
     public final void complete() {
         completed = true;
         wake();
     }
 
-    /** As {@link #complete}, on a thread that delivers already. */
+    /** Like {@link #complete}, for a caller that is already on a delivery thread. */
     public final void completeHere() {
         completed = true;
         wakeHere();
@@ -121,7 +121,8 @@ public abstract class DrainSubscription<T> implements Subscription, Runnable, Fe
         if (n > 0) {
             Operators.addCap(REQUESTED, this, n);
         } else {
-            invalidRequest = new IllegalArgumentException("A request of " + n + " elements (Reactive Streams 3.9)");
+            invalidRequest = new IllegalArgumentException(
+                    "request(n) must be positive (Reactive Streams rule 3.9), but was " + n);
         }
         wake();
     }
@@ -135,14 +136,14 @@ public abstract class DrainSubscription<T> implements Subscription, Runnable, Fe
         }
     }
 
-    /** Something waits, or something has changed: drain. */
+    /** Schedules a drain, because elements were queued or the state has changed. */
     public final void wake() {
         if (WORK.getAndIncrement(this) == 0) {
             schedule();
         }
     }
 
-    /** As {@link #wake}, on a thread that delivers already: drains on it, unless another one does. */
+    /** Like {@link #wake}, but drains on the calling delivery thread unless a drain is already in progress. */
     public final void wakeHere() {
         if (WORK.getAndIncrement(this) == 0) {
             run();
@@ -152,22 +153,22 @@ public abstract class DrainSubscription<T> implements Subscription, Runnable, Fe
     private void schedule() {
         try {
             delivery.schedule(this);
-        } catch (Throwable e) { // a scheduler may be the subscriber's, and throw what it likes
+        } catch (Throwable e) { // a subscriber's own scheduler may throw anything
             if (isEnding() || cancelled || terminated) {
-                // The node has stopped and its delivery threads are gone, so it is the subscriber itself that asks
-                // here, late: it is served on its own thread.
+                // The node has stopped and disposed its delivery threads. This is a late request by the subscriber, so
+                // it is served on the subscriber's thread.
                 run();
             } else {
-                abort(new IllegalStateException("The threads on which it is served take no more tasks", e));
+                abort(new IllegalStateException("The subscription's scheduler rejected a delivery task", e));
             }
         }
     }
 
-    /** The subscriber, or what it has chosen to read messages with, threw what nobody caught. */
+    /** Terminates the subscription after an uncaught error from the subscriber, its codec or its scheduler. */
     private void abort(Throwable error) {
         boolean wasTerminated = terminated;
         terminated = true;
-        log.warn("A subscription ends: {} was thrown while it was served", error.toString(), error);
+        log.warn("Subscription terminated by an error during delivery: {}", error.toString(), error);
         try {
             onCancel();
             clear();
@@ -175,7 +176,7 @@ public abstract class DrainSubscription<T> implements Subscription, Runnable, Fe
                 actual.onError(error);
             }
         } catch (Throwable secondary) {
-            log.warn("A subscriber failed to be told that its subscription ends", secondary);
+            log.warn("Failed to signal onError to a subscriber", secondary);
         }
     }
 
@@ -206,22 +207,25 @@ public abstract class DrainSubscription<T> implements Subscription, Runnable, Fe
                 abort(error);
             }
             if (slice.isOver()) {
-                schedule(); // the work count stays positive, so nobody else does
+                schedule(); // the work count stays positive, so no other thread schedules a drain
                 return;
             }
             missed = WORK.addAndGet(this, -missed);
         } while (missed != 0);
     }
 
-    /** Whoever fills may go on, which costs less than to be put to sleep and woken; but not where others wait for the thread. */
-    @SuppressWarnings("ThreadPriorityCheck") // a hint: without it all goes on as well, with more switches
+    /**
+     * Yields to the producer, which is cheaper than parking and being woken. Skipped on non-blocking threads, where
+     * other work is waiting.
+     */
+    @SuppressWarnings("ThreadPriorityCheck") // only a hint: if ignored, there are more context switches
     private static void giveWay() {
         if (!Schedulers.isInNonBlockingThread()) {
             Thread.yield();
         }
     }
 
-    /** How many were handed out. */
+    /** Returns the number of elements emitted. */
     private long drain() {
         if (terminated) {
             return 0;

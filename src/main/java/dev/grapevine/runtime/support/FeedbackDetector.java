@@ -6,15 +6,15 @@ import reactor.core.CoreSubscriber;
 import reactor.core.Scannable;
 
 /**
- * Recognizes a publish call made by a subscriber that applies backpressure to the same topic. If such a call waited for credit, the
- * subscriber would be waiting for itself.
+ * Detects a publish call made by a subscriber that applies backpressure to the same topic. If such a call waited for
+ * credit, the subscriber would be waiting for itself.
  */
 public final class FeedbackDetector {
 
     /** A subscription, or an element of one, at the source of an operator chain. */
     public interface Source extends Scannable {
 
-        /** The topic to which the subscription applies backpressure, or null. */
+        /** Returns the topic to which the subscription applies backpressure, or null. */
         @Nullable Topic<?> pacedTopic();
 
         @Override
@@ -38,7 +38,10 @@ public final class FeedbackDetector {
         return previous;
     }
 
-    /** Whether the call is made within such a subscriber, or its result flows into an operator that such a subscription feeds. */
+    /**
+     * Returns whether the call is made within a subscriber that applies backpressure to the topic, or its result flows
+     * into an operator that such a subscription feeds.
+     */
     public static boolean isFeedback(Topic<?> topic, CoreSubscriber<?> caller) {
         if (DELIVERING.get() == topic) {
             return true;
@@ -53,7 +56,7 @@ public final class FeedbackDetector {
         return false;
     }
 
-    /** Whether a subscription with backpressure on the topic is upstream of an operator. */
+    /** Returns whether a subscription with backpressure on the topic is upstream of an operator. */
     public static boolean isFedBy(Topic<?> topic, Object operator) {
         Object upstream = operator;
         for (int depth = 0; upstream instanceof Scannable scannable && depth < MAX_DEPTH; depth++) {

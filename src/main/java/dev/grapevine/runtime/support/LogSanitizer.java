@@ -1,15 +1,16 @@
 package dev.grapevine.runtime.support;
 
-/** Text of others as it may stand in a log: what a stranger says of itself begins no line of its own there. */
+/** Prevents log injection: untrusted text, such as a peer's description of itself, cannot start a log line. */
 public final class LogSanitizer {
 
     private LogSanitizer() {}
 
     /**
-     * Text without control characters.
+     * Returns the text without control characters.
      *
-     * @param text whatever came over the wire
-     * @return the same with a question mark for each control, format or separating character but the space
+     * @param text untrusted text, typically received from the network
+     * @return the text with a question mark in place of each control, format, line separator, paragraph separator,
+     *     unpaired surrogate or unassigned character
      */
     public static String sanitize(String text) {
         StringBuilder printable = new StringBuilder(text.length());

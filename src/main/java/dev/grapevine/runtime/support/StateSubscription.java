@@ -9,17 +9,17 @@ import reactor.core.CoreSubscriber;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * One watcher of a keyed state: walks through the keys that are there, without a copy, and then hands out changes, the
- * latest of each key, in the order in which keys first changed. A change of a key that the walk has yet to reach is told
- * when the walk gets there.
+ * A subscription to a {@link ConflatedState}. It iterates over the existing keys without copying them, and then emits
+ * the latest change of each key, in the order in which the keys first changed. A change to a key that the iteration has
+ * not reached yet is emitted when it gets there.
  */
 final class StateSubscription<K extends Comparable<K>, S> extends DrainSubscription<Change<K, S>> {
 
     /**
-     * A change that waits.
+     * A change that has not been emitted yet.
      *
-     * @param change the latest of its key
-     * @param unseen whether the subscriber does not know of the key: should it go again, there is nothing to tell
+     * @param change the latest change of its key
+     * @param unseen whether the subscriber has not received the key, in which case a removal emits nothing
      */
     private record Pending<K, S>(Change<K, S> change, boolean unseen) {}
 
@@ -34,14 +34,14 @@ final class StateSubscription<K extends Comparable<K>, S> extends DrainSubscript
     }
 
     /**
-     * Notes a change; on the node's thread, under the state's lock.
+     * Records a change. Called on the event loop, under the state's lock.
      *
      * @param change the change
-     * @param appeared whether the key was not there before
+     * @param appeared whether the key is new
      */
     void changed(Change<K, S> change, boolean appeared) {
         if (inSnapshot && (cursor == null || change.key().compareTo(cursor) > 0)) {
-            return; // the walk will find it as it then is
+            return; // the iteration will read its latest state
         }
         Pending<K, S> before = pending.get(change.key());
         boolean unseen = before == null ? appeared : before.unseen();

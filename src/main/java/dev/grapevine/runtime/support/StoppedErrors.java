@@ -1,6 +1,6 @@
 package dev.grapevine.runtime.support;
 
-/** What calls end with that come too late. */
+/** Creates the error for calls that fail because the node has stopped. */
 public final class StoppedErrors {
 
     public static final String MESSAGE = "The node has stopped";

@@ -5,8 +5,8 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * Limits how long one subscription keeps a delivery thread for which others wait. The clock is read once per batch, and batches grow only
- * while the subscriber is fast. Used by the draining thread only.
+ * Limits how long one subscription keeps a delivery thread while others are waiting for it. The clock is read once per
+ * batch, and batches grow only while the subscriber is fast. Used by the draining thread only.
  */
 final class TimeSlice {
 
@@ -14,7 +14,7 @@ final class TimeSlice {
     private static final long BATCH_NANOS = 1_000_000L;
     private static final long MAX_BATCH = 1_024;
 
-    /** Null for a scheduler of the user's, which is never given back early. */
+    /** Null for a user-supplied scheduler, whose thread is never released early. */
     private final @Nullable UserThreads threads;
 
     private long batch;
@@ -35,7 +35,7 @@ final class TimeSlice {
         }
     }
 
-    /** How many elements may be emitted before the next call of {@link #emitted}. */
+    /** Returns how many elements may be emitted before the next call of {@link #emitted}. */
     long batch() {
         return batch;
     }
@@ -52,7 +52,7 @@ final class TimeSlice {
         }
     }
 
-    /** Whether the subscription must queue up behind the others. */
+    /** Returns whether the subscription must release the thread and queue up behind the others. */
     boolean isOver() {
         return over;
     }

@@ -3,37 +3,40 @@ package dev.grapevine.runtime.support;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
 
-/** What users' code does to values on their way out. */
+/** Invokes a user's codec on an outgoing value and guards against its failures. */
 public final class ValueEncoder {
 
     private ValueEncoder() {}
 
     /**
-     * Encodes a value. Null is refused here for every codec: one that wrote it would make an entry that nobody can read, and
-     * one that gives no bytes would remove the entry.
+     * Encodes a value. Null is rejected for every codec: encoding it would create an unreadable entry, and a null
+     * result would remove the entry.
      *
-     * <p>A deep value ends a recursive codec with {@link StackOverflowError}, and a class that is missing with {@link LinkageError}.
-     * Reactor throws both on instead of signalling them, and the call that waits would never end.
+     * <p>A deeply nested value can cause a {@link StackOverflowError} in a recursive codec, and a missing class a
+     * {@link LinkageError}. Both are wrapped, because Reactor rethrows them instead of signalling them and the call
+     * would never complete.
      *
-     * @param of what the codec is of, for people: a topic, or a map
-     * @param name its name
-     * @throws NullPointerException if there is no value
-     * @throws IllegalStateException in place of those errors, and if the codec gives no bytes
+     * @param kind the kind of the codec's owner in error messages, such as "topic" or "map"
+     * @param name the owner's name
+     * @throws NullPointerException if the value is null
+     * @throws IllegalStateException if the codec throws one of these errors or returns null
      */
     public static <T> Bytes encode(Codec<T> codec, T value, String kind, String name) {
         if (value == null) {
-            throw new NullPointerException("null is no key, value or message of " + kind + " '" + name
-                    + "'; to remove a key from a map, call remove(key)");
+            throw new NullPointerException("A key, value or message of " + kind + " '" + name
+                    + "' must not be null; to remove a key from a map, call remove(key)");
         }
         Bytes bytes;
         try {
             bytes = codec.encode(value);
         } catch (StackOverflowError | LinkageError error) {
             throw new IllegalStateException(
-                    "Codec " + codec.name() + " of " + kind + " '" + name + "' failed: " + error, error);
+                    "Codec " + codec.name() + " of " + kind + " '" + name + "' failed to encode a value: " + error,
+                    error);
         }
         if (bytes == null) {
-            throw new IllegalStateException("Codec " + codec.name() + " of " + kind + " '" + name + "' gave no bytes");
+            throw new IllegalStateException(
+                    "Codec " + codec.name() + " of " + kind + " '" + name + "' returned null from encode()");
         }
         return bytes;
     }

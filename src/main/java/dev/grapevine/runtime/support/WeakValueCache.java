@@ -10,10 +10,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One value a name, shared by all who ask, for as long as anybody refers to it: names that nobody uses any more cost nothing.
- * From any thread.
+ * A thread-safe cache of one shared value per name. Values are weakly referenced, so unused names take no memory.
  *
- * @param <V> type of the values
+ * @param <V> the type of the values
  */
 public final class WeakValueCache<V> {
 
@@ -29,7 +28,7 @@ public final class WeakValueCache<V> {
     private final Map<String, NamedReference<V>> references = new ConcurrentHashMap<>();
     private final ReferenceQueue<V> cleared = new ReferenceQueue<>();
 
-    /** The value of a name; made if nobody refers to one. */
+    /** Returns the value for a name, creating it if it is absent or has been garbage collected. */
     public V of(String name, Supplier<V> factory) {
         expungeCleared();
         V value = find(name);

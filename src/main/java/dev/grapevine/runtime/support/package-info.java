@@ -1,4 +1,6 @@
-/** Internal: building blocks shared by the runtime packages, such as the subscription drain loop and the command queue. */
+/**
+ * Internal: building blocks shared by the runtime packages, such as the subscription drain loop and the command queue.
+ */
 @NullMarked
 package dev.grapevine.runtime.support;
 

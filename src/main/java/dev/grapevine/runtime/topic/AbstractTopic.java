@@ -17,16 +17,16 @@ import reactor.core.publisher.Flux;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * A topic whose ways to subscribe all come down to its options.
+ * A base for topics that expresses every way to subscribe in terms of {@link SubscriberOptions}.
  *
- * @param <T> type of the values
+ * @param <T> the type of the values
  */
 public interface AbstractTopic<T> extends Topic<T> {
 
-    /** The topic itself. */
+    /** Returns the underlying topic. */
     TopicChannel<T> channel();
 
-    /** How subscribers are served. */
+    /** Returns the options for new subscriptions. */
     SubscriberOptions options();
 
     @Override

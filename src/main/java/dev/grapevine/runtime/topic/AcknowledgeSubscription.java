@@ -28,21 +28,22 @@ import reactor.core.scheduler.Scheduler;
 import reactor.util.context.Context;
 
 /**
- * One subscriber of a topic that acknowledges. A message stays here from when it is asked for until it is acknowledged or
- * given up, and there are never more of these than the subscriber chose, nor of large ones more than
- * {@link #MAX_LARGE_BYTES}; further ones wait in the buffer of the subscription below, with its overflow strategy.
+ * A topic subscription with acknowledgement and redelivery. It holds a message from the time it requests it upstream
+ * until the message is acknowledged or given up. It holds at most {@code maxUnacknowledged} messages and
+ * {@link #MAX_LARGE_BYTES} of large ones. Further messages wait in the upstream subscription's buffer, subject to its
+ * overflow strategy.
  *
- * <p>What is rejected waits in the order in which it is due, what is not answered in the order in which it was given, so the
- * first of each is the one that is due first. Deadlines are looked at on the node's tick and whenever something is given.
+ * <p>Rejected messages are ordered by due time and in-flight messages by delivery time, so only the head of each queue
+ * needs checking. Deadlines are checked on the node's tick and before every delivery.
  *
- * @param <T> type of the values
+ * @param <T> the type of the values
  */
 final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable<T>> {
 
-    /** As many bytes of large messages as may wait in the buffer: so there is room for any if there is no other. */
+    /** The same limit as the buffer's, so that any large message fits while no other is held. */
     static final long MAX_LARGE_BYTES = DeliveryBuffer.MAX_LARGE_BYTES;
 
-    /** What arrived and has not been given yet, and how long it is if it is a large message. */
+    /** A delivery that has not been emitted yet, with its size if it is a large message. */
     private record Arrived<T>(Delivery<T> delivery, int largeBytes) {}
 
     private final AcknowledgeOptions options;
@@ -56,11 +57,14 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
     private final @Nullable TopicChannel<?> pacedTopic;
     private final Upstream upstream = new Upstream();
 
-    // Guarded by itself, as is all below.
+    // Guards the mutable state below.
     private final Object lock = new Object();
     private final ArrayDeque<Arrived<T>> arrived = new ArrayDeque<>();
 
-    /** Told before all that arrived later, in the order of their sequences, which they need not be given up in. */
+    /**
+     * Gaps for messages that were given up. Emitted before new arrivals and in sequence order, which may differ from
+     * the order in which they were given up.
+     */
     private final Queue<Gap<T>> lost = new PriorityQueue<>(Comparator.comparingLong(Gap::from));
 
     private final Set<Attempt> inFlight = new LinkedHashSet<>();
@@ -72,11 +76,11 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
     private volatile @Nullable Throwable failure;
 
     /**
-     * A subscription that is not served yet, see {@link #begin(Flux)}.
+     * Creates a subscription, which {@link #begin(Flux)} starts.
      *
-     * @param givenUp told how many messages are given up
-     * @param ending whether the topic ends, which the subscription below may not have told yet
-     * @param over told when it is over
+     * @param onGivenUp receives the number of messages that are given up
+     * @param ending whether the topic is completing, which the upstream subscription may not have signalled yet
+     * @param onTerminate called when the subscription terminates or is cancelled
      */
     AcknowledgeSubscription(
             CoreSubscriber<? super Acknowledgeable<T>> actual,
@@ -90,8 +94,7 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
         super(actual, delivery);
         this.options = subscriberOptions.acknowledge();
         this.timeout = nanos(options.timeout());
-        // Half of what there is: the time until then, and how long it has been by then, are differences that must not
-        // overflow.
+        // Capped at half the range of a long, so that the time differences computed from them cannot overflow.
         this.backoff = new RetryBackoff(
                 Math.min(nanos(options.redeliveryDelay()), Long.MAX_VALUE / 2),
                 Math.min(nanos(subscriberOptions.maxRedeliveryDelay()), Long.MAX_VALUE / 2),
@@ -109,12 +112,12 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
         return pacedTopic;
     }
 
-    /** As many as there can be if it is longer, which no node lives to see. */
+    /** Converts to nanoseconds, saturating at {@code Long.MAX_VALUE}. */
     private static long nanos(Duration time) {
         return time.compareTo(Duration.ofNanos(Long.MAX_VALUE)) < 0 ? time.toNanos() : Long.MAX_VALUE;
     }
 
-    /** What the subscription below has to keep to. */
+    /** Returns the quota that the upstream subscription must respect. */
     LargeMessageQuota largeQuota() {
         return upstream;
     }
@@ -124,7 +127,7 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
         begin();
     }
 
-    /** Time has passed; on the node's thread. */
+    /** Checks the deadlines. Called on the event loop. */
     void tick() {
         boolean due;
         synchronized (lock) {
@@ -139,7 +142,7 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
         }
     }
 
-    /** It cannot go on: it ends once what waits is given. */
+    /** Fails the subscription once the queued deliveries are emitted. */
     void fail(Throwable error) {
         failure = error;
         wake();
@@ -199,7 +202,7 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
         }
     }
 
-    /** Puts a message back, or gives it up, which is told in its place among those that wait. */
+    /** Schedules a redelivery, or gives the message up and queues a gap for it. */
     private void retryOrGiveUp(Attempt attempt, long now) {
         long due = now + backoff.after(attempt.number);
         if (attempt.number >= options.maxAttempts() || due - attempt.first > retention) {
@@ -211,7 +214,7 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
         }
     }
 
-    /** Time does not pass on a node that has stopped, so nothing would be given again. */
+    /** Gives up pending redeliveries, which would never become due because a stopped node does not tick. */
     private void giveUpIfEnding() {
         while (ending.getAsBoolean() && !rejected.isEmpty()) {
             giveUp(rejected.remove());
@@ -292,10 +295,10 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
         return failure;
     }
 
-    /** The subscription below, which has the buffer and signals on delivery threads. */
+    /** Subscribes to the upstream subscription, which owns the buffer and signals on delivery threads. */
     private final class Upstream extends BaseSubscriber<Delivery<T>> implements LargeMessageQuota {
 
-        /** Of the message that comes next, on the thread on which that comes. */
+        /** The size of the next message if it is large. Set on the thread that then emits that message. */
         private int nextLargeBytes;
 
         @Override
@@ -343,7 +346,7 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
         }
     }
 
-    /** A message as it is given once. */
+    /** One delivery attempt of a message. */
     private final class Attempt implements Acknowledgeable<T>, FeedbackDetector.Source {
 
         private final Message<T> message;
@@ -362,7 +365,7 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
             this.deliveredAt = deliveredAt;
         }
 
-        /** Which is due first: by their difference, as the clock may overflow in between. */
+        /** Orders by due time. Compares the difference, because the clock may wrap around. */
         int compareTo(Attempt other) {
             return due != other.due ? Long.signum(due - other.due) : Long.compare(rejectionOrder, other.rejectionOrder);
         }

@@ -8,7 +8,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import reactor.core.publisher.Flux;
 
-/** The subscriptions of a node whose subscribers have to acknowledge within a time. */
+/** Tracks a node's acknowledging subscriptions and drives their timeouts and redeliveries. */
 public final class AcknowledgeTimeouts {
 
     private static final Logger log = LoggerFactory.getLogger(AcknowledgeTimeouts.class);
@@ -18,15 +18,15 @@ public final class AcknowledgeTimeouts {
     private final List<AcknowledgeSubscription<?>> subscriptions = new CopyOnWriteArrayList<>();
 
     /**
-     * Nobody has to.
+     * Creates an instance without subscriptions.
      *
-     * @param nanos the node's clock
+     * @param nanos the node's monotonic clock
      */
     public AcknowledgeTimeouts(LongSupplier nanos) {
         this.nanos = nanos;
     }
 
-    /** By which their deadlines go. */
+    /** Returns the clock for deadlines. */
     LongSupplier nanos() {
         return nanos;
     }
@@ -48,22 +48,25 @@ public final class AcknowledgeTimeouts {
         return handlers.get() > 0;
     }
 
-    /** Whether there are any. */
+    /** Returns whether there is any acknowledging subscription. */
     public boolean isAny() {
         return !subscriptions.isEmpty();
     }
 
-    /** Time has passed; on the node's thread. */
+    /** Checks the deadlines of all subscriptions. Called on the event loop. */
     public void tick() {
         subscriptions.forEach(AcknowledgeTimeouts::tick);
     }
 
-    /** Whatever one throws ends that one: the node, and the others, have no part in it. */
+    /** An error fails only the subscription that threw it, not the node or other subscriptions. */
     private static void tick(AcknowledgeSubscription<?> subscription) {
         try {
             subscription.tick();
         } catch (Throwable error) {
-            log.warn("A subscription that acknowledges ends: {} was thrown as time passed", error.toString(), error);
+            log.warn(
+                    "Acknowledging subscription terminated by an error while checking its timeouts: {}",
+                    error.toString(),
+                    error);
             subscription.fail(error);
         }
     }

@@ -4,10 +4,10 @@ import dev.grapevine.topic.Acknowledgeable;
 import dev.grapevine.topic.Delivery;
 
 /**
- * A gap, as a subscriber that acknowledges is given it: it needs no answer.
+ * A gap as delivered to an acknowledging subscriber. It needs no acknowledgement.
  *
  * @param delivery the gap
- * @param <T> type of the values
+ * @param <T> the type of the values
  */
 record AcknowledgeableGap<T>(Delivery<T> delivery) implements Acknowledgeable<T> {
 

@@ -24,12 +24,16 @@ import org.slf4j.LoggerFactory;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * The byte budget for all messages that wait for the subscribers of a node. It evicts from the subscribers that are furthest behind, and
- * passes the demand of each stream to the core. Confined to the event loop unless a method says otherwise.
+ * The byte budget for all messages that wait for the subscribers of a node. It evicts from the subscribers that are
+ * furthest behind, and passes the demand of each stream to the core. Confined to the event loop unless stated
+ * otherwise.
  */
 public final class Backlog {
 
-    /** How far the budget may be exceeded for subscribers with backpressure: publishers learn of a new one only after a delay. */
+    /**
+     * The maximum by which subscribers with backpressure may exceed the budget, because publishers learn of a new one
+     * only after a delay.
+     */
     private static final long OVERDRAFT_BYTES = 32 << 20;
 
     private static final Logger log = LoggerFactory.getLogger(Backlog.class);
@@ -48,7 +52,7 @@ public final class Backlog {
     /** The streams among which the budget is divided. */
     private final Set<StreamBacklog> busy = new HashSet<>();
 
-    /** Losses to report once no lock is held, since that calls the user's observer. */
+    /** Losses to report once no lock is held, because reporting calls the user's observer. */
     private final Map<DeliverySubscription<?>, Long> evicted = new LinkedHashMap<>();
 
     // Guarded by this.
@@ -68,7 +72,7 @@ public final class Backlog {
         this.warnings = new DeliveryWarnings(nanos);
     }
 
-    /** The node is bound. */
+    /** Starts passing demand to the core, once the node is bound. */
     public void open(Origin origin, Scheduler scheduler) {
         self = origin;
         synchronized (this) {
@@ -93,7 +97,7 @@ public final class Backlog {
         return messages.get();
     }
 
-    /** A backlog below this never slows publishers by default. */
+    /** Returns the backlog size below which publishers are never slowed by default. */
     long minShare() {
         return budget / 64;
     }
@@ -106,7 +110,7 @@ public final class Backlog {
         return batch.origin().equals(self);
     }
 
-    /** Counts a topic with backpressure, unless there are too many. From any thread. */
+    /** Counts a topic with backpressure, or returns false if there are too many. Thread-safe. */
     synchronized boolean addBackpressureTopic() {
         if (backpressureTopics == Demand.MAX_TOPICS) {
             return false;
@@ -119,7 +123,7 @@ public final class Backlog {
         backpressureTopics--;
     }
 
-    /** Has a stream's demand recomputed on the event loop. From any thread. */
+    /** Schedules the recomputation of a stream's demand on the event loop. Thread-safe. */
     synchronized void scheduleUpdate(StreamBacklog stream) {
         if (stale.add(stream) && stale.size() == 1 && eventLoop != null) {
             try {
@@ -143,7 +147,7 @@ public final class Backlog {
         Demand before = stream.demand();
         active.add(stream);
         busy.add(stream);
-        // Two thirds of the budget remain for messages in flight and for subscribers that are not waited for.
+        // Two thirds of the budget remain for messages in flight and for subscribers that do not slow publishers.
         if (!stream.update(Math.max(minShare(), budget / 3 / busy.size()), now())) {
             busy.remove(stream);
         }
@@ -152,13 +156,13 @@ public final class Backlog {
         }
     }
 
-    /** Evicts until a run of this size fits. A run that is large for the budget is admitted on top of it. */
+    /** Evicts until a batch of this size fits. A batch that is large for the budget is admitted on top of it. */
     void ensureCapacity(StreamBacklog stream, long size) {
         active.add(stream);
         long limit = budget - Math.min(size, budget / 4);
         if (bytes() > limit + overdraft) {
             updateAll();
-            // Frees a little more, so that the scan is shared by many runs.
+            // Frees a little more, so that the scan is amortised over many batches.
             evictDownTo(limit + overdraft - budget / 32);
             evicted.forEach((subscriber, count) -> subscriber.missed(count, DeliveryWarnings.Cause.BACKLOG));
             evicted.clear();
@@ -202,7 +206,7 @@ public final class Backlog {
         evicted.merge(subscriber, count, Long::sum);
     }
 
-    /** Whether publishers may be waiting for a timeout here. */
+    /** Returns whether publishers may be waiting for a timeout that only a tick detects. */
     public boolean needsTicks() {
         return !busy.isEmpty();
     }
@@ -218,7 +222,7 @@ public final class Backlog {
         }
     }
 
-    /** The node stops, and with it the ticks that report warnings and the size. */
+    /** Flushes the warnings and reports an empty backlog, because a stopped node does not tick. */
     public void close() {
         warnings.flush();
         if (reportedBytes != 0) {
@@ -231,7 +235,10 @@ public final class Backlog {
         return new Charge(batch.payloads());
     }
 
-    /** The cost of a run, whose payloads count once however many logs of a stream hold them. Guarded by that stream's lock. */
+    /**
+     * The cost of a batch, whose payloads count once however many logs of a stream hold them. Guarded by that stream's
+     * lock.
+     */
     final class Charge {
         private final List<Bytes> payloads;
         private final long size;

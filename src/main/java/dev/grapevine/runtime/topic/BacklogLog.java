@@ -16,8 +16,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A linked list of runs that any number of subscribers read through cursors. An entry is released when the last cursor has passed it, so
- * a subscriber costs constant memory however far it is behind. Guarded by the lock of its {@link StreamBacklog}.
+ * A linked list of batches that any number of subscribers read through cursors. An entry is released when the last
+ * cursor has passed it, so a subscriber costs constant memory however far it is behind. Guarded by the lock of its
+ * {@link StreamBacklog}.
  */
 final class BacklogLog {
 
@@ -30,7 +31,7 @@ final class BacklogLog {
     private final Backlog backlog;
     private final Set<Cursor> cursors = new LinkedHashSet<>();
 
-    /** The entry that the next run fills; cursors that have caught up rest on it. */
+    /** The empty entry that the next batch fills. Cursors that have caught up point to it. */
     private Entry tail = new Entry(0, 0);
 
     private Entry head = tail;
@@ -77,7 +78,9 @@ final class BacklogLog {
         }
     }
 
-    /** The {@linkplain SubscriberPacer#lag lag} of the healthiest subscriber that still needs the oldest entry. */
+    /**
+     * Returns the {@linkplain SubscriberPacer#lag lag} of the healthiest subscriber that still needs the oldest entry.
+     */
     double lag(long now) {
         return cursors.stream()
                 .filter(cursor -> cursor.entry == head)
@@ -86,7 +89,10 @@ final class BacklogLog {
                 .orElse(0);
     }
 
-    /** Evicts the oldest entry and up to about so many bytes, stopping short of any subscriber that lags much less. */
+    /**
+     * Evicts the oldest entry and up to about the given number of bytes, stopping short of any subscriber that lags
+     * much less.
+     */
     void evict(long bytes, long now) {
         double lag = lag(now);
         long end = head.position + Math.min(bytes, bytes() / 2);
@@ -105,7 +111,10 @@ final class BacklogLog {
         trim();
     }
 
-    /** Walks backwards, so that each entry is summarized once for all the cursors before it. */
+    /**
+     * Moves cursors past the evicted entries. Iterates backwards, so that each entry is summarised once for all the
+     * cursors before it.
+     */
     private void skip(Deque<Entry> newestFirst, Entry kept) {
         Map<Entry, List<Cursor>> readers = cursors.stream().collect(Collectors.groupingBy(cursor -> cursor.entry));
         Map<Origin, MessageBatch> openEnded = new TreeMap<>();
@@ -156,7 +165,10 @@ final class BacklogLog {
         private long updateAt = Long.MAX_VALUE;
         private boolean closed;
 
-        /** The gaps for what was evicted, merged by publisher; null unless the cursor was moved since it last took a message. */
+        /**
+         * The gaps for evicted messages, merged by publisher. Null unless the cursor was moved since it last took a
+         * message.
+         */
         private @Nullable DeliveryBuffer evicted;
 
         private Cursor(DeliverySubscription<?> subscriber, SubscriberPacer pacer) {
@@ -188,7 +200,7 @@ final class BacklogLog {
             return sample(now).lag(stream.isProtected(), now);
         }
 
-        /** Has the stream's demand updated when the subscriber has taken so many more bytes. */
+        /** Triggers an update of the stream's demand once the subscriber has consumed this many more bytes. */
         void updateAfter(long bytes) {
             updateAt = consumedBytes + bytes;
         }

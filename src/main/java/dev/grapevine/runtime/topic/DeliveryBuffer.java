@@ -12,26 +12,26 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What waits for one subscriber of a topic: at most so many messages, of these at most {@link #MAX_LARGE_BYTES} of large ones,
- * and the gaps between them in their place. A gap takes no room among the messages; there is never more than one between two
- * messages of a publisher, so their number is bounded by that of the messages and publishers.
+ * A bounded buffer of messages and gaps for one subscriber of a topic. It holds at most {@code capacity} messages and
+ * {@link #MAX_LARGE_BYTES} of large ones. Gaps keep their position and do not count towards the capacity. There is at
+ * most one between two messages of a publisher, so their number is bounded by the numbers of messages and publishers.
  *
- * <p>Filled on the node's thread and emptied on the subscriber's, under the buffer's lock, a run at a time.
+ * <p>Filled on the event loop and drained on the subscriber's thread, one batch at a time under the buffer's lock.
  */
 final class DeliveryBuffer implements DeliveryQueue {
 
-    /** Most bytes of large messages: twice the longest that can be, so that when half is free any other has room. */
+    /** The limit for large messages: twice the maximum message size, so that any message fits while half is free. */
     static final long MAX_LARGE_BYTES = 128L << 20;
 
     private final int capacity;
     private final Overflow overflow;
     private final ArrayDeque<MessageBatch> batches = new ArrayDeque<>();
-    /** Oldest messages that gave way, by publisher: to be told before anything else of that publisher. */
+    /** Gaps for the oldest messages that were dropped, by publisher. Emitted before any other of its messages. */
     private final Map<Origin, MessageBatch> leadingGaps = new TreeMap<>();
-    /** What is missing behind the last message that waits, by publisher: to be told before the next one. */
+    /** Gaps after the last buffered message, by publisher. Emitted before its next message. */
     private final Map<Origin, MessageBatch> trailingGaps = new TreeMap<>();
 
-    /** Publishers that may have said more than what is known, always behind all that is. */
+    /** Gaps of publishers that may have published more than is known. Emitted after all their known messages. */
     private final Map<Origin, MessageBatch> openEndedGaps = new TreeMap<>();
 
     private int messages;
@@ -45,9 +45,9 @@ final class DeliveryBuffer implements DeliveryQueue {
     }
 
     /**
-     * Adds a run.
+     * Adds a batch.
      *
-     * @return how many messages the subscriber will not get because of it
+     * @return the number of messages dropped as a result
      */
     @Override
     public synchronized long offer(MessageBatch batch) {
@@ -63,7 +63,8 @@ final class DeliveryBuffer implements DeliveryQueue {
                     batch.origin(), (origin, before) -> MessageBatch.openEndedGap(origin, batch.last() + 1));
         }
         if (batch.isGap()) {
-            // Between two messages of a publisher there is one gap at most, so gaps cannot pile up without messages.
+            // Merged to at most one gap between two messages of a publisher, so gaps cannot accumulate without
+            // messages.
             trailingGaps.merge(batch.origin(), batch, DeliveryBuffer::cover);
             return 0;
         }
@@ -88,12 +89,12 @@ final class DeliveryBuffer implements DeliveryQueue {
         return (long) batch.messages() - fitting;
     }
 
-    /** How many messages of a run, from its first on, have room. */
+    /** Returns how many leading messages of a batch fit into the buffer. */
     private int countFitting(MessageBatch batch) {
         return within(batch, Math.min(batch.messages(), capacity - messages), MAX_LARGE_BYTES - largeBytes);
     }
 
-    /** How many of the first messages of a run there are before the large ones among them pass a number of bytes. */
+    /** Returns how many leading messages of a batch, up to {@code max}, stay within a byte limit for large messages. */
     static int within(MessageBatch batch, int max, long bytes) {
         long remaining = bytes;
         for (int i = 0; batch.mayBeLarge() && i < max; i++) {
@@ -155,7 +156,7 @@ final class DeliveryBuffer implements DeliveryQueue {
         return dropped + skipped;
     }
 
-    /** How many messages of a run, from its first on, the empty buffer would have no room for beside those behind them. */
+    /** Returns how many leading messages of a batch must be dropped for the rest to fit into an empty buffer. */
     private int countExcess(MessageBatch batch) {
         int excess = Math.max(0, batch.messages() - capacity);
         long remaining = MAX_LARGE_BYTES;
@@ -183,11 +184,11 @@ final class DeliveryBuffer implements DeliveryQueue {
     }
 
     /**
-     * Takes what comes next.
+     * Removes and returns the next messages or gap.
      *
-     * @param most how many messages at most
-     * @param mostLargeBytes how many bytes of large ones at most
-     * @return messages, one gap, or null if nothing waits that may be taken
+     * @param max the maximum number of messages
+     * @param maxLargeBytes the maximum total size of the large messages among them
+     * @return messages, one gap, or null if nothing can be taken
      */
     @Override
     public synchronized @Nullable MessageBatch poll(int max, long maxLargeBytes) {
@@ -219,8 +220,8 @@ final class DeliveryBuffer implements DeliveryQueue {
     }
 
     /**
-     * A gap of a publisher of whom nothing waits, as there may always be something of others: looked for once in so many
-     * messages as may wait. Null if there is none.
+     * Returns a leading gap, or a gap of a publisher without buffered messages, or null if there is none. Called once
+     * per {@code capacity} messages, so that other publishers' traffic cannot delay such a gap indefinitely.
      */
     private @Nullable MessageBatch pollOverdueGap() {
         MessageBatch before = takeAny(leadingGaps);
@@ -258,7 +259,10 @@ final class DeliveryBuffer implements DeliveryQueue {
         return first;
     }
 
-    /** How many more messages it takes, but one if that is large, until it is half full, or holds one; none if it is. */
+    /**
+     * Returns how many more messages fit until the buffer is half full, rounded up, or 0 if large messages take more
+     * than half of their limit.
+     */
     @Override
     public synchronized int replayCapacity() {
         return largeBytes > MAX_LARGE_BYTES / 2 ? 0 : Math.max(0, (capacity + 1) / 2 - messages);
@@ -269,7 +273,10 @@ final class DeliveryBuffer implements DeliveryQueue {
         return batches.isEmpty() && leadingGaps.isEmpty() && trailingGaps.isEmpty() && openEndedGaps.isEmpty();
     }
 
-    /** Whether the buffer has overflown and its strategy ends the subscription once what waits is delivered. */
+    /**
+     * Returns whether the buffer has overflowed under {@link Overflow#ERROR}, which fails the subscription once the
+     * buffer is drained.
+     */
     @Override
     public boolean hasOverflowed() {
         return overflowed;

@@ -2,25 +2,28 @@ package dev.grapevine.runtime.topic;
 
 import org.jspecify.annotations.Nullable;
 
-/** The messages and gaps of one priority that wait for one subscriber. Filled on the event loop, drained on the subscriber's thread. */
+/**
+ * The messages and gaps of one priority that wait for one subscriber. Filled on the event loop and drained on the
+ * subscriber's thread.
+ */
 interface DeliveryQueue {
 
-    /** Adds a run for this subscriber alone, and returns how many messages its overflow strategy dropped. */
+    /** Adds a batch for this subscriber alone, and returns how many messages its overflow strategy dropped. */
     long offer(MessageBatch batch);
 
-    /** Takes one gap, or messages within both limits; null if nothing can be taken. */
+    /** Removes and returns one gap, or messages within both limits, or null if nothing can be taken. */
     @Nullable MessageBatch poll(int max, long maxLargeBytes);
 
-    /** How many retained messages may be fetched ahead. */
+    /** Returns how many retained messages may be fetched ahead. */
     int replayCapacity();
 
     boolean isEmpty();
 
-    /** Whether the subscription must fail once the queue is empty. */
+    /** Returns whether the subscription must fail once the queue is empty. */
     default boolean hasOverflowed() {
         return false;
     }
 
-    /** Releases everything; the subscription has ended. */
+    /** Releases everything, because the subscription has ended. */
     void clear();
 }

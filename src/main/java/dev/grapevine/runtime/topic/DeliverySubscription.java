@@ -22,16 +22,19 @@ import org.slf4j.LoggerFactory;
 import reactor.core.CoreSubscriber;
 
 /**
- * One subscriber of a topic. Critical messages have a buffer of their own, which is emptied first. Values are decoded where they are delivered, so that a slow codec harms this subscriber
- * only.
+ * A subscription to a topic. Critical messages have their own queue, which is drained first. Values are decoded on the
+ * delivering thread, so that a slow codec delays only this subscriber.
  *
- * @param <T> type of the values
+ * @param <T> the type of the values
  */
 final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
 
     private static final Logger log = LoggerFactory.getLogger(DeliverySubscription.class);
 
-    /** Messages taken from the buffer at a time: enough to make its lock cheap, few enough to keep its bound honest. */
+    /**
+     * The messages taken from the queue at a time: enough to amortise its lock, and few enough to barely exceed its
+     * bound.
+     */
     private static final int SLICE = 64;
 
     private final TopicChannel<T> channel;
@@ -46,7 +49,10 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
     private final AtomicBoolean replayPending = new AtomicBoolean();
     private volatile long replayId;
 
-    /** Counts single messages, since a slow subscriber spends long on one slice. Written by the draining thread only. */
+    /**
+     * Counts single messages, because a slow subscriber spends a long time on one slice. Written by the draining thread
+     * only.
+     */
     private final AtomicLong taken = new AtomicLong();
 
     DeliverySubscription(
@@ -64,7 +70,7 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
         this.codec = channel.codec();
         this.quota = quota;
         this.options = options;
-        // Last, since the event loop sees a cursor as soon as it is open.
+        // Last, because the event loop sees a cursor as soon as it is open.
         this.normal = openQueue(Priority.NORMAL);
         this.critical = openQueue(Priority.CRITICAL);
     }
@@ -75,7 +81,7 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
                 : new DeliveryBuffer(buffer, options.acknowledge().overflow());
     }
 
-    /** Whether messages wait in the node's backlog rather than in a buffer of the subscriber's own. */
+    /** Returns whether messages wait in the node's backlog rather than in the subscriber's own buffer. */
     boolean usesBacklog() {
         return buffer == AcknowledgeOptions.SHARED_BACKLOG || options.stallTimeout() != null;
     }
@@ -97,7 +103,7 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
         return channel.name();
     }
 
-    /** Adds a run, for when it is woken; on the node's thread. */
+    /** Queues a batch without waking the subscription. Called on the event loop. */
     void offer(Priority priority, MessageBatch batch) {
         if (hasOverflowed() || (!options.ownMessages() && channel.isOwn(batch))) {
             return;
@@ -111,7 +117,7 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
         missed((priority == Priority.CRITICAL ? critical : normal).offer(batch), DeliveryWarnings.Cause.BUFFER);
     }
 
-    /** Reports messages that were dropped for this subscriber; on the event loop. */
+    /** Reports messages that were dropped for this subscriber. Called on the event loop. */
     void missed(long count, DeliveryWarnings.Cause cause) {
         if (count > 0) {
             channel.observer().subscriberMissed(channel.name(), count);
@@ -121,7 +127,7 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
         }
     }
 
-    /** The number under which it is given what is retained; 0 if it did not ask for that. */
+    /** Returns the id of this subscription's replay, or 0 if it did not request retained messages. */
     long replayId() {
         return replayId;
     }
@@ -130,7 +136,7 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
         replayId = id;
     }
 
-    /** More is retained for this subscription: says how much it takes, now or once half of its buffer is free. */
+    /** Grants credit for further retained messages, either now or once the queue has capacity for them. */
     void onReplayPending() {
         if (pacedTopic() != null) {
             channel.backlog(Priority.NORMAL).replaying();
@@ -151,7 +157,7 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
 
     @Override
     protected long emit(long max) {
-        // Runs that show nothing (gaps unseen, undecodable messages) cost no demand: go on until something was shown.
+        // Hidden gaps and undecodable messages consume no demand, so continue until something is emitted.
         while (true) {
             int slice = (int) Math.min(SLICE, max);
             Priority priority = Priority.CRITICAL;
@@ -219,7 +225,7 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
             undecodable.undecodable(message, error);
         } catch (Throwable e) {
             DecodingErrors.throwIfOutOfMemory(e);
-            log.warn("The error hook of a subscriber of topic {} failed", channel.name(), e);
+            log.warn("The UndecodableHandler of a subscriber of topic '{}' failed", channel.name(), e);
         }
     }
 
@@ -237,7 +243,7 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
     @Override
     protected void onCancel() {
         channel.remove(this);
-        clear(); // now, since a blocked subscriber must not keep holding publishers back
+        clear(); // immediately, because a blocked subscriber must not keep applying backpressure
     }
 
     private boolean hasOverflowed() {

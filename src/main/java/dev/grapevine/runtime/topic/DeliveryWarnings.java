@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rate-limited warnings about hidden message loss and stalled subscribers. The first occurrence for a topic and cause is logged
- * immediately; further ones are summed and logged once per interval. Confined to the event loop.
+ * Rate-limited warnings about hidden message loss and stalled subscribers. The first occurrence for a topic and cause
+ * is logged immediately; further ones are summed and logged once per interval. Confined to the event loop.
  */
 public final class DeliveryWarnings {
 
@@ -93,7 +93,7 @@ public final class DeliveryWarnings {
         });
     }
 
-    /** Logs the remaining counts; the node stops. */
+    /** Logs the remaining counts when the node stops. */
     void flush() {
         recent.forEach(this::write);
     }

@@ -1,9 +1,9 @@
 package dev.grapevine.runtime.topic;
 
-/** How many bytes of large messages a subscriber may be given before it is done with those that it was given. */
+/** Limits the bytes of large messages that a subscriber has received and not finished processing. */
 interface LargeMessageQuota {
 
-    /** Of a subscriber that is done with each message as it is given. */
+    /** The quota of a subscriber that finishes each message as it receives it. */
     LargeMessageQuota UNLIMITED = new LargeMessageQuota() {
         @Override
         public long remaining() {
@@ -14,9 +14,9 @@ interface LargeMessageQuota {
         public void taken(int bytes) {}
     };
 
-    /** How many bytes more; only who takes them makes it less. */
+    /** Returns the remaining bytes. Only the caller's own deliveries reduce them. */
     long remaining();
 
-    /** The message that is given next takes so many. */
+    /** Charges the message that is emitted next. */
     void taken(int bytes);
 }

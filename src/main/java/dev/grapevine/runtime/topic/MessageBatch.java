@@ -9,15 +9,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Consecutive messages of one publisher on their way to a subscriber, or a range of messages that it will not get.
+ * A batch of consecutive messages from one publisher, or a gap: a range of messages that the subscriber will not
+ * receive.
  *
- * @param origin who published
- * @param first sequence of the first message
- * @param last sequence of the last one
- * @param payloads the messages, or empty for a gap; after a head or tail was taken, others before and behind them too
- * @param offset where the first message stands among the payloads
- * @param mayBeLarge whether any of the payloads is a large one, so that nobody need look at each but once
- * @param gap why messages are missing, or null if they are there
+ * @param origin the publisher
+ * @param first the sequence number of the first message
+ * @param last the sequence number of the last message
+ * @param payloads the payloads, or empty for a gap; a {@link #head} or {@link #tail} shares the whole list
+ * @param offset the index of the first message in {@code payloads}
+ * @param mayBeLarge whether any of the payloads is large, computed once to avoid repeated scans
+ * @param gap the reason for the gap, or null for a batch of messages
  */
 public record MessageBatch(
         Origin origin,
@@ -44,12 +45,12 @@ public record MessageBatch(
         return payload.length() > DisseminationFrame.MAX_CHUNK_BYTES;
     }
 
-    /** Messages that were lost on the way. */
+    /** Returns the gap for messages that were lost in transit. */
     public static MessageBatch lost(Effect.Gap gap) {
         return gap(gap.origin(), gap.from(), gap.to(), Gap.Reason.LOST);
     }
 
-    /** From a sequence on messages may have been published of which nobody here has heard. */
+    /** Returns an open-ended gap: messages from {@code next} on may have been published without reaching this node. */
     static MessageBatch openEndedGap(Origin origin, long next) {
         return gap(origin, next, next - 1, Gap.Reason.LOST);
     }
@@ -58,28 +59,28 @@ public record MessageBatch(
         return gap != null;
     }
 
-    /** Whether it is a gap of which only the beginning is known. */
+    /** Returns whether this is a gap of which only the start is known. */
     boolean isOpenEnded() {
         return isGap() && last < first;
     }
 
-    /** How many messages the run holds; none for a gap. */
+    /** Returns the number of messages, which is 0 for a gap. */
     int messages() {
         return isGap() ? 0 : (int) (last - first + 1);
     }
 
-    /** The message with the given place in the run, from 0. */
+    /** Returns the payload at a zero-based index in this batch. */
     Bytes message(int index) {
         return payloads.get(offset + index);
     }
 
-    /** The length of such a message if it is a large one, or 0. */
+    /** Returns the size of the message at an index if it is large, and 0 otherwise. */
     int largeBytes(int index) {
         Bytes message = message(index);
         return isLarge(message) ? message.length() : 0;
     }
 
-    /** The lengths of all its large messages together. */
+    /** Returns the total size of the large messages. */
     long largeBytes() {
         long bytes = 0;
         for (int i = 0; mayBeLarge && i < messages(); i++) {
@@ -88,12 +89,12 @@ public record MessageBatch(
         return bytes;
     }
 
-    /** The first messages of the run. */
+    /** Returns the first {@code count} messages. */
     MessageBatch head(int count) {
         return new MessageBatch(origin, first, first + count - 1, payloads, offset, mayBeLarge, null);
     }
 
-    /** The run without its first messages. */
+    /** Returns the batch without its first {@code skip} messages. */
     MessageBatch tail(int skip) {
         return new MessageBatch(origin, first + skip, last, payloads, offset + skip, mayBeLarge, null);
     }

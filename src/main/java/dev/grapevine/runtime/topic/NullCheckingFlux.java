@@ -9,10 +9,10 @@ import reactor.core.publisher.Flux;
 import reactor.util.context.Context;
 
 /**
- * A source that is not Reactor's. Reactor's operators trust those in front of them never to signal null; to any other
- * publisher that is answered as Reactive Streams wants it (rule 2.13), with a {@link NullPointerException} to its caller.
+ * Adds null checks to a publisher that is not Reactor's. Reactor's operators trust their upstream never to signal null,
+ * whereas Reactive Streams rule 2.13 requires a {@link NullPointerException} to be thrown to the caller.
  *
- * @param <T> type of the values
+ * @param <T> the type of the values
  */
 final class NullCheckingFlux<T> extends Flux<T> {
 
@@ -22,7 +22,7 @@ final class NullCheckingFlux<T> extends Flux<T> {
         this.source = source;
     }
 
-    /** The source as a flux, whosever it is. */
+    /** Returns the source as a {@code Flux}, with null checks unless it is a Reactor publisher. */
     static <T> Flux<T> wrap(Publisher<? extends T> source) {
         return source instanceof CorePublisher ? Flux.from(source) : new NullCheckingFlux<>(source);
     }

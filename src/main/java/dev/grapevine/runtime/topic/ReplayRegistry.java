@@ -10,13 +10,13 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * The subscriptions of this node that began at the retained window, and their way to its core, which gives each of them apart
- * from the others. They begin, and say how much they take, on any thread; those that begin before the node is bound wait
- * for that.
+ * Tracks the subscriptions that started with retained messages and connects them to the core, which serves each one
+ * separately. They register and grant credit on any thread. Those that register before the node is bound start when it
+ * is.
  */
 public final class ReplayRegistry {
 
-    /** Most of them at a time. */
+    /** The maximum number of concurrent subscriptions. */
     private static final int MAX_SUBSCRIPTIONS = 1024;
 
     private final CommandQueue commands;
@@ -29,9 +29,9 @@ public final class ReplayRegistry {
     }
 
     /**
-     * A subscription begins.
+     * Registers a subscription and starts its replay.
      *
-     * @return false if there are too many already
+     * @return false if the limit has been reached
      */
     synchronized boolean begin(DeliverySubscription<?> subscription) {
         if (subscriptions.size() >= MAX_SUBSCRIPTIONS) {
@@ -45,22 +45,22 @@ public final class ReplayRegistry {
     }
 
     static IllegalStateException tooMany(String topic) {
-        return new IllegalStateException("At most " + MAX_SUBSCRIPTIONS
-                + " subscriptions of a node can begin at the retained window: topic '" + topic + "'");
+        return new IllegalStateException("Cannot subscribe to '" + topic + "': a node allows at most "
+                + MAX_SUBSCRIPTIONS + " concurrent subscriptions with Start.RETAINED");
     }
 
-    /** It takes so many messages more. */
+    /** Grants a subscription's replay credit for more messages. */
     void grant(long subscription, int messages) {
         submit(new Input.ReplayRoom(subscription, messages));
     }
 
-    /** It is over. */
+    /** Unregisters a subscription and ends its replay. */
     void end(DeliverySubscription<?> subscription) {
         subscriptions.remove(subscription.replayId());
         submit(new Input.ReplayEnd(subscription.replayId()));
     }
 
-    /** The node is bound; on its thread. */
+    /** Starts the registered replays once the node is bound. Called on the event loop. */
     public synchronized void open(Scheduler loop) {
         eventLoop = loop;
         subscriptions.forEach((id, subscription) -> commands.accept(new Input.Replay(id, subscription.topic())));
@@ -72,12 +72,12 @@ public final class ReplayRegistry {
             try {
                 loop.schedule(() -> commands.accept(input));
             } catch (RejectedExecutionException stopped) {
-                // Nothing comes of it: the node has stopped, and completes the subscription.
+                // The input is not needed: the node has stopped and completes the subscription.
             }
-        } // else it begins when the node is bound, and was given nothing before
+        } // otherwise open() starts the replay, and nothing is delivered before that
     }
 
-    /** The core gives or asks a subscription something; on the node's thread. */
+    /** Applies a replay effect: delivers messages or a gap, or requests credit. Called on the event loop. */
     public void carryOut(Effect effect) {
         if (effect instanceof Effect.Replayed replayed) {
             DeliverySubscription<?> subscription = subscriptions.get(replayed.subscription());

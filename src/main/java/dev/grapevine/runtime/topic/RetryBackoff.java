@@ -2,7 +2,7 @@ package dev.grapevine.runtime.topic;
 
 import java.util.SplittableRandom;
 
-/** How long a message that was rejected waits until it is given again: longer each time, and not as long as at other members. */
+/** Exponential backoff for redeliveries, with jitter so that members do not retry in lockstep. */
 final class RetryBackoff {
 
     private final long minDelay;
@@ -10,10 +10,10 @@ final class RetryBackoff {
     private final SplittableRandom random;
 
     /**
-     * Pauses in nanoseconds.
+     * Creates a backoff with delays in nanoseconds.
      *
-     * @param longest not less than the shortest
-     * @param seed of the chance in them
+     * @param maxDelay the maximum delay, at least {@code minDelay}
+     * @param seed the seed for the jitter
      */
     RetryBackoff(long minDelay, long maxDelay, long seed) {
         this.minDelay = minDelay;
@@ -21,7 +21,7 @@ final class RetryBackoff {
         this.random = new SplittableRandom(seed);
     }
 
-    /** The pause after so many attempts, at least one. */
+    /** Returns the delay after the given number of attempts, which is at least 1. */
     long after(int attempts) {
         boolean grows = attempts < Long.SIZE && minDelay <= maxDelay >> attempts;
         long upperBound = grows ? minDelay << attempts : maxDelay;

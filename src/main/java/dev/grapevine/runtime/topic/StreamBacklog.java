@@ -9,8 +9,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The backlog of one topic and priority, and the demand that its subscribers signal to publishers. Its lock guards its logs and cursors.
- * Subscribers open and close cursors on any thread; everything else runs on the event loop.
+ * The backlog of one topic and priority, and the demand that its subscribers signal to publishers. Its lock guards its
+ * logs and cursors. Subscribers open and close cursors on any thread; everything else runs on the event loop.
  */
 final class StreamBacklog {
 
@@ -26,7 +26,9 @@ final class StreamBacklog {
     private final String name;
     private final Backlog backlog;
 
-    /** The logs that have cursors: the two shared ones, and one for each subscriber that started with retained messages. */
+    /**
+     * The logs that have cursors: the two shared ones, and one for each subscriber that started with retained messages.
+     */
     private final List<BacklogLog> logs = new ArrayList<>(0);
 
     private @Nullable BacklogLog allMessages;
@@ -76,7 +78,7 @@ final class StreamBacklog {
         return remoteMessages;
     }
 
-    /** A cursor of this log was closed. */
+    /** Handles the closing of one of the log's cursors. */
     synchronized void closed(BacklogLog log) {
         if (log.cursors().isEmpty()) {
             logs.remove(log);
@@ -86,7 +88,7 @@ final class StreamBacklog {
         }
     }
 
-    /** Stores a run once for all live subscribers. */
+    /** Stores a batch once for all live subscribers. */
     void append(MessageBatch batch) {
         BacklogLog all;
         BacklogLog remote;
@@ -115,13 +117,19 @@ final class StreamBacklog {
         }
     }
 
-    /** A subscriber with backpressure is still fetching retained messages, which publishers must not push out of their window. */
+    /**
+     * Records that a subscriber with backpressure is still fetching retained messages, which publishers must not push
+     * out of their window.
+     */
     void replaying() {
         replayingUntil = backlog.now() + REPLAY_NANOS;
         backlog.update(this);
     }
 
-    /** A publisher ignores the demand, so this backlog competes for the budget like any other until it has drained. */
+    /**
+     * Records that a publisher ignores the demand. This backlog then competes for the budget like any other until it
+     * has drained.
+     */
     void bypassed() {
         bypassed = true;
     }
@@ -130,7 +138,7 @@ final class StreamBacklog {
         return !bypassed;
     }
 
-    /** The bytes pending for subscribers with working backpressure, as of the last update. */
+    /** Returns the bytes pending for subscribers with working backpressure, as of the last update. */
     long protectedBytes() {
         return bypassed ? 0 : protectedBytes;
     }
@@ -143,7 +151,7 @@ final class StreamBacklog {
         return List.copyOf(logs);
     }
 
-    /** Drops what only a backlog needs if there is none, and returns whether the stream can do without ticks. */
+    /** Resets the state of an empty, unpaused backlog, and returns whether the stream needs no more ticks. */
     synchronized boolean settle() {
         if (demand.isPaused() || logs.stream().anyMatch(log -> log.bytes() > 0)) {
             return false;

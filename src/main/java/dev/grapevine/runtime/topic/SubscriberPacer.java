@@ -7,14 +7,17 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides from one subscriber's progress whether publishers wait for it. Time is an argument.
+ * Decides from one subscriber's progress whether publishers wait for it. The current time is passed as an argument.
  *
- * <p>With backpressure they wait whenever a window of messages is pending, until the subscriber stalls. By default they wait only under
- * a large backlog, and only while it drains fast.
+ * <p>With backpressure they wait whenever a window of messages is pending, until the subscriber stalls. By default they
+ * wait only under a large backlog, and only while it drains fast.
  */
 final class SubscriberPacer {
 
-    /** The window is what the subscriber consumes in this time, so it covers a round trip and publishers never wait much longer. */
+    /**
+     * The window is what the subscriber consumes in this time, so it covers a round trip and publishers never wait much
+     * longer.
+     */
     private static final long WINDOW_NANOS = 500_000_000L;
 
     /** A default subscriber must drain this much per {@link #GRACE_NANOS} to keep publishers paused. */
@@ -25,7 +28,7 @@ final class SubscriberPacer {
     /** Idle times below this are scheduling noise. */
     private static final long MIN_IDLE_NANOS = 10_000_000L;
 
-    /** Leaves only the order among protected subscribers. */
+    /** Scales the lag of protected subscribers below all others while preserving their relative order. */
     private static final double PROTECTED_LAG = 1e-18;
 
     enum State {
@@ -50,7 +53,10 @@ final class SubscriberPacer {
     private long pauseAt;
     private long resumeAt;
 
-    /** The backlog left by a stall. It is worked off at half the subscriber's rate, instead of blocking publishers until it is gone. */
+    /**
+     * The backlog left by a stall. It is worked off at half the subscriber's rate, instead of blocking publishers until
+     * it is gone.
+     */
     private long excess;
 
     /** Creates a pacer; a null timeout stands for a default subscriber. */
@@ -60,7 +66,7 @@ final class SubscriberPacer {
         this.periodStart = now;
     }
 
-    /** A subscriber is not idle before its next message has arrived. */
+    /** Records when the subscriber's next message arrived, because it is not idle before then. */
     void waitsSince(long arrival) {
         if (arrival - idleSince > 0) {
             idleSince = arrival;
@@ -152,7 +158,7 @@ final class SubscriberPacer {
         return stallNanos > 0;
     }
 
-    /** Whether backpressure is in force. */
+    /** Returns whether backpressure is in force. */
     boolean isStrict() {
         return hasBackpressure() && state != State.RELEASED;
     }
@@ -165,24 +171,25 @@ final class SubscriberPacer {
         return pauseAt;
     }
 
-    /** The pending bytes for which publishers are, or may be, slowed. */
+    /** Returns the pending bytes for which publishers are, or may be, slowed. */
     long pacedBytes() {
         return state == State.RELEASED || !(hasRequested || hasBackpressure()) ? 0 : pending;
     }
 
-    /** The bytes that may still arrive before publishers are paused. */
+    /** Returns the bytes that may still arrive before publishers are paused. */
     long untilPause() {
         return pauseAt - (pending - excess);
     }
 
-    /** The bytes that the subscriber must take before publishers resume. */
+    /** Returns the bytes that the subscriber must take before publishers resume. */
     long untilResume() {
         return pending - excess - resumeAt;
     }
 
     /**
-     * How far the subscriber is behind: pending bytes weighted by the time since it last took a message, which approximates its time to
-     * catch up. A stuck subscriber thus ranks above a healthy one with a larger burst, and one with working backpressure ranks last.
+     * Returns how far the subscriber is behind: pending bytes weighted by the time since it last took a message, which
+     * approximates its time to catch up. A stuck subscriber thus ranks above a healthy one with a larger burst, and one
+     * with working backpressure ranks last.
      */
     double lag(boolean backpressureWorks, long now) {
         double lag = (double) pending * (now - idleSince + (hasRequested ? MIN_IDLE_NANOS : GRACE_NANOS));

@@ -38,9 +38,9 @@ import reactor.core.publisher.Operators;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * A topic as this node uses it: its subscribers here, and the way in for what is published here.
+ * The local state of one topic: its subscribers on this node, and the entry point for publishing to it.
  *
- * @param <T> type of the values
+ * @param <T> the type of the values
  */
 public final class TopicChannel<T> implements AbstractTopic<T> {
 
@@ -103,7 +103,7 @@ public final class TopicChannel<T> implements AbstractTopic<T> {
         return isCausal;
     }
 
-    /** For people. */
+    /** Returns the name of the delivery order, for log and error messages. */
     public String order() {
         return isCausal ? "CAUSAL" : "PUBLISHER";
     }
@@ -140,7 +140,7 @@ public final class TopicChannel<T> implements AbstractTopic<T> {
     @Override
     public Mono<Void> publishAll(Publisher<? extends T> values, Priority priority) {
         return call(feedback -> {
-            // The source may itself be a subscription to this topic, which shows only once it is subscribed to.
+            // The source may itself be a subscription to this topic, which is detectable only once subscribed.
             AtomicBoolean loops = new AtomicBoolean(feedback);
             Flux<Bytes> payloads = NullCheckingFlux.<T>wrap(values)
                     .doOnSubscribe(source -> loops.compareAndSet(false, FeedbackDetector.isFedBy(this, source)))
@@ -161,16 +161,16 @@ public final class TopicChannel<T> implements AbstractTopic<T> {
         };
     }
 
-    /** Under which name messages are published, but for the mark of critical ones. */
+    /** Returns the stream name for a publish call, without the marker for critical messages. */
     private String streamFor(Priority priority) {
         if (isCausal && priority == Priority.CRITICAL) {
-            throw new IllegalArgumentException(
-                    "A critical message would pass what it depends on: topic '" + name + "' is causal");
+            throw new IllegalArgumentException("Cannot publish with Priority.CRITICAL to causal topic '" + name
+                    + "': the message could overtake those it depends on");
         }
         return stream();
     }
 
-    /** The name of the stream of what is not critical. */
+    /** Returns the name of the stream of normal priority. */
     private String stream() {
         return isCausal ? StreamName.causal(name) : name;
     }
@@ -191,19 +191,19 @@ public final class TopicChannel<T> implements AbstractTopic<T> {
 
     Topic<T> view(SubscriberOptions options) {
         if (options.start() == Start.RETAINED && isCausal) {
-            throw new IllegalArgumentException(
-                    "What is retained of a causal topic comes in no causal order: '" + name + "'");
+            throw new IllegalArgumentException("Cannot use Start.RETAINED on causal topic '" + name
+                    + "': retained messages are not replayed in causal order");
         }
         return new TopicView<>(this, options);
     }
 
-    /** Where such subscribers are called. */
+    /** Returns the scheduler on which subscribers with these options are called. */
     Scheduler delivery(SubscriberOptions options) {
         Scheduler custom = options.scheduler();
         return custom != null ? custom : delivery;
     }
 
-    @SuppressWarnings("unchecked") // without gaps all deliveries are messages: no operator need look at each
+    @SuppressWarnings("unchecked") // without gaps all deliveries are messages, so no filter is needed
     Flux<Message<T>> messages(SubscriberOptions options) {
         Flux<? extends Delivery<T>> messages = open(options, false, LargeMessageQuota.UNLIMITED);
         return (Flux<Message<T>>) messages;
@@ -226,7 +226,7 @@ public final class TopicChannel<T> implements AbstractTopic<T> {
                 }
                 DeliverySubscription<T> subscription =
                         new DeliverySubscription<>(TopicChannel.this, actual, options, showGaps, quota);
-                // First: a subscriber may cancel as it is given its subscription.
+                // Registers before onSubscribe, in which the subscriber may already cancel.
                 if (options.start() == Start.NOW) {
                     subscribers.add(subscription);
                     updateSubscribed();
@@ -270,10 +270,10 @@ public final class TopicChannel<T> implements AbstractTopic<T> {
         subscription.begin(open(options, true, subscription.largeQuota()));
     }
 
-    /** The error hook of subscribers that have none. */
+    /** The default handler for undecodable messages. */
     void logUndecodable(Message<Bytes> message, Throwable error) {
         log.warn(
-                "Message {} of {} on topic {} could not be read as {}: {}",
+                "Failed to decode message {} from {} on topic '{}' with codec {}: {}",
                 message.sequence(),
                 message.publisher(),
                 name,
@@ -281,7 +281,10 @@ public final class TopicChannel<T> implements AbstractTopic<T> {
                 error.toString());
     }
 
-    /** Hands a run of a stream to every subscriber, unless its topic is of another order, as {@link #offer(Priority, Run, Consumer)}. */
+    /**
+     * Like {@link #offer(Priority, MessageBatch, Consumer)}, but rejects the batch if its stream has a different
+     * delivery order from this topic.
+     */
     void offer(String stream, MessageBatch batch, Consumer<? super DrainSubscription<?>> toWake) {
         if (StreamName.isCausal(stream) == isCausal) {
             offer(priority(stream), batch, toWake);
@@ -291,14 +294,18 @@ public final class TopicChannel<T> implements AbstractTopic<T> {
         if (!warnedOfOrderMismatch) {
             warnedOfOrderMismatch = true;
             log.warn(
-                    "Topic {} has order {} here and another one at {}: nobody here is given what is published there",
+                    "Delivery order mismatch: topic '{}' has order {} on this node and a different one at {}, whose messages are dropped."
+                            + " Open it with topic() everywhere, or with causalTopic() everywhere",
                     name,
                     order(),
                     batch.origin());
         }
     }
 
-    /** Hands a run to every subscriber and tells whom it was given, for them to be woken; on the node's thread. */
+    /**
+     * Queues a batch for the live subscribers, and passes those that must be woken to {@code toWake}. Called on the
+     * event loop.
+     */
     void offer(Priority priority, MessageBatch batch, Consumer<? super DrainSubscription<?>> toWake) {
         if (subscribers.isEmpty()) {
             return;
@@ -352,8 +359,8 @@ public final class TopicChannel<T> implements AbstractTopic<T> {
     }
 
     /**
-     * Tells subscribers that a publisher may have said more; on the node's thread. Those that began at the retained window may yet be
-     * given what others were: the core tells them.
+     * Notifies the live subscribers that a publisher's last messages may be missing. Called on the event loop. The core
+     * notifies replaying subscribers itself, because they may still have earlier messages to receive.
      */
     void offer(Effect.Unheard unheard, Consumer<? super DrainSubscription<?>> toWake) {
         offer(Priority.NORMAL, unheard.nextOf(stream()), unheard.publisher(), toWake);
@@ -377,7 +384,7 @@ public final class TopicChannel<T> implements AbstractTopic<T> {
         updateSubscribed();
     }
 
-    /** While it has subscribers it is there, though nobody else may refer to it. */
+    /** Keeps this topic strongly reachable while it has subscribers. */
     private synchronized void updateSubscribed() {
         if (subscribers.isEmpty() && replaySubscribers.isEmpty()) {
             subscribed.remove(this);
@@ -392,7 +399,7 @@ public final class TopicChannel<T> implements AbstractTopic<T> {
         replaySubscribers.forEach(DrainSubscription::complete);
     }
 
-    /** The priority of a stream's messages. */
+    /** Returns the priority of a stream's messages. */
     static Priority priority(String stream) {
         return StreamName.isCritical(stream) ? Priority.CRITICAL : Priority.NORMAL;
     }

@@ -6,11 +6,11 @@ import org.reactivestreams.Publisher;
 import reactor.core.publisher.Mono;
 
 /**
- * A topic for subscribers that chose how they are served.
+ * A view of a topic with custom subscriber options.
  *
- * @param channel the topic
- * @param options what they chose
- * @param <T> type of the values
+ * @param channel the underlying topic
+ * @param options the options for new subscriptions
+ * @param <T> the type of the values
  */
 record TopicView<T>(TopicChannel<T> channel, SubscriberOptions options) implements AbstractTopic<T> {
 

@@ -10,22 +10,23 @@ import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** The topics that have a subscriber here, or to which somebody refers. Others cost nothing. */
+/** The registry of a node's topics. A topic is kept only while it has a local subscriber or is referenced. */
 public final class TopicViews {
 
     private final WeakValueCache<TopicChannel<?>> topics = new WeakValueCache<>();
 
-    /** Refers to those that have subscribers, one a name. */
+    /** Strong references to the topics that have subscribers, one per name. */
     private final Set<TopicChannel<?>> subscribed =
             new ConcurrentSkipListSet<>(Comparator.comparing(TopicChannel::name));
 
     private volatile boolean completed;
 
     /**
-     * The topic of a name. From any thread.
+     * Returns the topic with the given name. Thread-safe.
      *
      * @param name the name
-     * @param opening makes it, if nobody uses it; is given those that have subscribers, for it to be one of them while it has
+     * @param factory creates the topic if it is not in use; receives the set to which the topic adds itself while it
+     *     has subscribers
      */
     public TopicChannel<?> of(String name, Function<Set<TopicChannel<?>>, TopicChannel<?>> factory) {
         TopicChannel<?> topic = topics.of(name, () -> factory.apply(subscribed));
@@ -35,7 +36,7 @@ public final class TopicViews {
         return topic;
     }
 
-    /** Hands a run of a stream to the subscribers of its topic; on the node's thread. */
+    /** Passes a stream's batch to the subscribers of its topic. Called on the event loop. */
     public void offer(String stream, MessageBatch batch, Consumer<? super DrainSubscription<?>> toWake) {
         TopicChannel<?> topic = topics.find(StreamName.topic(stream));
         if (topic != null) {
@@ -43,7 +44,7 @@ public final class TopicViews {
         }
     }
 
-    /** Tells all subscribers that a publisher may have said more; on the node's thread. */
+    /** Notifies all subscribers that a publisher's last messages may be missing. Called on the event loop. */
     public void offer(Effect.Unheard unheard, Consumer<? super DrainSubscription<?>> toWake) {
         subscribed.forEach(topic -> topic.offer(unheard, toWake));
     }
@@ -55,7 +56,7 @@ public final class TopicViews {
         }
     }
 
-    /** No more will come. */
+    /** Completes all current and future subscriptions. */
     public void complete() {
         completed = true;
         topics.forEach((name, topic) -> topic.complete());

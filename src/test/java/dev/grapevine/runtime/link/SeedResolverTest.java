@@ -96,7 +96,7 @@ class SeedResolverTest {
                 .singleElement()
                 .extracting(ILoggingEvent::getFormattedMessage)
                 .asString()
-                .startsWith("node: trouble with b.test:2 of srv:orders: ");
+                .startsWith("node: seed resolution failed for b.test:2 of srv:orders: ");
         hosts.remove("a.test.");
         hosts.put("b.test.", List.of("10.0.0.2"));
         pass(Duration.ofSeconds(13));
