@@ -261,7 +261,7 @@ public interface Grapevine {
      * @throws IllegalStateException if {@code expectedMembers} is not set
      */
     default Flux<Quorum> quorum() {
-        throw new IllegalStateException("No size of the cluster is expected");
+        throw new IllegalStateException("Cannot compute a majority: expectedMembers is not set");
     }
 
     /**
@@ -271,7 +271,7 @@ public interface Grapevine {
      * @throws IllegalStateException if {@code expectedMembers} is not set
      */
     default Quorum currentQuorum() {
-        throw new IllegalStateException("No size of the cluster is expected");
+        throw new IllegalStateException("Cannot compute a majority: expectedMembers is not set");
     }
 
     /** {@return the TLS status of this node's links, or empty if TLS is disabled or the node is not bound yet} */
@@ -361,7 +361,7 @@ public interface Grapevine {
      * @return the map
      */
     default <K, V> ReplicatedMap<K, V> map(String name, Codec<K> keys, Codec<V> values, MapOptions<V> options) {
-        throw new UnsupportedOperationException(getClass().getName() + " has no maps with options");
+        throw new UnsupportedOperationException(getClass().getName() + " does not support maps with options");
     }
 
     /**
@@ -373,7 +373,7 @@ public interface Grapevine {
      * @return the set
      */
     default <E> ReplicatedSet<E> set(String name, Codec<E> elements) {
-        throw new UnsupportedOperationException(getClass().getName() + " has no sets");
+        throw new UnsupportedOperationException(getClass().getName() + " does not support sets");
     }
 
     /**
@@ -383,7 +383,7 @@ public interface Grapevine {
      * @return the flag
      */
     default ReplicatedFlag flag(String name) {
-        throw new UnsupportedOperationException(getClass().getName() + " has no flags");
+        throw new UnsupportedOperationException(getClass().getName() + " does not support flags");
     }
 
     /**
@@ -393,7 +393,7 @@ public interface Grapevine {
      * @return the counter
      */
     default ReplicatedCounter counter(String name) {
-        throw new UnsupportedOperationException(getClass().getName() + " has no counters");
+        throw new UnsupportedOperationException(getClass().getName() + " does not support counters");
     }
 
     /**
@@ -406,7 +406,7 @@ public interface Grapevine {
      * @return the counters
      */
     default <K> KeyedCounters<K> counters(String name, Codec<K> keys, Duration timeToLive) {
-        throw new UnsupportedOperationException(getClass().getName() + " has no keyed counters");
+        throw new UnsupportedOperationException(getClass().getName() + " does not support keyed counters");
     }
 
     /**
@@ -418,7 +418,7 @@ public interface Grapevine {
      * @return the register
      */
     default <V> ReplicatedRegister<V> register(String name, Codec<V> values) {
-        throw new UnsupportedOperationException(getClass().getName() + " has no registers");
+        throw new UnsupportedOperationException(getClass().getName() + " does not support registers");
     }
 
     /**
@@ -432,6 +432,6 @@ public interface Grapevine {
      * @return the presence
      */
     default <K, V> Presence<K, V> presence(String name, Codec<K> keys, Codec<V> values) {
-        throw new UnsupportedOperationException(getClass().getName() + " has no presences");
+        throw new UnsupportedOperationException(getClass().getName() + " does not support presences");
     }
 }

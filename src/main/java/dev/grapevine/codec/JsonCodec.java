@@ -126,7 +126,7 @@ public final class JsonCodec<T> implements Codec<T> {
     public T decode(Bytes bytes) {
         T value = bytes.read((array, offset, length) -> reader.readValue(array, offset, length));
         if (value == null) {
-            throw new IllegalArgumentException("JSON null is no " + name);
+            throw new IllegalArgumentException("JSON null is not a valid value for codec " + name);
         }
         return value;
     }

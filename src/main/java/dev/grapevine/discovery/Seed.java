@@ -22,7 +22,8 @@ public sealed interface Seed {
          */
         public Host {
             if (address.port() == 0) {
-                throw new IllegalArgumentException("Not a port to reach anybody at: 0 in '" + address + "'");
+                throw new IllegalArgumentException(
+                        "The port of a seed must be between 1 and 65535, but was 0 in '" + address + "'");
             }
         }
 
@@ -48,7 +49,8 @@ public sealed interface Seed {
             if (name.isBlank()
                     || name.length() > Address.MAX_HOST_LENGTH
                     || name.chars().anyMatch(Character::isWhitespace)) {
-                throw new IllegalArgumentException("Not the name of a service: '" + name + "'");
+                throw new IllegalArgumentException("A DNS service name must have 1 to " + Address.MAX_HOST_LENGTH
+                        + " characters and no whitespace, but was '" + name + "'");
             }
         }
 

@@ -95,7 +95,7 @@ record CredentialFile(List<X509Certificate> certificates, List<PrivateKey> keys,
         }
         try {
             if (Files.size(path) > MAX_BYTES) {
-                throw problem(path, "is longer than a file of certificates and keys can be", null);
+                throw problem(path, "is larger than 1 MiB, the limit for a certificate or key file", null);
             }
             return Files.readAllBytes(path);
         } catch (NoSuchFileException e) {
@@ -121,7 +121,7 @@ record CredentialFile(List<X509Certificate> certificates, List<PrivateKey> keys,
         try {
             der = Base64.getMimeDecoder().decode(encoded);
         } catch (IllegalArgumentException e) {
-            throw problem(path, "has a block " + kind + " that is damaged (" + e.getMessage() + ")", e);
+            throw problem(path, "has a damaged " + kind + " block (" + e.getMessage() + ")", e);
         }
         switch (kind) {
             case "CERTIFICATE", "X509 CERTIFICATE", "TRUSTED CERTIFICATE" -> certificates.add(certificate(path, der));

@@ -39,7 +39,10 @@ final class CredentialFiles implements Supplier<TlsMaterial> {
     private TlsMaterial material(byte[] ofKey, byte[] ofCertificate, byte[] ofTrusted) {
         CredentialFile keys = CredentialFile.read(key, ofKey, password);
         if (keys.keys().size() != 1) {
-            throw keys.missing(key, "has " + keys.keys().size() + " private keys, not one");
+            throw keys.missing(
+                    key,
+                    "must contain exactly one private key, but has "
+                            + keys.keys().size());
         }
         PrivateKeyDecoder.requireSupportedCurve(key, keys.keys().get(0));
         List<X509Certificate> chain = certificates(certificate, ofCertificate);
@@ -47,7 +50,7 @@ final class CredentialFiles implements Supplier<TlsMaterial> {
         try {
             return new TlsMaterial(keys.keys().get(0), chain, authorities);
         } catch (IllegalArgumentException e) {
-            throw CredentialFile.problem(certificate, "and " + key + " do not fit: " + e.getMessage(), e);
+            throw CredentialFile.problem(certificate, "and " + key + " do not match: " + e.getMessage(), e);
         }
     }
 

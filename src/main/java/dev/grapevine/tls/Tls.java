@@ -147,7 +147,8 @@ public final class Tls {
      */
     public Tls withWarning(Duration before) {
         if (before.isNegative()) {
-            throw new IllegalArgumentException("The time before a certificate's end is not negative: " + before);
+            throw new IllegalArgumentException(
+                    "The lead time of the certificate expiry warning must not be negative, but was " + before);
         }
         return new Tls(material, mode, peerNames, admits, before, protocols, ciphers);
     }
@@ -163,7 +164,7 @@ public final class Tls {
         List<String> usable = PROTOCOLS.stream().filter(enabled::contains).toList();
         if (usable.isEmpty()) {
             throw new IllegalArgumentException(
-                    "TLS: the enabled protocols " + enabled + " include none of " + PROTOCOLS);
+                    "TLS: the enabled protocols must include one of " + PROTOCOLS + ", but were " + enabled);
         }
         return new Tls(material, mode, peerNames, admits, warning, usable, ciphers);
     }
@@ -269,7 +270,7 @@ public final class Tls {
                         .anyMatch(name -> presented.stream().anyMatch(other -> PeerNames.matches(name, other)));
         return matches
                 ? Optional.empty()
-                : Optional.of("its certificate is for " + presented + ", and none of " + expected + " is among them");
+                : Optional.of("its certificate is for " + presented + ", but one of " + expected + " is expected");
     }
 
     /**

@@ -36,7 +36,7 @@ public record TlsMaterial(PrivateKey key, List<X509Certificate> chain, List<X509
         chain = inOrder(key, chain, trusted);
         trusted = List.copyOf(trusted);
         if (trusted.isEmpty()) {
-            throw new IllegalArgumentException("No certificate of an authority is given: nobody would be trusted");
+            throw new IllegalArgumentException("trusted must contain at least one CA certificate, but was empty");
         }
     }
 
@@ -119,7 +119,7 @@ public record TlsMaterial(PrivateKey key, List<X509Certificate> chain, List<X509
                 .findFirst()
                 .orElseThrow(() -> new IllegalArgumentException(
                         given.isEmpty()
-                                ? "There is no certificate"
+                                ? "chain must contain at least one certificate, but was empty"
                                 : "The private key does not belong to the certificate of "
                                         + given.get(0).getSubjectX500Principal()));
         // A cross-signed or renewed issuer has several certificates.

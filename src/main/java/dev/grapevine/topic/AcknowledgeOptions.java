@@ -56,17 +56,17 @@ public record AcknowledgeOptions(
         }
         check(
                 maxUnacknowledged >= 1 && maxUnacknowledged <= MAX_UNACKNOWLEDGED,
-                "maxUnacknowledged",
+                "maxUnacknowledged must be between 1 and " + MAX_UNACKNOWLEDGED,
                 maxUnacknowledged);
-        check(timeout.compareTo(Duration.ofMillis(1)) >= 0, "timeout", timeout);
-        check(!redeliveryDelay.isNegative(), "redeliveryDelay", redeliveryDelay);
-        check(maxAttempts >= 1, "maxAttempts", maxAttempts);
-        check(!retention.isNegative(), "retention", retention);
+        check(timeout.compareTo(Duration.ofMillis(1)) >= 0, "timeout must be at least 1 ms", timeout);
+        check(!redeliveryDelay.isNegative(), "redeliveryDelay must not be negative", redeliveryDelay);
+        check(maxAttempts >= 1, "maxAttempts must be at least 1", maxAttempts);
+        check(!retention.isNegative(), "retention must not be negative", retention);
     }
 
-    private static void check(boolean holds, String name, Object value) {
+    private static void check(boolean holds, String requirement, Object value) {
         if (!holds) {
-            throw new IllegalArgumentException(name + " cannot be " + value);
+            throw new IllegalArgumentException(requirement + ", but was " + value);
         }
     }
 

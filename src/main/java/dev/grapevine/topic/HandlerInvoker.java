@@ -91,7 +91,7 @@ final class HandlerInvoker<T> {
         missed += gap.count();
         if (missed >= toldAt) {
             toldAt = 2 * missed;
-            log.warn("{} messages did not come to a handler of topic {} so far; {}", missed, gap.topic(), gap);
+            log.warn("The handler of topic {} has missed {} messages so far; latest gap: {}", gap.topic(), missed, gap);
         }
     }
 
@@ -153,7 +153,7 @@ final class HandlerInvoker<T> {
             error = thrown;
             isEnded = true;
             if (thrown != null) {
-                log.debug("The handler of topic {} failed, attempt {}", message.topic(), given.attempt(), thrown);
+                log.debug("The handler of topic {} failed on attempt {}", message.topic(), given.attempt(), thrown);
                 given.reject();
             } else if (given.acknowledge()) {
                 calls.remove(givenUp, this);
@@ -166,9 +166,11 @@ final class HandlerInvoker<T> {
         }
 
         Unhandled<T> unhandled() {
-            Throwable cause = isEnded ? error : new TimeoutException("The handler was not done in time");
+            Throwable cause = isEnded
+                    ? error
+                    : new TimeoutException("The handler did not complete within the acknowledgement timeout");
             log.warn(
-                    "Message {} of {} on topic {} was given up after {} attempts",
+                    "Giving up on message {} from {} on topic {} after {} attempts",
                     message.sequence(),
                     message.publisher(),
                     message.topic(),

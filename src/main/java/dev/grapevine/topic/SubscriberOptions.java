@@ -52,14 +52,14 @@ public record SubscriberOptions(
         if (acknowledge.buffer() < 1
                 || (acknowledge.buffer() > MAX_BUFFER && acknowledge.buffer() != AcknowledgeOptions.SHARED_BACKLOG)) {
             throw new IllegalArgumentException(
-                    "A buffer has 1 to " + MAX_BUFFER + " messages, not " + acknowledge.buffer());
+                    "buffer must be between 1 and " + MAX_BUFFER + " messages, but was " + acknowledge.buffer());
         }
         if (maxRedeliveryDelay.compareTo(acknowledge.redeliveryDelay()) < 0) {
-            throw new IllegalArgumentException("The longest pause, " + maxRedeliveryDelay
-                    + ", is shorter than the shortest, " + acknowledge.redeliveryDelay());
+            throw new IllegalArgumentException("maxRedeliveryDelay must be at least redeliveryDelay ("
+                    + acknowledge.redeliveryDelay() + "), but was " + maxRedeliveryDelay);
         }
         if (stallTimeout != null && (stallTimeout.isNegative() || stallTimeout.isZero())) {
-            throw new IllegalArgumentException("stallTimeout must be positive, but is " + stallTimeout);
+            throw new IllegalArgumentException("stallTimeout must be positive, but was " + stallTimeout);
         }
     }
 

@@ -12,6 +12,7 @@ public final class SubscriberOverflowException extends RuntimeException {
      * @param buffer the buffer capacity in messages; the buffer holds fewer if they are large
      */
     public SubscriberOverflowException(String topic, int buffer) {
-        super("A subscriber of topic '" + topic + "' was too slow: its buffer for " + buffer + " messages is full");
+        super("A subscriber of topic '" + topic + "' was too slow: its buffer of " + buffer
+                + " messages is full. Use a larger buffer, another overflow strategy or backpressure");
     }
 }

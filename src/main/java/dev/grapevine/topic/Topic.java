@@ -116,7 +116,7 @@ public interface Topic<T> {
      * @throws UnsupportedOperationException if this is a third-party implementation that does not override this method
      */
     default Topic<T> with(SubscriberOptions options) {
-        throw new UnsupportedOperationException(getClass().getName() + " takes no options for subscribers");
+        throw new UnsupportedOperationException(getClass().getName() + " does not support subscriber options");
     }
 
     /**

@@ -28,7 +28,8 @@ public record LaneWeights(int control, int critical, int data, int bulk) {
     public LaneWeights {
         for (int weight : new int[] {control, critical, data, bulk}) {
             if (weight < 1 || weight > MAX_WEIGHT) {
-                throw new IllegalArgumentException("A weight is 1 to " + MAX_WEIGHT + ", not " + weight);
+                throw new IllegalArgumentException(
+                        "A lane weight must be between 1 and " + MAX_WEIGHT + ", but was " + weight);
             }
         }
     }

@@ -59,22 +59,28 @@ public record LinkLimits(
      */
     public LinkLimits {
         if (maxFrameBytes > LARGEST_FRAME_BYTES || maxBatchBytes > maxFrameBytes / 2 || maxBatchBytes < 1024) {
-            throw new IllegalArgumentException("A frame has at most 16777152 bytes, a batch at least 1024 and at most "
-                    + "half a frame; not " + maxFrameBytes + " and " + maxBatchBytes);
+            throw new IllegalArgumentException("maxFrameBytes must be at most " + LARGEST_FRAME_BYTES
+                    + " and maxBatchBytes must be between 1024 and maxFrameBytes / 2, but they were " + maxFrameBytes
+                    + " and " + maxBatchBytes);
         }
         if (maxBytesInFlight < InFlightLimit.LEAST_BYTES) {
             throw new IllegalArgumentException(
-                    "At least " + InFlightLimit.LEAST_BYTES + " bytes are in flight, not " + maxBytesInFlight);
+                    "maxBytesInFlight must be at least " + InFlightLimit.LEAST_BYTES + ", but was " + maxBytesInFlight);
         }
         if (framesInFlight < 1 || maxConnections < 1 || maxHandshakes < 1) {
-            throw new IllegalArgumentException("Frames in flight, connections and handshakes are at least 1");
+            throw new IllegalArgumentException(
+                    "framesInFlight, maxConnections and maxHandshakes must be at least 1, but were " + framesInFlight
+                            + ", " + maxConnections + " and " + maxHandshakes);
         }
         if (handshakeTimeout.isNegative()
                 || handshakeTimeout.isZero()
                 || keepAliveInterval.isNegative()
                 || keepAliveInterval.isZero()
                 || silenceTimeout.compareTo(keepAliveInterval) <= 0) {
-            throw new IllegalArgumentException("Timeouts are positive, and silence is longer than the keep-alive");
+            throw new IllegalArgumentException(
+                    "handshakeTimeout and keepAliveInterval must be positive and silenceTimeout must exceed keepAliveInterval,"
+                            + " but they were " + handshakeTimeout + ", " + keepAliveInterval + " and "
+                            + silenceTimeout);
         }
     }
 }

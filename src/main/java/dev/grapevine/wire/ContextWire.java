@@ -67,7 +67,7 @@ final class ContextWire {
             }
             int ahead = in.readCount(AntiEntropyFrame.MAX_RANGES - cloud.size(), MIN_RANGE_BYTES, "ranges");
             if (run == 0 && ahead == 0) {
-                throw new MalformedFrameException("origins: " + origin + " without a dot");
+                throw new MalformedFrameException("origins: " + origin + " has no dots");
             }
             readRanges(in, origin, run, ahead, cloud);
             before = origin;
@@ -95,7 +95,7 @@ final class ContextWire {
             return context;
         }
         long floor = in.readVarint("floor");
-        long sum = in.readLong("sum of the forgotten");
+        long sum = in.readLong("hash of the pruned origins");
         Origin[] spared =
                 new Origin[in.readCount(AntiEntropyFrame.MAX_ORIGINS, ValueWire.MIN_ORIGIN_BYTES, "spared origins")];
         for (int i = 0; i < spared.length; i++) {
@@ -107,7 +107,7 @@ final class ContextWire {
     private static Origin readOriginAfter(@Nullable Origin before, WireReader in) {
         Origin origin = in.readOrigin();
         if (before != null && before.compareTo(origin) >= 0) {
-            throw new MalformedFrameException("origins: " + origin + " after " + before);
+            throw new MalformedFrameException("origins: " + origin + " is out of order after " + before);
         }
         return origin;
     }
@@ -119,7 +119,7 @@ final class ContextWire {
             long end = from + in.readVarint("range");
             // Both operands are below 2^63, so an overflow is negative.
             if (from < last || end < from) {
-                throw new MalformedFrameException("ranges: a dot beyond all numbers");
+                throw new MalformedFrameException("ranges: dot counter overflow");
             }
             to.add(new DotRange(origin, from, end));
             last = end;

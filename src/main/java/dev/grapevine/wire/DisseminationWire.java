@@ -151,7 +151,7 @@ final class DisseminationWire {
         int count = in.readInt(DisseminationFrame.MAX_PAYLOADS, "payloads");
         int block = in.open("payloads");
         if (count == 0 || count > in.remaining()) {
-            throw new MalformedFrameException("payloads: " + count + " in " + in.remaining() + " bytes");
+            throw new MalformedFrameException("payloads: invalid count " + count + " for " + in.remaining() + " bytes");
         }
         Bytes content = in.readRest();
         in.close(block);
@@ -201,12 +201,12 @@ final class DisseminationWire {
 
     private static void writeWay(WireWriter out, Way way) {
         out.writeCount(way.hops(), Way.MAX_HOPS, "hops");
-        out.writeCount(way.micros(), Way.MAX_MICROS, "length of the way");
+        out.writeCount(way.micros(), Way.MAX_MICROS, "path latency");
     }
 
     private static Way readWay(WireReader in) {
         int hops = in.remaining() > 0 ? in.readInt(Way.MAX_HOPS, "hops") : 0;
-        int micros = in.remaining() > 0 ? in.readInt(Way.MAX_MICROS, "length of the way") : 0;
+        int micros = in.remaining() > 0 ? in.readInt(Way.MAX_MICROS, "path latency") : 0;
         return hops == 0 && micros == 0 ? Way.NONE : new Way(hops, micros);
     }
 

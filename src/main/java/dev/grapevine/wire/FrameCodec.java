@@ -132,7 +132,7 @@ public final class FrameCodec {
         in.reset(buffer);
         int version = in.readByte("format version");
         if (version != FORMAT_VERSION) {
-            throw new MalformedFrameException("format version is " + version + ", not " + FORMAT_VERSION);
+            throw new MalformedFrameException("format version must be " + FORMAT_VERSION + ", but was " + version);
         }
         List<Frame> frames = new ArrayList<>();
         while (in.remaining() > 0) {

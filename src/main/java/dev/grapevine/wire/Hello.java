@@ -29,10 +29,12 @@ public record Hello(String cluster, int minVersion, int version, Member member) 
      */
     public Hello {
         if (cluster.isBlank() || cluster.length() > MAX_CLUSTER_LENGTH) {
-            throw new IllegalArgumentException("A cluster's name has 1 to " + MAX_CLUSTER_LENGTH + " characters");
+            throw new IllegalArgumentException("The cluster name must not be blank and must have at most "
+                    + MAX_CLUSTER_LENGTH + " characters, but had " + cluster.length());
         }
         if (minVersion < 1 || version < minVersion) {
-            throw new IllegalArgumentException("Not a range of versions: " + minVersion + " to " + version);
+            throw new IllegalArgumentException("Protocol versions must satisfy 1 <= minVersion <= version, but were "
+                    + minVersion + " and " + version);
         }
     }
 }

@@ -52,13 +52,13 @@ public final class HelloCodec {
     public static Hello decode(ByteBuf buffer) {
         if (buffer.readableBytes() > MAX_HELLO_BYTES) {
             throw new MalformedFrameException(
-                    "hello has " + buffer.readableBytes() + " bytes, which are more than " + MAX_HELLO_BYTES);
+                    "hello must have at most " + MAX_HELLO_BYTES + " bytes, but had " + buffer.readableBytes());
         }
         WireReader in = new WireReader();
         in.reset(buffer);
         for (int shift = 24; shift >= 0; shift -= 8) {
             if (in.readByte("hello") != (MAGIC >>> shift & 0xff)) {
-                throw new MalformedFrameException("no hello of this protocol");
+                throw new MalformedFrameException("not a Grapevine hello: wrong magic number");
             }
         }
         int minVersion = in.readInt(Integer.MAX_VALUE, "oldest version");

@@ -80,7 +80,8 @@ final class MemberRumorWire {
     private static Bytes readHash(WireReader in) {
         Bytes hash = in.readBytes("metadata hash");
         if (hash.length() != 0 && hash.length() != MetadataDigest.HASH_BYTES) {
-            throw new MalformedFrameException("metadata hash has " + hash.length() + " bytes");
+            throw new MalformedFrameException(
+                    "metadata hash must have 0 or " + MetadataDigest.HASH_BYTES + " bytes, but had " + hash.length());
         }
         return hash;
     }

@@ -31,7 +31,7 @@ final class PayloadSlices {
         }
         if (slices.position != slices.end) {
             throw new MalformedFrameException(
-                    "payloads: " + (slices.end - slices.position) + " bytes too many after the last");
+                    "payloads: " + (slices.end - slices.position) + " trailing bytes after the last payload");
         }
         return ValueWire.listOf(payloads);
     }
@@ -40,7 +40,7 @@ final class PayloadSlices {
         int length = nextLength();
         if (length > end - position) {
             throw new MalformedFrameException(
-                    "payload needs " + length + " bytes where " + (end - position) + " are left");
+                    "payload needs " + length + " bytes, but only " + (end - position) + " remain");
         }
         Bytes payload = Bytes.wrap(content, position, length);
         position += length;
@@ -51,7 +51,7 @@ final class PayloadSlices {
         int value = 0;
         for (int i = 0; i < MAX_LENGTH_BYTES; i++) {
             if (position == end) {
-                throw new MalformedFrameException("payload length needs bytes where none are left");
+                throw new MalformedFrameException("payload length is truncated");
             }
             int next = content[position++];
             value |= (next & 0x7f) << (7 * i);
@@ -59,9 +59,9 @@ final class PayloadSlices {
                 return value;
             }
             if (next == 0) {
-                throw new MalformedFrameException("payload length is a number in more bytes than it needs");
+                throw new MalformedFrameException("payload length is an overlong varint");
             }
         }
-        throw new MalformedFrameException("payload length is a number of more than 28 bits");
+        throw new MalformedFrameException("payload length exceeds 28 bits");
     }
 }

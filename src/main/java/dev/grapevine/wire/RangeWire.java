@@ -29,7 +29,7 @@ final class RangeWire {
             out.writeBoolean(query.entries());
             out.writeCount(query.spans().size(), RangeFrame.MAX_WANTED, "ranges");
             for (Span span : query.spans()) {
-                out.writeVarint(span.from(), "place");
+                out.writeVarint(span.from(), "index");
                 out.writeVarint(span.size(), "size");
             }
         } else if (frame instanceof StateOutline outline) {
@@ -81,7 +81,7 @@ final class RangeWire {
         boolean entries = in.readBoolean("entries");
         Span[] spans = new Span[in.readCount(RangeFrame.MAX_WANTED, MIN_SPAN_BYTES, "ranges")];
         for (int i = 0; i < spans.length; i++) {
-            spans[i] = new Span(in.readInt(Integer.MAX_VALUE, "place"), in.readInt(Integer.MAX_VALUE, "size"));
+            spans[i] = new Span(in.readInt(Integer.MAX_VALUE, "index"), in.readInt(Integer.MAX_VALUE, "size"));
         }
         return new RangeQuery(store, session, number, entries, ValueWire.listOf(spans));
     }

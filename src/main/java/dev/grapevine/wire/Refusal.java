@@ -21,7 +21,8 @@ public record Refusal(DialFailure failure, String detail) {
      */
     public Refusal {
         if (!isToldByPeer(failure)) {
-            throw new IllegalArgumentException("A peer that answers cannot tell " + failure);
+            throw new IllegalArgumentException(
+                    "failure must be one that a responding peer can report, but was " + failure);
         }
         detail = detail.length() <= MAX_DETAIL_LENGTH ? detail : detail.substring(0, MAX_DETAIL_LENGTH);
     }

@@ -139,7 +139,7 @@ final class ValueWire {
         for (int i = 0; i < count; i++) {
             String key = in.readText(Member.MAX_METADATA_CHARS, "metadata key");
             if (metadata.put(key, in.readText(Member.MAX_METADATA_CHARS, "metadata value")) != null) {
-                throw new MalformedFrameException("metadata: '" + key + "' stands twice");
+                throw new MalformedFrameException("metadata: duplicate key '" + key + "'");
             }
         }
         try {
@@ -158,7 +158,7 @@ final class ValueWire {
     static String readName(WireReader in) {
         String name = in.readName(DisseminationFrame.MAX_NAME_LENGTH, "name");
         if (name.isEmpty()) {
-            throw new MalformedFrameException("name is empty");
+            throw new MalformedFrameException("name must not be empty");
         }
         return name;
     }

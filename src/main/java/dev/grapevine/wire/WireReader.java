@@ -103,7 +103,7 @@ final class WireReader {
     boolean readBoolean(String field) {
         int value = readByte(field);
         if (value > 1) {
-            throw new MalformedFrameException(field + " is neither 0 nor 1 but " + value);
+            throw new MalformedFrameException(field + " must be 0 or 1, but was " + value);
         }
         return value == 1;
     }
@@ -123,7 +123,7 @@ final class WireReader {
             int next = array[at++];
             value |= (long) (next & 0x7f) << shift;
             if (next == 0 && shift > 0) {
-                throw new MalformedFrameException(field + " is a number in more bytes than it needs");
+                throw new MalformedFrameException(field + " is an overlong varint");
             }
             if (next >= 0) {
                 position = at;
@@ -131,14 +131,14 @@ final class WireReader {
             }
         }
         require(Math.min(at - position + 1, MAX_VARINT_BYTES), field);
-        throw new MalformedFrameException(field + " is a number of more than 63 bits");
+        throw new MalformedFrameException(field + " exceeds 63 bits");
     }
 
     /** Reads a varint from 0 to {@code max}. */
     int readInt(int max, String field) {
         long value = readVarint(field);
         if (value > max) {
-            throw new MalformedFrameException(field + " is " + value + ", which is more than " + max);
+            throw new MalformedFrameException(field + " must be at most " + max + ", but was " + value);
         }
         return (int) value;
     }
@@ -147,7 +147,8 @@ final class WireReader {
     int readCount(int max, int minimalBytes, String field) {
         int count = readInt(max, field);
         if ((long) count * minimalBytes > remaining()) {
-            throw new MalformedFrameException(field + ": " + count + " do not fit into " + remaining() + " bytes");
+            throw new MalformedFrameException(
+                    field + ": " + count + " elements do not fit in " + remaining() + " bytes");
         }
         return count;
     }
@@ -236,7 +237,7 @@ final class WireReader {
                 : decodeUtf8(length, field);
         if (text.length() > maxChars) {
             throw new MalformedFrameException(
-                    field + " has " + text.length() + " characters, which are more than " + maxChars);
+                    field + " must have at most " + maxChars + " characters, but had " + text.length());
         }
         position += length;
         return text;
@@ -257,7 +258,7 @@ final class WireReader {
                     .decode(ByteBuffer.wrap(array, position, length))
                     .toString();
         } catch (CharacterCodingException e) {
-            throw new MalformedFrameException(field + " is not UTF-8", e);
+            throw new MalformedFrameException(field + " is not valid UTF-8", e);
         }
     }
 
@@ -285,7 +286,7 @@ final class WireReader {
     private void require(long bytes, String field) {
         if (bytes > limit - position) {
             throw new MalformedFrameException(
-                    field + " needs " + bytes + " bytes where " + (limit - position) + " are left");
+                    field + " needs " + bytes + " bytes, but only " + (limit - position) + " remain");
         }
     }
 }

@@ -71,7 +71,7 @@ final class WireWriter {
     /** Writes an unsigned LEB128 number of 1 to 9 bytes. */
     void writeVarint(long value, String field) {
         if (value < 0) {
-            throw new IllegalArgumentException(field + " is negative: " + value);
+            throw new IllegalArgumentException(field + " must not be negative, but was " + value);
         }
         ensure(9);
         writeVarintUnchecked(value);
@@ -91,7 +91,7 @@ final class WireWriter {
 
     void writeCount(int count, int max, String field) {
         if (count > max) {
-            throw new IllegalArgumentException(field + ": " + count + " are more than " + max);
+            throw new IllegalArgumentException(field + " must be at most " + max + ", but was " + count);
         }
         writeVarint(count, field);
     }
@@ -120,7 +120,7 @@ final class WireWriter {
     void writeText(String text, int maxChars, String field) {
         if (text.length() > maxChars) {
             throw new IllegalArgumentException(
-                    field + " has " + text.length() + " characters, which are more than " + maxChars);
+                    field + " must have at most " + maxChars + " characters, but had " + text.length());
         }
         byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
         ensure(5 + (long) utf8.length);
@@ -167,7 +167,8 @@ final class WireWriter {
 
     private static void checkLength(long bytes) {
         if (bytes > MAX_WIRE_FRAME) {
-            throw new IllegalArgumentException("A wire frame has at most " + MAX_WIRE_FRAME + " bytes");
+            throw new IllegalArgumentException(
+                    "A wire frame must have at most " + MAX_WIRE_FRAME + " bytes, but needs at least " + bytes);
         }
     }
 }

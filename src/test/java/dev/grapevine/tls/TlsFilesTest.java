@@ -106,7 +106,7 @@ class TlsFilesTest {
         assertThatThrownBy(() -> Tls.files(key, key, root).material())
                 .hasMessage("TLS: " + key + " has no certificate");
         assertThatThrownBy(() -> Tls.files(crt, crt, root).material())
-                .hasMessage("TLS: " + crt + " has 0 private keys, not one");
+                .hasMessage("TLS: " + crt + " must contain exactly one private key, but has 0");
         Path old = file(
                 "old.key",
                 "-----BEGIN RSA PRIVATE KEY-----\n" + Base64.getMimeEncoder().encodeToString(new byte[80])
@@ -116,7 +116,7 @@ class TlsFilesTest {
         Path other = file("other.key", Certificates.signed(ROOT, "x").getPrivateKeyPEM());
         assertThatThrownBy(() -> Tls.files(crt, other, root).material())
                 .hasMessageStartingWith(
-                        "TLS: " + crt + " and " + other + " do not fit: The private key does not belong to");
+                        "TLS: " + crt + " and " + other + " do not match: The private key does not belong to");
         Path text = file("notes.txt", "certificates: see the wiki");
         assertThatThrownBy(() -> Tls.files(crt, key, text).material())
                 .hasMessageStartingWith(

@@ -144,14 +144,17 @@ class FrameCodecTest {
     @Test
     void aFrameBeyondItsLimitsFailsAtTheSenderAndTheCodecGoesOn() {
         List<Bytes> tooMany = Collections.nCopies(DisseminationFrame.MAX_PAYLOADS + 1, Bytes.EMPTY);
-        assertEncodingFails(new Publications(ORIGIN, "chat", 1, tooMany), "payloads: 4097 are more than 4096");
         assertEncodingFails(
-                new Publications(ORIGIN, "t".repeat(130), 1, List.of(Bytes.EMPTY)), "name has 130 characters");
+                new Publications(ORIGIN, "chat", 1, tooMany), "payloads must be at most 4096, but was 4097");
         assertEncodingFails(
-                new Publications(ORIGIN, "chat", -1, List.of(Bytes.EMPTY)), "first sequence is negative: -1");
+                new Publications(ORIGIN, "t".repeat(130), 1, List.of(Bytes.EMPTY)),
+                "name must have at most 129 characters, but had 130");
+        assertEncodingFails(
+                new Publications(ORIGIN, "chat", -1, List.of(Bytes.EMPTY)),
+                "first sequence must not be negative, but was -1");
         assertEncodingFails(
                 new Publications(ORIGIN, "chat", 1, List.of(Bytes.wrap(new byte[1 << 24]))),
-                "A wire frame has at most 16777215 bytes");
+                "A wire frame must have at most 16777215 bytes");
         Publications good = new Publications(ORIGIN, "chat", 1, List.of(Bytes.utf8("on we go")));
         assertThat(throughTheWire(good)).containsExactly(good);
     }

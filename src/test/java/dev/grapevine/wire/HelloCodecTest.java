@@ -48,22 +48,28 @@ class HelloCodecTest {
 
     @Test
     void whatIsNoHelloIsRefused() {
-        assertRefused(Unpooled.EMPTY_BUFFER, "hello needs 1 bytes where 0 are left");
+        assertRefused(Unpooled.EMPTY_BUFFER, "hello needs 1 bytes, but only 0 remain");
         assertRefused(
-                Unpooled.copiedBuffer("GET / HTTP/1.1\r\n\r\n", StandardCharsets.US_ASCII),
-                "no hello of this protocol");
-        assertRefused(Unpooled.wrappedBuffer(new byte[40_000]), "hello has 40000 bytes, which are more than 32768");
+                Unpooled.copiedBuffer("GET / HTTP/1.1\r\n\r\n", StandardCharsets.US_ASCII), "not a Grapevine hello");
+        assertRefused(Unpooled.wrappedBuffer(new byte[40_000]), "hello must have at most 32768 bytes, but had 40000");
     }
 
     @Test
     void versionsThatAreNoRangeAreRefused() {
         WireBytes member =
                 WireBytes.part().origin().text("a").text("h").number(1).text("").number(0);
-        assertRefused(hello(0, 1, "c", member), "hello: Not a range of versions: 0 to 1");
-        assertRefused(hello(3, 2, "c", member), "hello: Not a range of versions: 3 to 2");
-        assertRefused(hello(1, 1L << 31, "c", member), "newest version is 2147483648");
-        assertRefused(hello(1, 1, " ", member), "hello: A cluster's name has 1 to 128 characters");
-        assertRefused(hello(1, 1, "c".repeat(129), member), "cluster name has 129 characters");
+        assertRefused(
+                hello(0, 1, "c", member),
+                "hello: Protocol versions must satisfy 1 <= minVersion <= version, but were 0 and 1");
+        assertRefused(
+                hello(3, 2, "c", member),
+                "hello: Protocol versions must satisfy 1 <= minVersion <= version, but were 3 and 2");
+        assertRefused(hello(1, 1L << 31, "c", member), "newest version must be at most 2147483647, but was 2147483648");
+        assertRefused(
+                hello(1, 1, " ", member),
+                "hello: The cluster name must not be blank and must have at most 128 characters");
+        assertRefused(
+                hello(1, 1, "c".repeat(129), member), "cluster name must have at most 128 characters, but had 129");
     }
 
     @ParameterizedTest

@@ -62,7 +62,7 @@ public record MetadataDigest(long version, Bytes hash) {
         try {
             return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("Every Java platform has SHA-256", e);
+            throw new IllegalStateException("SHA-256 is unavailable, although every Java platform must provide it", e);
         }
     }
 }

@@ -42,8 +42,9 @@ public record Pace(int fanout, Duration interval, int batchBytes, long bytesPerS
      */
     public Pace {
         if (fanout < 1 || interval.isNegative() || interval.isZero() || batchBytes < 1 || bytesPerSecond < 0) {
-            throw new IllegalArgumentException("No pace: " + fanout + " peers every " + interval + ", " + batchBytes
-                    + " bytes, " + bytesPerSecond + " bytes a second");
+            throw new IllegalArgumentException(
+                    "fanout, interval and batchBytes must be positive and bytesPerSecond must not be negative, but they were "
+                            + fanout + ", " + interval + ", " + batchBytes + " and " + bytesPerSecond);
         }
         Set<Reason> ordered = EnumSet.noneOf(Reason.class);
         ordered.addAll(reasons);

@@ -36,8 +36,10 @@ public record TopicPace(
         boolean isPositive = digestInterval.compareTo(Duration.ZERO) > 0 && pullRetry.compareTo(Duration.ZERO) > 0;
         boolean isNatural = digestBytesPerSecond >= 0 && repairBytesPerSecond >= 0 && repairBytesAtOnce >= 0;
         if (!isPositive || !isNatural || (repairBytesPerSecond == 0) != (repairBytesAtOnce == 0)) {
-            throw new IllegalArgumentException("No pace of topics: " + digestInterval + ", " + pullRetry + ", "
-                    + digestBytesPerSecond + ", " + repairBytesPerSecond + ", " + repairBytesAtOnce);
+            throw new IllegalArgumentException(
+                    "The durations must be positive, the budgets must not be negative, and the two repair limits must be"
+                            + " both 0 or both positive, but the values were " + digestInterval + ", " + pullRetry
+                            + ", " + digestBytesPerSecond + ", " + repairBytesPerSecond + ", " + repairBytesAtOnce);
         }
         Set<Reason> ordered = EnumSet.noneOf(Reason.class);
         ordered.addAll(reasons);

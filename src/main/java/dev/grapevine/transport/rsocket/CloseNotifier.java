@@ -88,7 +88,7 @@ final class CloseNotifier {
         try {
             action.run();
         } catch (RuntimeException e) {
-            LOG.warn("What follows the end of the connection {} failed", channel, e);
+            LOG.warn("A close listener of connection {} failed", channel, e);
         }
     }
 

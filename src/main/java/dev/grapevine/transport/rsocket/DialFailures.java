@@ -29,8 +29,8 @@ final class DialFailures {
 
     private static String describe(DialFailure failure, Throwable error) {
         return switch (failure) {
-            case CONNECTION_REFUSED -> "nothing listens there";
-            case TIMEOUT -> "no answer in time";
+            case CONNECTION_REFUSED -> "connection refused";
+            case TIMEOUT -> "timed out";
             default -> String.valueOf(error.getMessage());
         };
     }
@@ -41,13 +41,13 @@ final class DialFailures {
         return switch (failure) {
             case FOREIGN_CLUSTER -> who + " belongs to another cluster";
             case WRONG_VERSION ->
-                who + " speaks versions " + remote.minVersion() + " to " + remote.version() + ", none of ours";
+                who + " supports only the incompatible protocol versions " + remote.minVersion() + " to "
+                        + remote.version();
             case SELF -> who + " is this member itself";
-            case SUPERSEDED ->
-                who + " is superseded: a later life of its id, or another member at its address, is known";
-            case PREDECESSOR -> who + " has the id of this member, which started earlier and still runs";
-            case DUPLICATE -> who + " has a link already";
-            default -> who + " is not admitted now: " + failure;
+            case SUPERSEDED -> who + " is superseded by a later epoch of its id or by another member at its address";
+            case PREDECESSOR -> who + " is an earlier epoch of this member's id that is still running";
+            case DUPLICATE -> who + " already has a link";
+            default -> who + " was not admitted: " + failure;
         };
     }
 

@@ -66,10 +66,7 @@ final class FrameSplitter extends ByteToMessageDecoder {
             in.skipBytes(in.readableBytes());
         } else if (first && !looksLikeAPeer(in)) {
             boolean isTls = in.getUnsignedShort(in.readerIndex()) == TLS_HANDSHAKE_RECORD;
-            fail(
-                    in,
-                    RejectReason.MALFORMED_FRAME,
-                    isTls ? TLS_HELLO : "the first bytes are not those of an RSocket peer");
+            fail(in, RejectReason.MALFORMED_FRAME, isTls ? TLS_HELLO : "input that is not RSocket");
         } else if (in.readableBytes() >= RSocketFrame.LENGTH_BYTES) {
             cut(in, out);
         }
@@ -78,11 +75,11 @@ final class FrameSplitter extends ByteToMessageDecoder {
     private void cut(ByteBuf in, List<Object> out) {
         int length = in.getUnsignedMedium(in.readerIndex());
         if (length < RSocketFrame.HEADER_BYTES) {
-            fail(in, RejectReason.MALFORMED_FRAME, "a frame of " + length + " bytes");
+            fail(in, RejectReason.MALFORMED_FRAME, "a frame of " + length + " bytes, shorter than an RSocket header");
         } else if (first && in.readableBytes() < RSocketFrame.LENGTH_BYTES + RSocketFrame.HEADER_BYTES) {
             return;
         } else if (length > limit) {
-            fail(in, RejectReason.OVERSIZED_FRAME, "a frame of " + length + " bytes, more than " + limit);
+            fail(in, RejectReason.OVERSIZED_FRAME, "a frame of " + length + " bytes, above the limit of " + limit);
         } else if (in.readableBytes() >= RSocketFrame.LENGTH_BYTES + length) {
             first = false;
             in.skipBytes(RSocketFrame.LENGTH_BYTES);
@@ -123,7 +120,10 @@ final class FrameSplitter extends ByteToMessageDecoder {
         }
         // Connecting and closing without sending anything, as a health check does, is not an error.
         if (first && !done && in.isReadable()) {
-            fail(in, RejectReason.MALFORMED_FRAME, "closed after " + in.readableBytes() + " bytes of a first frame");
+            fail(
+                    in,
+                    RejectReason.MALFORMED_FRAME,
+                    "connection closed after " + in.readableBytes() + " bytes of the first frame");
         }
     }
 }

@@ -88,7 +88,7 @@ final class HostResolver {
             try {
                 threads.execute(() -> lookUp(lookup, sink));
             } catch (RejectedExecutionException e) {
-                sink.error(new UnknownHostException("Too many names are being resolved: " + name));
+                sink.error(new UnknownHostException("Cannot resolve " + name + ": too many lookups are pending"));
             }
         });
     }

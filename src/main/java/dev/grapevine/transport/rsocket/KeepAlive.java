@@ -74,7 +74,7 @@ final class KeepAlive {
         try {
             ask.run();
         } catch (Throwable error) {
-            LOG.error("The peer of {} cannot be asked whether it lives: it is closed", channel, error);
+            LOG.error("Failed to send a keep-alive on {}; closing the connection", channel, error);
             end(LinkLoss.LOCAL);
         }
     }

@@ -51,7 +51,7 @@ final class LaneMerger extends Flux<List<Frame>> implements Subscription {
 
     private void accept(CoreSubscriber<? super List<Frame>> subscriber) {
         if (consumer != null) {
-            Operators.error(subscriber, new IllegalStateException("A link's frames are for one subscriber"));
+            Operators.error(subscriber, new IllegalStateException("Link.receive() allows only one subscriber"));
         } else if (completed) {
             Operators.complete(subscriber);
         } else {

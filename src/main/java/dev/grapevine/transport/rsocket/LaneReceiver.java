@@ -72,7 +72,7 @@ final class LaneReceiver implements CoreSubscriber<Payload> {
     private void open(ByteBuf name) {
         opening = false;
         if (name.readableBytes() != 1 || name.getByte(name.readerIndex()) != StreamIds.of(lane)) {
-            link.broken(RejectReason.MALFORMED_FRAME, "lane " + lane + " opened under another name");
+            link.broken(RejectReason.MALFORMED_FRAME, "lane " + lane + " opened with a wrong lane id");
         }
     }
 

@@ -54,7 +54,7 @@ final class LaneSender extends Flux<Payload> implements Subscription {
 
     private void start(Flux<List<Frame>> source, MonoSink<Void> sink) {
         if (batches != null) {
-            sink.error(new IllegalStateException("Lane " + lane + " of this link has its publisher already"));
+            sink.error(new IllegalStateException("Lane " + lane + " of this link already has a publisher"));
         } else if (ended) {
             sink.success();
         } else {

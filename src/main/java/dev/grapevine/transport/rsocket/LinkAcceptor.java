@@ -69,7 +69,7 @@ final class LinkAcceptor {
 
         void expire() {
             if (!connection.end().isDone()) {
-                connection.rejected(RejectReason.HANDSHAKE_TIMEOUT, "no complete handshake");
+                connection.rejected(RejectReason.HANDSHAKE_TIMEOUT, "handshake timeout on a connection");
             }
             connection.close(LinkLoss.LOCAL);
         }
@@ -82,7 +82,7 @@ final class LinkAcceptor {
                     .subscribe(
                             nothing -> {},
                             error -> connection.breakOff(
-                                    RejectReason.MALFORMED_FRAME, "a SETUP that cannot be served (" + error + ")"));
+                                    RejectReason.MALFORMED_FRAME, "an invalid SETUP frame (" + error + ")"));
         }
 
         private RSocket admit(ConnectionSetupPayload setup) {
@@ -100,13 +100,10 @@ final class LinkAcceptor {
                 throw refuse(DialFailures.counted(failure), failure, DialFailures.describe(failure, remote));
             }
             if (!connection.tls().isLetIn(remote.member())) {
-                throw refuse(
-                        RejectReason.NOT_TRUSTED,
-                        DialFailure.NOT_TRUSTED,
-                        "the rule of this cluster does not let it in");
+                throw refuse(RejectReason.NOT_TRUSTED, DialFailure.NOT_TRUSTED, TlsSession.NOT_ADMITTED);
             }
             if (!endpoint.admit(connection)) {
-                throw refuse(null, DialFailure.NOT_READY, "too many connections are open here");
+                throw refuse(null, DialFailure.NOT_READY, RSocketEndpoint.AT_CONNECTION_LIMIT);
             }
             connection.admit();
             link = new RSocketLink(connection, remote, transport.limits(), transport.codec(), transport::nanos);

@@ -94,7 +94,7 @@ final class LinkConnector {
 
     private Mono<Link> connectOnce() {
         return endpoint.isFull("a dial to " + address)
-                ? Mono.error(refused(DialFailure.NOT_READY, "too many connections are open here"))
+                ? Mono.error(refused(DialFailure.NOT_READY, RSocketEndpoint.AT_CONNECTION_LIMIT))
                 : transport.resolver().resolve(address.host()).transform(this::linkToAny);
     }
 
@@ -145,7 +145,7 @@ final class LinkConnector {
         }
         if (!endpoint.register(connection)) {
             connection.close(LinkLoss.LOCAL);
-            return Mono.error(refused(DialFailure.NOT_READY, "too many connections are open here"));
+            return Mono.error(refused(DialFailure.NOT_READY, RSocketEndpoint.AT_CONNECTION_LIMIT));
         }
         return security == null
                 ? greet(connection)
@@ -247,8 +247,8 @@ final class LinkConnector {
             throw refused(failure, detail);
         }
         if (!connection.tls().isLetIn(remote.member())) {
-            connection.refuse("the rule of this cluster does not let it in");
-            throw refused(DialFailure.NOT_TRUSTED, "the rule of this cluster does not let it in");
+            connection.refuse(TlsSession.NOT_ADMITTED);
+            throw refused(DialFailure.NOT_TRUSTED, TlsSession.NOT_ADMITTED);
         }
         connection.admit();
         RSocketLink link = new RSocketLink(connection, remote, limits, transport.codec(), transport::nanos);
@@ -274,7 +274,7 @@ final class LinkConnector {
             return error;
         }
         if (connection.end().loss() == LinkLoss.MALFORMED) {
-            return refused(DialFailure.NOT_A_PEER, "what answers there does not speak the protocol");
+            return refused(DialFailure.NOT_A_PEER, "the remote process does not use the Grapevine protocol");
         }
         if (refusal != null) {
             return refused(
@@ -282,8 +282,9 @@ final class LinkConnector {
                     (refusal.failure() == DialFailure.NOT_TRUSTED ? "" : "refused by the peer: ") + refusal.detail());
         }
         return connection.isOpen()
-                ? refused(DialFailure.NOT_A_PEER, "another application of RSocket answers there (" + error + ")")
-                : refused(DialFailure.CLOSED, "the connection was closed amid the handshake");
+                ? refused(
+                        DialFailure.NOT_A_PEER, "the remote process is a different RSocket application (" + error + ")")
+                : refused(DialFailure.CLOSED, "the connection was closed during the handshake");
     }
 
     private LinkRefusedException refused(DialFailure failure, String detail) {

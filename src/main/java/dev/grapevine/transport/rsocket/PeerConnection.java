@@ -71,7 +71,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
     private final CloseNotifier end;
     private final KeepAlive keepAlive;
     private final TlsSession tls;
-    private String peer = "nobody yet";
+    private String peer = "an unconnected peer";
     private Runnable begin = () -> {};
     private Runnable writable = () -> {};
 
@@ -230,7 +230,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
                 receive(frame);
             }
         } catch (RuntimeException e) {
-            breakOff(RejectReason.MALFORMED_FRAME, "an RSocket frame that cannot be read (" + e + ")");
+            breakOff(RejectReason.MALFORMED_FRAME, "a malformed RSocket frame (" + e + ")");
         } finally {
             frame.release();
         }
@@ -253,7 +253,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
         if (type == RSocketFrame.ERROR && RSocketFrame.stream(frame) == StreamIds.CONNECTION) {
             Refusal told = HelloCodec.decodeRefusal(ErrorFrameCodec.dataUtf8(frame));
             if (told.failure() == DialFailure.NOT_TRUSTED) {
-                tls.report(new TlsFailure(Distrust.OTHER, "it refuses this member, saying \"" + told.detail() + "\""));
+                tls.report(new TlsFailure(Distrust.OTHER, "the peer rejected this member: \"" + told.detail() + "\""));
             } else {
                 end.refused(told);
             }
@@ -289,7 +289,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
         if (!tls.failed(cause) && !(cause instanceof IOException)) {
-            LOG.warn("The connection {} failed in a way that no network explains; it is closed", channel, cause);
+            LOG.warn("Unexpected error on connection {}; closing it", channel, cause);
         }
         close(LinkLoss.LOST);
     }

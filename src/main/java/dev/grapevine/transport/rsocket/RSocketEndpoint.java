@@ -48,6 +48,7 @@ final class RSocketEndpoint implements Endpoint {
     static final WriteBufferWaterMark WATER_MARKS =
             new WriteBufferWaterMark(RSocketTransport.WRITE_LOW_WATER, RSocketTransport.WRITE_HIGH_WATER);
 
+    static final String AT_CONNECTION_LIMIT = "the connection limit (maxConnections) is reached";
     private static final int BACKLOG = 256;
 
     /** The delay for one selector iteration, which is when closed sockets are actually released. */
@@ -109,7 +110,7 @@ final class RSocketEndpoint implements Endpoint {
         bound.dispose();
         return bound.onDispose()
                 .then(Mono.delay(SELECTOR_TURN, transport.scheduler()))
-                .then(Mono.error(new IllegalStateException("it was closed meanwhile")));
+                .then(Mono.error(new IllegalStateException("the endpoint was closed while binding")));
     }
 
     static Optional<String> setupWarning(InetSocketAddress local, @Nullable TlsCredentials security) {
@@ -119,7 +120,7 @@ final class RSocketEndpoint implements Endpoint {
         return local.getAddress().isLoopbackAddress()
                 ? Optional.empty()
                 : Optional.of("Listening on port " + local.getPort()
-                        + " without TLS: anybody who reaches it can join the cluster, and read and change its data."
+                        + " without TLS: anyone who can reach it can join the cluster and read or modify its data."
                         + " See Tls.files or grapevine.tls.bundle");
     }
 
@@ -147,7 +148,8 @@ final class RSocketEndpoint implements Endpoint {
             upkeep.life()
                     .takeUntilOther(closing.asMono())
                     .subscribe(
-                            nothing -> {}, error -> LOG.warn("{}: TLS is not kept up to date any more", node(), error));
+                            nothing -> {},
+                            error -> LOG.warn("{}: TLS: certificate rotation failed and has stopped", node(), error));
         }
     }
 
@@ -206,7 +208,8 @@ final class RSocketEndpoint implements Endpoint {
         if (!oldest.end().isDone()) {
             oldest.rejected(
                     RejectReason.TOO_MANY_CONNECTIONS,
-                    "no handshake yet, with " + limits.maxHandshakes() + " such connections open");
+                    "evicted at the limit of " + limits.maxHandshakes()
+                            + " pending handshakes (maxHandshakes): the oldest connection");
         }
         strangers.remove(oldest);
         turnAway(oldest);
@@ -236,7 +239,7 @@ final class RSocketEndpoint implements Endpoint {
         if (full) {
             handshake.rejected(
                     RejectReason.TOO_MANY_CONNECTIONS,
-                    what + ", with " + limits.maxConnections() + " connections open already");
+                    what + " exceeds the limit of " + limits.maxConnections() + " connections (maxConnections)");
         }
         return full;
     }

@@ -171,7 +171,7 @@ final class RSocketLink implements Link {
             encoded.release();
             skipped(
                     RejectReason.OVERSIZED_FRAME,
-                    "not sent: a frame of " + bytes + " bytes, more than " + limits.maxFrameBytes());
+                    "not sent: a frame of " + bytes + " bytes, above the limit of " + limits.maxFrameBytes());
             return;
         }
         scheduler.sent(lane, bytes, nanos.getAsLong());
@@ -183,7 +183,7 @@ final class RSocketLink implements Link {
      * node.
      */
     private void noBuffer(OutOfMemoryError error) {
-        LOG.error("No buffer is to be had for what goes to {}: closing the link", remote.member(), error);
+        LOG.error("Failed to allocate an outbound buffer for {}: closing the link", remote.member(), error);
         close();
     }
 

@@ -51,7 +51,7 @@ final class SrvResolver {
                 context.close();
             }
         } catch (NamingException e) {
-            UnknownHostException failed = new UnknownHostException("No service " + service + ": " + e);
+            UnknownHostException failed = new UnknownHostException("Cannot resolve service " + service + ": " + e);
             failed.initCause(e);
             throw failed;
         }
@@ -66,7 +66,7 @@ final class SrvResolver {
             }
         }
         if (hosts.isEmpty()) {
-            throw new UnknownHostException("No service " + service + ": it has no SRV records");
+            throw new UnknownHostException("Cannot resolve service " + service + ": it has no SRV records");
         }
         Collections.sort(hosts);
         return hosts;
@@ -80,12 +80,12 @@ final class SrvResolver {
         String[] fields = text.trim().split("\\s+");
         try {
             if (fields[3].equals(".")) {
-                throw new IllegalArgumentException("The service is not available here"); // RFC 2782
+                throw new IllegalArgumentException("The target '.' marks the service as unavailable"); // RFC 2782
             }
             return new Address(fields[3], Integer.parseInt(fields[2]));
         } catch (RuntimeException e) {
             UnknownHostException malformed =
-                    new UnknownHostException("Service " + service + " has a record '" + text + "'");
+                    new UnknownHostException("Service " + service + " has an unusable SRV record '" + text + "'");
             malformed.initCause(e);
             throw malformed;
         }

@@ -195,7 +195,7 @@ final class TlsRotator {
         String message = String.valueOf(error.getMessage());
         if (message.equals(problem) && !message.equals(told)) {
             told = message;
-            LOG.warn("{}: {}. The key and certificates from before stay in use", node.get(), message);
+            LOG.warn("{}: {}. Continuing with the previous key and certificates", node.get(), message);
         }
         problem = message;
     }
@@ -242,7 +242,9 @@ final class TlsRotator {
     private Mono<Void> renew(RSocketLink old, Runnable afterwards) {
         return renewal.apply(old)
                 .doOnError(error -> LOG.debug(
-                        "The link to {} stays as it is: {}", old.remote().member(), error.getMessage()))
+                        "Failed to renew the link to {}; keeping the existing one: {}",
+                        old.remote().member(),
+                        error.getMessage()))
                 .onErrorComplete()
                 .doOnTerminate(afterwards)
                 .then();

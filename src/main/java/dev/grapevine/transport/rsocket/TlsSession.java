@@ -32,6 +32,9 @@ final class TlsSession {
     /** The name of the TLS handler in the channel pipeline. */
     private static final String HANDLER = "grapevine.tls";
 
+    /** The refusal detail for a peer that the admission rule rejects. */
+    static final String NOT_ADMITTED = "rejected by the admission rule";
+
     private final Channel channel;
     private final PeerConnection connection;
     private final Sinks.Empty<Void> over = Sinks.empty();
@@ -122,7 +125,7 @@ final class TlsSession {
 
     /** Reports that the peer started TLS although this member has none configured. */
     void isUnexpected() {
-        refused.accept(new TlsFailure(Distrust.OTHER, "it begins with TLS, which is not configured here"));
+        refused.accept(new TlsFailure(Distrust.OTHER, "it connected with TLS, which is not configured here"));
     }
 
     private static List<X509Certificate> chain(SslHandler handler) {
@@ -136,15 +139,15 @@ final class TlsSession {
 
     /** Refuses a peer that connected in plaintext although TLS is required. */
     private void isMissing() {
-        refuse(new TlsFailure(Distrust.PLAIN, "it begins without TLS, which is required here"));
+        refuse(new TlsFailure(Distrust.PLAIN, "it connected without TLS, which is required here"));
     }
 
     /** Closes the connection because the CA of the peer's certificate was removed from the trusted CAs. */
     void isTrustedNoMore() {
         refused.accept(new TlsFailure(
-                Distrust.UNKNOWN_AUTHORITY, "the authority of its certificate was removed from the trusted ones"));
+                Distrust.UNKNOWN_AUTHORITY, "the CA of its certificate was removed from the trusted CAs"));
         connection.breakOff(
-                RejectReason.NOT_TRUSTED, "the authority of its certificate is not trusted here any more: a link");
+                RejectReason.NOT_TRUSTED, "the CA of its certificate is no longer trusted; closing the link");
     }
 
     /**

@@ -44,7 +44,7 @@ class RSocketLifecycleTest {
 
             assertThatThrownBy(() -> endpoint.bind().block(Node.PATIENCE))
                     .isInstanceOf(UncheckedIOException.class)
-                    .hasMessageContaining("Cannot listen on " + free + ": it was closed meanwhile");
+                    .hasMessageContaining("Cannot listen on " + free + ": the endpoint was closed while binding");
             StepVerifier.create(red.endpoint.connect(free))
                     .expectErrorSatisfies(error -> assertThat(((LinkRefusedException) error).failure())
                             .isEqualTo(DialFailure.CONNECTION_REFUSED))

@@ -63,14 +63,14 @@ public record TlsFailure(Distrust cause, String detail) {
             } else if (cause instanceof PeerTrustManager.UnknownIssuerException) {
                 return new TlsFailure(
                         Distrust.UNKNOWN_AUTHORITY,
-                        "its certificate is of no authority that is trusted here (the issuer " + message
+                        "its certificate is not signed by a trusted CA (the issuer " + message
                                 + " is an unknown CA or a missing intermediate)");
             } else if (cause instanceof CertPathValidatorException invalid
                     && (invalid.getReason() == PKIXReason.NO_TRUST_ANCHOR
                             || invalid.getReason() == CertPathValidatorException.BasicReason.INVALID_SIGNATURE)) {
                 found = new TlsFailure(
                         Distrust.UNKNOWN_AUTHORITY,
-                        "its certificate is of an authority with the name of a trusted one, but another key");
+                        "its certificate is signed by a CA that has the name of a trusted CA but a different key");
             } else if (cause instanceof CertificateException && found.cause == Distrust.OTHER) {
                 found = new TlsFailure(Distrust.OTHER, "its certificate is not accepted (" + message + ")");
             } else if (NO_CERTIFICATE.matcher(message).find()) {
@@ -84,7 +84,7 @@ public record TlsFailure(Distrust cause, String detail) {
                             default -> "certificate";
                         };
                 return new TlsFailure(
-                        Distrust.OTHER, "it finds fault with the " + subject + " of this member (" + name + ")");
+                        Distrust.OTHER, "the peer rejected the " + subject + " of this member (" + name + ")");
             }
         }
         return found;

@@ -33,7 +33,7 @@ class TlsFailureTest {
     void anAlertOfThePeerSaysWhatItFindsFaultWith(String message, String alert) {
         assertThat(of(message, null))
                 .isEqualTo(new TlsFailure(
-                        Distrust.OTHER, "it finds fault with the certificate of this member (" + alert + ")"));
+                        Distrust.OTHER, "the peer rejected the certificate of this member (" + alert + ")"));
     }
 
     @ParameterizedTest
