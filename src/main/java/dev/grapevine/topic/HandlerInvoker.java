@@ -38,7 +38,7 @@ final class HandlerInvoker<T> {
     private volatile boolean cancelled;
     private volatile @Nullable Throwable failure;
     private long missed;
-    private long toldAt = 1;
+    private long nextWarningAt = 1;
 
     private HandlerInvoker(Function<? super Message<T>, ? extends Publisher<?>> handler, ContextView context) {
         this.handler = handler;
@@ -49,23 +49,23 @@ final class HandlerInvoker<T> {
             Flux<Acknowledgeable<T>> messages, Function<? super Message<T>, ? extends Publisher<?>> handler) {
         Objects.requireNonNull(handler, "handler");
         return Flux.deferContextual(context -> {
-            HandlerInvoker<T> handling = new HandlerInvoker<>(handler, context);
-            return messages.onErrorComplete(handling::failed)
-                    .handle(handling::next)
-                    .concatWith(handling.underWay())
-                    .doFinally(end -> handling.cancel());
+            HandlerInvoker<T> invoker = new HandlerInvoker<>(handler, context);
+            return messages.onErrorComplete(invoker::failed)
+                    .handle(invoker::next)
+                    .concatWith(invoker.awaitInFlight())
+                    .doFinally(end -> invoker.cancel());
         });
     }
 
-    private void next(Acknowledgeable<T> given, SynchronousSink<Unhandled<T>> unhandled) {
-        if (given.delivery() instanceof Message<T> message) {
-            handle(given, message);
+    private void next(Acknowledgeable<T> attempt, SynchronousSink<Unhandled<T>> unhandled) {
+        if (attempt.delivery() instanceof Message<T> message) {
+            handle(attempt, message);
             return;
         }
-        Gap<T> gap = (Gap<T>) given.delivery();
+        Gap<T> gap = (Gap<T>) attempt.delivery();
         Call last = calls.remove(gap);
         if (last == null) {
-            tell(gap);
+            warnOfGap(gap);
             unhandled.next(new Unhandled<>(gap, null));
         } else if (!last.isHandled()) {
             last.cancel();
@@ -73,8 +73,8 @@ final class HandlerInvoker<T> {
         }
     }
 
-    private void handle(Acknowledgeable<T> given, Message<T> message) {
-        Call call = new Call(given, message);
+    private void handle(Acknowledgeable<T> attempt, Message<T> message) {
+        Call call = new Call(attempt, message);
         Call before = calls.put(call.givenUp, call);
         if (before != null) {
             before.cancel();
@@ -87,10 +87,10 @@ final class HandlerInvoker<T> {
     }
 
     /** Logs a warning each time the number of missed messages doubles. */
-    private void tell(Gap<T> gap) {
+    private void warnOfGap(Gap<T> gap) {
         missed += gap.count();
-        if (missed >= toldAt) {
-            toldAt = 2 * missed;
+        if (missed >= nextWarningAt) {
+            nextWarningAt = 2 * missed;
             log.warn("The handler of topic {} has missed {} messages so far; latest gap: {}", gap.topic(), missed, gap);
         }
     }
@@ -102,7 +102,7 @@ final class HandlerInvoker<T> {
     }
 
     /** Waits for the running invocations after the subscription terminates, since nothing will be redelivered. */
-    private Flux<Unhandled<T>> underWay() {
+    private Flux<Unhandled<T>> awaitInFlight() {
         return Flux.defer(() -> Flux.fromIterable(calls.values()))
                 .concatMap(Call::ended)
                 .concatWith(Mono.defer(() -> failure == null ? Mono.empty() : Mono.error(failure)));
@@ -116,15 +116,15 @@ final class HandlerInvoker<T> {
     /** One invocation of the handler, for one delivery attempt. */
     private final class Call extends BaseSubscriber<Object> implements Scannable {
 
-        private final Acknowledgeable<T> given;
+        private final Acknowledgeable<T> attempt;
         private final Message<T> message;
         private final Gap<T> givenUp;
         private final Sinks.Empty<Void> end = Sinks.empty();
         private volatile boolean isEnded;
         private volatile @Nullable Throwable error;
 
-        Call(Acknowledgeable<T> given, Message<T> message) {
-            this.given = given;
+        Call(Acknowledgeable<T> attempt, Message<T> message) {
+            this.attempt = attempt;
             this.message = message;
             this.givenUp = new Gap<>(
                     message.topic(),
@@ -153,9 +153,9 @@ final class HandlerInvoker<T> {
             error = thrown;
             isEnded = true;
             if (thrown != null) {
-                log.debug("The handler of topic {} failed on attempt {}", message.topic(), given.attempt(), thrown);
-                given.reject();
-            } else if (given.acknowledge()) {
+                log.debug("The handler of topic {} failed on attempt {}", message.topic(), attempt.attempt(), thrown);
+                attempt.reject();
+            } else if (attempt.acknowledge()) {
                 calls.remove(givenUp, this);
             }
             end.tryEmitEmpty();
@@ -174,7 +174,7 @@ final class HandlerInvoker<T> {
                     message.sequence(),
                     message.publisher(),
                     message.topic(),
-                    given.attempt(),
+                    attempt.attempt(),
                     cause);
             return new Unhandled<>(message, cause);
         }
@@ -187,7 +187,7 @@ final class HandlerInvoker<T> {
         @Override
         @SuppressWarnings("rawtypes")
         public @Nullable Object scanUnsafe(Attr key) {
-            return Attr.PARENT.equals(key) ? given : null;
+            return Attr.PARENT.equals(key) ? attempt : null;
         }
 
         @Override

@@ -22,21 +22,21 @@ final class InFlightLimit {
     /**
      * The minimum limit: twice what the peer can consume without acknowledging it, so that a link never stalls itself.
      */
-    static final int LEAST_BYTES = 2 * LaneScheduler.LANES * LaneScheduler.GRANT_BYTES;
+    static final int MIN_BYTES = 2 * LaneScheduler.LANES * LaneScheduler.GRANT_BYTES;
 
-    private final long most;
+    private final long maxBytes;
     private long limit;
 
     // The minimum delay of this period and the previous one. They expire so that a longer route is not mistaken for
     // queuing forever.
-    private long leastDelay = Long.MAX_VALUE;
-    private long leastBefore = Long.MAX_VALUE;
+    private long minDelay = Long.MAX_VALUE;
+    private long previousMinDelay = Long.MAX_VALUE;
     private long periodEnd;
     private boolean started;
 
-    InFlightLimit(long most) {
-        this.most = most;
-        this.limit = LEAST_BYTES;
+    InFlightLimit(long maxBytes) {
+        this.maxBytes = maxBytes;
+        this.limit = MIN_BYTES;
     }
 
     long bytes() {
@@ -52,22 +52,22 @@ final class InFlightLimit {
      * @param now the current time in nanoseconds
      */
     void taken(long bytes, long delay, boolean wasFull, long now) {
-        remember(delay, now);
-        double offTarget = (double) (TARGET_NANOS - (delay - Math.min(leastDelay, leastBefore))) / TARGET_NANOS;
+        updateBaseDelay(delay, now);
+        double offTarget = (double) (TARGET_NANOS - (delay - Math.min(minDelay, previousMinDelay))) / TARGET_NANOS;
         if (offTarget > 0 && !wasFull) {
             return;
         }
         double change = Math.max(-0.5, offTarget) * bytes;
-        limit = Math.max(LEAST_BYTES, Math.min(most, limit + (long) change));
+        limit = Math.max(MIN_BYTES, Math.min(maxBytes, limit + (long) change));
     }
 
-    private void remember(long delay, long now) {
+    private void updateBaseDelay(long delay, long now) {
         if (!started || now - periodEnd >= 0) {
             started = true;
             periodEnd = now + PERIOD_NANOS;
-            leastBefore = leastDelay;
-            leastDelay = Long.MAX_VALUE;
+            previousMinDelay = minDelay;
+            minDelay = Long.MAX_VALUE;
         }
-        leastDelay = Math.min(leastDelay, delay);
+        minDelay = Math.min(minDelay, delay);
     }
 }

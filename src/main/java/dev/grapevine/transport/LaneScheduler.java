@@ -38,7 +38,7 @@ public final class LaneScheduler {
     private static final int QUANTUM_BYTES = 16 << 10;
 
     /** The maximum debt of a lane in quanta, which bounds the number of rounds that it has to wait. */
-    private static final long MOST_DEBT = 64;
+    private static final long MAX_DEBT = 64;
 
     /** At the limit, the control and critical lanes may each have {@code limit / RESERVE_PART} bytes in flight. */
     private static final int RESERVE_PART = 4;
@@ -201,7 +201,7 @@ public final class LaneScheduler {
 
         private void sent(int bytes, long now) {
             frames--;
-            balance = Math.max(balance - bytes, -MOST_DEBT * quantum);
+            balance = Math.max(balance - bytes, -MAX_DEBT * quantum);
             inFlight += bytes;
             sent.add(new Sent(bytes, now));
         }

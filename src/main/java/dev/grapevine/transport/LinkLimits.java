@@ -63,9 +63,9 @@ public record LinkLimits(
                     + " and maxBatchBytes must be between 1024 and maxFrameBytes / 2, but they were " + maxFrameBytes
                     + " and " + maxBatchBytes);
         }
-        if (maxBytesInFlight < InFlightLimit.LEAST_BYTES) {
+        if (maxBytesInFlight < InFlightLimit.MIN_BYTES) {
             throw new IllegalArgumentException(
-                    "maxBytesInFlight must be at least " + InFlightLimit.LEAST_BYTES + ", but was " + maxBytesInFlight);
+                    "maxBytesInFlight must be at least " + InFlightLimit.MIN_BYTES + ", but was " + maxBytesInFlight);
         }
         if (framesInFlight < 1 || maxConnections < 1 || maxHandshakes < 1) {
             throw new IllegalArgumentException(

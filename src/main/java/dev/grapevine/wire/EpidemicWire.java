@@ -49,11 +49,11 @@ final class EpidemicWire {
     static Answer readAnswer(WireReader in) {
         boolean judges = in.readBoolean("judges");
         List<Told> rumors = readRumors(in);
-        return new Answer(rumors, readJudgements(in), judges);
+        return new Answer(rumors, readVerdictList(in), judges);
     }
 
     static Verdicts readVerdicts(WireReader in) {
-        return new Verdicts(readJudgements(in));
+        return new Verdicts(readVerdictList(in));
     }
 
     private static void writeRumors(WireWriter out, List<Told> rumors) {
@@ -91,7 +91,7 @@ final class EpidemicWire {
         }
     }
 
-    private static List<Verdict> readJudgements(WireReader in) {
+    private static List<Verdict> readVerdictList(WireReader in) {
         Verdict[] verdicts = new Verdict[in.readCount(EpidemicFrame.MAX_RUMORS, MIN_VERDICT_BYTES, "verdicts")];
         for (int i = 0; i < verdicts.length; i++) {
             int block = in.open("verdict");

@@ -54,14 +54,14 @@ public final class FrameCodec {
      * Encodes frames as one wire frame, and reserves space for a header in front of it.
      *
      * @param frames the frames
-     * @param room the small number of bytes to reserve; their content is undefined
+     * @param reserved the small number of bytes to reserve; their content is undefined
      * @param buffers supplies an empty buffer for the given size, which includes the reserved bytes
      * @return the supplied buffer with the encoded frames, owned by the caller
      * @throws IllegalArgumentException as for {@link #encode(List, ByteBufAllocator)}, counting the reserved bytes; no
      *     buffer is requested in that case
      */
-    public ByteBuf encode(List<Frame> frames, int room, IntFunction<ByteBuf> buffers) {
-        writer.reset(room);
+    public ByteBuf encode(List<Frame> frames, int reserved, IntFunction<ByteBuf> buffers) {
+        writer.reset(reserved);
         writer.writeByte(FORMAT_VERSION);
         for (int i = 0; i < frames.size(); i++) {
             write(frames.get(i));
@@ -114,8 +114,8 @@ public final class FrameCodec {
         Frame frame = lane >= LANES.length || type == FrameType.RELAYED ? null : readBody(type, in);
         in.close(inner);
         int version = in.remaining() > 0 ? Math.max(1, in.readInt(Integer.MAX_VALUE, "version")) : 1;
-        return frame instanceof DisseminationFrame said
-                ? new Relayed(sender, ValueWire.listOf(to), LANES[lane], said, version)
+        return frame instanceof DisseminationFrame relayed
+                ? new Relayed(sender, ValueWire.listOf(to), LANES[lane], relayed, version)
                 : null; // skipped like an unknown type
     }
 

@@ -103,7 +103,7 @@ public final class HelloCodec {
     private static DialFailure failureNamed(String name) {
         return Arrays.stream(DialFailure.values())
                 .filter(failure ->
-                        Refusal.isToldByPeer(failure) && failure.name().equals(name))
+                        Refusal.isReportedByPeer(failure) && failure.name().equals(name))
                 .findFirst()
                 .orElse(DialFailure.NOT_READY);
     }

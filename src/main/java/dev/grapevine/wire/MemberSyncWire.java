@@ -62,8 +62,8 @@ final class MemberSyncWire {
         }
     }
 
-    private static void writeHashes(WireWriter out, List<Long> hashes, int most) {
-        out.writeCount(hashes.size(), most, "hashes");
+    private static void writeHashes(WireWriter out, List<Long> hashes, int max) {
+        out.writeCount(hashes.size(), max, "hashes");
         for (long hash : hashes) {
             out.writeLong(hash);
         }
@@ -97,8 +97,8 @@ final class MemberSyncWire {
         return new SyncRequest(in.readBoolean("whole"), readHashes(in, MembershipFrame.MAX_HASHES));
     }
 
-    private static List<Long> readHashes(WireReader in, int most) {
-        Long[] hashes = new Long[in.readCount(most, Long.BYTES, "hashes")];
+    private static List<Long> readHashes(WireReader in, int max) {
+        Long[] hashes = new Long[in.readCount(max, Long.BYTES, "hashes")];
         for (int i = 0; i < hashes.length; i++) {
             hashes[i] = in.readLong("hash");
         }

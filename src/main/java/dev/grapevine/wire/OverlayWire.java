@@ -71,13 +71,13 @@ final class OverlayWire {
         return new ShuffleReply(path, readOrigins(in, OverlayFrame.MAX_SAMPLE, "sample"));
     }
 
-    private static void writeOrigins(WireWriter out, List<Origin> origins, int most, String field) {
-        out.writeCount(origins.size(), most, field);
+    private static void writeOrigins(WireWriter out, List<Origin> origins, int max, String field) {
+        out.writeCount(origins.size(), max, field);
         origins.forEach(origin -> ValueWire.writeOrigin(out, origin));
     }
 
-    private static List<Origin> readOrigins(WireReader in, int most, String field) {
-        Origin[] origins = new Origin[in.readCount(most, ValueWire.MIN_ORIGIN_BYTES, field)];
+    private static List<Origin> readOrigins(WireReader in, int max, String field) {
+        Origin[] origins = new Origin[in.readCount(max, ValueWire.MIN_ORIGIN_BYTES, field)];
         for (int i = 0; i < origins.length; i++) {
             origins[i] = in.readOrigin();
         }

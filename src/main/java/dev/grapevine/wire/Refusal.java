@@ -20,14 +20,14 @@ public record Refusal(DialFailure failure, String detail) {
      *     responds cannot claim that nothing is listening
      */
     public Refusal {
-        if (!isToldByPeer(failure)) {
+        if (!isReportedByPeer(failure)) {
             throw new IllegalArgumentException(
                     "failure must be one that a responding peer can report, but was " + failure);
         }
         detail = detail.length() <= MAX_DETAIL_LENGTH ? detail : detail.substring(0, MAX_DETAIL_LENGTH);
     }
 
-    static boolean isToldByPeer(DialFailure failure) {
+    static boolean isReportedByPeer(DialFailure failure) {
         return switch (failure) {
             case FOREIGN_CLUSTER,
                     WRONG_VERSION,

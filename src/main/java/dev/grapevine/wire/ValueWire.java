@@ -19,7 +19,7 @@ final class ValueWire {
 
     static final int MIN_ORIGIN_BYTES = 17;
     static final int MIN_DOT_BYTES = MIN_ORIGIN_BYTES + 1;
-    private static final int MIN_LABEL_BYTES = 2;
+    private static final int MIN_METADATA_ENTRY_BYTES = 2;
 
     private ValueWire() {}
 
@@ -134,7 +134,7 @@ final class ValueWire {
     }
 
     static Map<String, String> readMetadata(WireReader in) {
-        int count = in.readCount(Member.MAX_METADATA_ENTRIES, MIN_LABEL_BYTES, "metadata");
+        int count = in.readCount(Member.MAX_METADATA_ENTRIES, MIN_METADATA_ENTRY_BYTES, "metadata");
         TreeMap<String, String> metadata = new TreeMap<>();
         for (int i = 0; i < count; i++) {
             String key = in.readText(Member.MAX_METADATA_CHARS, "metadata key");

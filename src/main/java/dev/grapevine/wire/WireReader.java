@@ -43,7 +43,7 @@ final class WireReader {
     private static final byte[] NONE = {};
 
     /** The size of the largest array that is reused. */
-    private static final int KEPT_BYTES = 256 << 10;
+    private static final int MAX_REUSED_BYTES = 256 << 10;
 
     private byte[] scratch = {};
     private byte[] longScratch = NONE;
@@ -77,7 +77,7 @@ final class WireReader {
             scratch = scratch.length < length ? new byte[LONG_BYTES] : scratch;
             return scratch;
         }
-        if (longScratch.length < length || longScratch.length > KEPT_BYTES) {
+        if (longScratch.length < length || longScratch.length > MAX_REUSED_BYTES) {
             longScratch = new byte[length];
         }
         return longScratch;

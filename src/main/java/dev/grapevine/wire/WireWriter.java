@@ -24,7 +24,7 @@ final class WireWriter {
     private static final int SLACK_BYTES = 16;
 
     /** A scratch array above this size is not reused for the next wire frame. */
-    private static final int KEPT_BYTES = 256 << 10;
+    private static final int MAX_REUSED_BYTES = 256 << 10;
 
     private byte[] scratch = new byte[8 << 10];
     private int position;
@@ -32,12 +32,12 @@ final class WireWriter {
     /**
      * Discards the written bytes.
      *
-     * @param room the number of bytes to reserve at the start
+     * @param reserved the number of bytes to reserve at the start
      */
-    void reset(int room) {
-        position = room;
-        if (scratch.length > KEPT_BYTES) {
-            scratch = new byte[KEPT_BYTES];
+    void reset(int reserved) {
+        position = reserved;
+        if (scratch.length > MAX_REUSED_BYTES) {
+            scratch = new byte[MAX_REUSED_BYTES];
         }
     }
 

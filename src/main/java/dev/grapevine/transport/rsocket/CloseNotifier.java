@@ -38,7 +38,7 @@ final class CloseNotifier {
      *
      * @return whether this was the first cause
      */
-    boolean because(LinkLoss cause) {
+    boolean markClosed(LinkLoss cause) {
         boolean isFirst = loss == null;
         if (isFirst) {
             loss = cause;
@@ -76,8 +76,8 @@ final class CloseNotifier {
     }
 
     /** Notifies the listeners that the channel has closed, whichever side closed it. */
-    void tell() {
-        because(LinkLoss.LOST);
+    void notifyClosed() {
+        markClosed(LinkLoss.LOST);
         channelClosed.tryEmitEmpty();
         actions.forEach(this::runSafely);
         closed.tryEmitValue(loss);

@@ -21,7 +21,7 @@ final class FrameSplitter extends ByteToMessageDecoder {
      * The maximum number of buffers per incomplete frame. A peer may send byte by byte, and each read has its own
      * buffer.
      */
-    private static final int MOST_PIECES = 256;
+    private static final int MAX_COMPONENTS = 256;
 
     static final String TLS_HELLO = "a TLS handshake";
 
@@ -50,7 +50,7 @@ final class FrameSplitter extends ByteToMessageDecoder {
     /** Appends a read to the buffered bytes without copying. */
     private static ByteBuf append(ByteBufAllocator allocator, ByteBuf held, ByteBuf read) {
         ByteBuf all = COMPOSITE_CUMULATOR.cumulate(allocator, held, read);
-        if (all instanceof CompositeByteBuf pieces && pieces.numComponents() > MOST_PIECES) {
+        if (all instanceof CompositeByteBuf pieces && pieces.numComponents() > MAX_COMPONENTS) {
             pieces.consolidate();
         }
         return all;

@@ -101,7 +101,7 @@ final class HappyEyeballsConnector {
                 .option(ChannelOption.WRITE_BUFFER_WATER_MARK, RSocketEndpoint.WATER_MARKS)
                 .doOnChannelInit((observer, channel, peer) -> install(channel))
                 .connect()
-                .flatMap(connected -> notToItself(connected.channel()));
+                .flatMap(connected -> rejectSelfConnect(connected.channel()));
     }
 
     private void install(Channel channel) {
@@ -116,7 +116,7 @@ final class HappyEyeballsConnector {
      * Detects a TCP self-connect. A dial to a closed port in the ephemeral range can be assigned that same source port,
      * and then succeeds as a simultaneous open although nothing is listening.
      */
-    private static Mono<PeerConnection> notToItself(Channel channel) {
+    private static Mono<PeerConnection> rejectSelfConnect(Channel channel) {
         PeerConnection connection = channel.pipeline().get(PeerConnection.class);
         if (channel.localAddress().equals(channel.remoteAddress())) {
             connection.close(LinkLoss.LOCAL);

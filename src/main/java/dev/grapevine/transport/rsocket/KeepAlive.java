@@ -21,26 +21,26 @@ final class KeepAlive {
     private static final Logger LOG = LoggerFactory.getLogger(KeepAlive.class);
 
     private final long intervalNanos;
-    private final int patience;
+    private final int maxSilentTicks;
     private final Channel channel;
-    private final Runnable ask;
+    private final Runnable sendProbe;
     private final Consumer<LinkLoss> close;
     private @Nullable Future<?> timer;
-    private int quiet;
+    private int silentTicks;
 
     /**
      * Creates a keep-alive that is not started yet.
      *
      * @param channel the connection, for its event loop and for logging
-     * @param ask sends a probe that the peer must answer
+     * @param sendProbe sends a probe that the peer must answer
      * @param close called once when the silence timeout expires or a probe cannot be sent
      */
-    KeepAlive(LinkLimits limits, Channel channel, Runnable ask, Consumer<LinkLoss> close) {
+    KeepAlive(LinkLimits limits, Channel channel, Runnable sendProbe, Consumer<LinkLoss> close) {
         this.intervalNanos = limits.keepAliveInterval().toNanos();
-        this.patience = (int)
+        this.maxSilentTicks = (int)
                 Math.min(Integer.MAX_VALUE, (limits.silenceTimeout().toNanos() + intervalNanos - 1) / intervalNanos);
         this.channel = channel;
-        this.ask = ask;
+        this.sendProbe = sendProbe;
         this.close = close;
     }
 
@@ -57,22 +57,22 @@ final class KeepAlive {
 
     /** Records inbound traffic from the peer. */
     void heard() {
-        quiet = -1;
+        silentTicks = -1;
     }
 
     private void tick() {
-        quiet++;
-        if (quiet >= patience) {
+        silentTicks++;
+        if (silentTicks >= maxSilentTicks) {
             end(LinkLoss.SILENT);
-        } else if (quiet > 0) {
-            ask();
+        } else if (silentTicks > 0) {
+            sendProbe();
         }
     }
 
     /** Catches all errors: an uncaught one would only cancel the timer, and a silent peer would then appear alive. */
-    private void ask() {
+    private void sendProbe() {
         try {
-            ask.run();
+            sendProbe.run();
         } catch (Throwable error) {
             LOG.error("Failed to send a keep-alive on {}; closing the connection", channel, error);
             end(LinkLoss.LOCAL);

@@ -81,7 +81,7 @@ final class LinkAcceptor {
                     .apply(connection)
                     .subscribe(
                             nothing -> {},
-                            error -> connection.breakOff(
+                            error -> connection.abort(
                                     RejectReason.MALFORMED_FRAME, "an invalid SETUP frame (" + error + ")"));
         }
 
@@ -99,7 +99,7 @@ final class LinkAcceptor {
             if (failure != null) {
                 throw refuse(DialFailures.counted(failure), failure, DialFailures.describe(failure, remote));
             }
-            if (!connection.tls().isLetIn(remote.member())) {
+            if (!connection.tls().isAdmitted(remote.member())) {
                 throw refuse(RejectReason.NOT_TRUSTED, DialFailure.NOT_TRUSTED, TlsSession.NOT_ADMITTED);
             }
             if (!endpoint.admit(connection)) {

@@ -83,7 +83,7 @@ final class LinkConnector {
     /** Emits the link on the event loop, or fails with {@link LinkRefusedException}. */
     Mono<Link> connect() {
         Mono<Link> link = connectOnce();
-        return security == null || security.isRequired() ? link : link.onErrorResume(this::isOfTls, this::plain);
+        return security == null || security.isRequired() ? link : link.onErrorResume(this::isTlsFailure, this::plain);
     }
 
     /** Like {@link #connect()}, but opens a replacement link to a connected peer and never falls back to plaintext. */
@@ -99,7 +99,7 @@ final class LinkConnector {
     }
 
     /** Returns whether a plaintext retry could succeed: a peer without TLS closes the connection or stays silent. */
-    private boolean isOfTls(Throwable error) {
+    private boolean isTlsFailure(Throwable error) {
         return error instanceof LinkRefusedException refused
                 && !isSecured
                 && (refused.failure() == DialFailure.NOT_TRUSTED
@@ -132,13 +132,13 @@ final class LinkConnector {
     private Mono<Link> linkToAny(List<InetAddress> hosts, Duration share) {
         return new HappyEyeballsConnector(endpoint, transport, address.port(), security)
                 .run(hosts)
-                .flatMap(won -> shakeHands(won.connection())
+                .flatMap(won -> runHandshake(won.connection())
                         .timeout(share, transport.scheduler())
                         .onErrorResume(error -> !won.rest().isEmpty(), error -> linkToAny(won.rest(), share)
                                 .onErrorMap(later -> later instanceof LinkRefusedException ? later : error)));
     }
 
-    private Mono<Link> shakeHands(PeerConnection connection) {
+    private Mono<Link> runHandshake(PeerConnection connection) {
         if (security != null && endpoint.isOwn(connection.channel())) {
             connection.close(LinkLoss.LOCAL);
             return Mono.error(refused(DialFailure.SELF, "it is this member itself"));
@@ -148,10 +148,10 @@ final class LinkConnector {
             return Mono.error(refused(DialFailure.NOT_READY, RSocketEndpoint.AT_CONNECTION_LIMIT));
         }
         return security == null
-                ? greet(connection)
+                ? exchangeHellos(connection)
                 : connection.tls().over().then(Mono.defer(() -> {
                     isSecured = connection.tls().isSecured();
-                    return isSecured ? greet(connection) : unsecured(connection);
+                    return isSecured ? exchangeHellos(connection) : unsecured(connection);
                 }));
     }
 
@@ -178,7 +178,7 @@ final class LinkConnector {
                         return Mono.error(error);
                     }
                     String detail = "it runs without TLS, which is required here";
-                    connection.tls().isAbsent(detail);
+                    connection.tls().reportPlaintextPeer(detail);
                     return Mono.error(refused(DialFailure.NOT_TRUSTED, detail));
                 });
     }
@@ -198,7 +198,7 @@ final class LinkConnector {
                 .doOnCancel(() -> probe.close(LinkLoss.LOCAL));
     }
 
-    private Mono<Link> greet(PeerConnection connection) {
+    private Mono<Link> exchangeHellos(PeerConnection connection) {
         return RSocketConnector.create()
                 .setupPayload(Mono.fromSupplier(
                         () -> DefaultPayload.create(HelloCodec.encode(handshake.hello(), connection.alloc()))))
@@ -232,7 +232,7 @@ final class LinkConnector {
         try {
             remote = HelloCodec.decode(welcome.data());
         } catch (MalformedFrameException e) {
-            connection.breakOff(RejectReason.MALFORMED_FRAME, String.valueOf(e.getMessage()));
+            connection.abort(RejectReason.MALFORMED_FRAME, String.valueOf(e.getMessage()));
             throw refused(DialFailure.NOT_A_PEER, String.valueOf(e.getMessage()));
         } finally {
             welcome.release();
@@ -246,7 +246,7 @@ final class LinkConnector {
             }
             throw refused(failure, detail);
         }
-        if (!connection.tls().isLetIn(remote.member())) {
+        if (!connection.tls().isAdmitted(remote.member())) {
             connection.refuse(TlsSession.NOT_ADMITTED);
             throw refused(DialFailure.NOT_TRUSTED, TlsSession.NOT_ADMITTED);
         }

@@ -21,7 +21,7 @@ final class OutboundFrames {
     private final Channel channel;
     private final LinkLimits limits;
     private boolean flushing;
-    private boolean hurried;
+    private boolean flushedEarly;
     private boolean unflushed;
 
     OutboundFrames(Channel channel, LinkLimits limits) {
@@ -31,7 +31,7 @@ final class OutboundFrames {
 
     /** Writes a frame and takes ownership of its buffer. */
     void write(ByteBuf frame) {
-        var unused = channel.write(behindLength(frame), channel.voidPromise());
+        var unused = channel.write(withLengthPrefix(frame), channel.voidPromise());
         flushSoon();
     }
 
@@ -39,7 +39,7 @@ final class OutboundFrames {
      * Copies length and frame into one buffer: if one of two separate writes failed, the peer would lose the framing.
      * RSocket's own frames are short, so the copy is cheap.
      */
-    private ByteBuf behindLength(ByteBuf frame) {
+    private ByteBuf withLengthPrefix(ByteBuf frame) {
         try {
             adapt(frame);
             int length = frame.readableBytes();
@@ -53,15 +53,15 @@ final class OutboundFrames {
     /**
      * Writes a frame that already has its length prefix, and takes ownership of its buffer.
      *
-     * @param isWaitedFor whether the frame is latency-sensitive. The first such frame of an event loop iteration is
+     * @param urgent whether the frame is latency-sensitive. The first such frame of an event loop iteration is
      *     flushed immediately, so that the peer can process it while this side continues; later ones are a burst and
      *     are flushed together
      */
-    void payload(ByteBuf frame, boolean isWaitedFor) {
+    void payload(ByteBuf frame, boolean urgent) {
         var unused = channel.write(frame, channel.voidPromise());
         flushSoon();
-        if (isWaitedFor && !hurried && flushing) {
-            hurried = true;
+        if (urgent && !flushedEarly && flushing) {
+            flushedEarly = true;
             flush();
         }
     }
@@ -101,7 +101,7 @@ final class OutboundFrames {
         try {
             channel.eventLoop().execute(() -> {
                 flushing = false;
-                hurried = false;
+                flushedEarly = false;
                 flush();
             });
         } catch (RejectedExecutionException e) {

@@ -96,7 +96,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
         this.end = new CloseNotifier(channel);
         end.then(frames::complete);
         this.output = new OutboundFrames(channel, limits);
-        this.splitter = new FrameSplitter(dialled, HANDSHAKE_LIMIT, this::breakOff);
+        this.splitter = new FrameSplitter(dialled, HANDSHAKE_LIMIT, this::abort);
         this.guard = new ProtocolGuard(dialled);
         this.keepAlive = new KeepAlive(limits, channel, () -> write(output.question()), this::close);
         this.tls = new TlsSession(channel, this);
@@ -120,12 +120,12 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
      * @return false if the connection has already ended for another reason
      */
     boolean untrusted(String detail) {
-        boolean isNews = end.refusal() == null && !end.isDone();
-        if (isNews) {
+        boolean isFirst = end.refusal() == null && !end.isDone();
+        if (isFirst) {
             end.refused(new Refusal(DialFailure.NOT_TRUSTED, detail));
             rejected(RejectReason.NOT_TRUSTED, detail);
         }
-        return isNews;
+        return isFirst;
     }
 
     /** Sends a {@code NOT_TRUSTED} refusal to the peer and closes the connection. */
@@ -191,16 +191,16 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
             onLoop(() -> close(cause));
             return;
         }
-        end.because(cause);
+        end.markClosed(cause);
         var unused = channel.close();
     }
 
     /** Counts a protocol violation by the peer and closes the connection. */
-    void breakOff(RejectReason reason, String detail) {
+    void abort(RejectReason reason, String detail) {
         if (!end.isDone()) {
             rejected.accept(reason, detail + " from " + peer);
             if (detail.equals(FrameSplitter.TLS_HELLO)) {
-                tls.isUnexpected();
+                tls.reportUnexpectedTls();
             }
             close(LinkLoss.MALFORMED);
         }
@@ -230,7 +230,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
                 receive(frame);
             }
         } catch (RuntimeException e) {
-            breakOff(RejectReason.MALFORMED_FRAME, "a malformed RSocket frame (" + e + ")");
+            abort(RejectReason.MALFORMED_FRAME, "a malformed RSocket frame (" + e + ")");
         } finally {
             frame.release();
         }
@@ -239,7 +239,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
     private void receive(ByteBuf frame) {
         String violation = tls.isSecured() && ProtocolGuard.isConnectionError(frame) ? null : guard.check(frame);
         if (violation != null) {
-            breakOff(RejectReason.MALFORMED_FRAME, violation);
+            abort(RejectReason.MALFORMED_FRAME, violation);
             return;
         }
         int type = RSocketFrame.type(frame);
@@ -251,11 +251,12 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
             return;
         }
         if (type == RSocketFrame.ERROR && RSocketFrame.stream(frame) == StreamIds.CONNECTION) {
-            Refusal told = HelloCodec.decodeRefusal(ErrorFrameCodec.dataUtf8(frame));
-            if (told.failure() == DialFailure.NOT_TRUSTED) {
-                tls.report(new TlsFailure(Distrust.OTHER, "the peer rejected this member: \"" + told.detail() + "\""));
+            Refusal received = HelloCodec.decodeRefusal(ErrorFrameCodec.dataUtf8(frame));
+            if (received.failure() == DialFailure.NOT_TRUSTED) {
+                tls.report(
+                        new TlsFailure(Distrust.OTHER, "the peer rejected this member: \"" + received.detail() + "\""));
             } else {
-                end.refused(told);
+                end.refused(received);
             }
             close(LinkLoss.LOST);
             return;
@@ -278,7 +279,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
     @Override
     public void channelInactive(ChannelHandlerContext context) {
         keepAlive.stop();
-        end.tell();
+        end.notifyClosed();
         context.fireChannelInactive();
     }
 
@@ -305,11 +306,11 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
     }
 
     /** Writes a payload frame, see {@link OutboundFrames#payload}. Must be called on the event loop. */
-    void sendPayload(ByteBuf frame, boolean isWaitedFor) {
+    void sendPayload(ByteBuf frame, boolean urgent) {
         if (end.isDone()) {
             frame.release();
         } else {
-            output.payload(frame, isWaitedFor);
+            output.payload(frame, urgent);
         }
     }
 
@@ -343,7 +344,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
      * sends anything.
      */
     void finish() {
-        if (end.because(LinkLoss.LOCAL) && !end.isRefusing()) {
+        if (end.markClosed(LinkLoss.LOCAL) && !end.isRefusing()) {
             output.end();
         }
     }

@@ -55,21 +55,21 @@ final class RSocketEndpoint implements Endpoint {
     private static final Duration SELECTOR_TURN = Duration.ofMillis(1);
 
     /** How long a graceful close waits for peers to read the remaining data. */
-    private static final Duration LAST_WORDS = Duration.ofSeconds(2);
+    private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(2);
 
     private final RSocketTransport transport;
     private final LinkLimits limits;
     private final Address requested;
     private final Handshake handshake;
-    private final LinkAcceptor acceptance;
+    private final LinkAcceptor acceptor;
     private final Sinks.Many<Link> accepted = Sinks.many().unicast().onBackpressureBuffer();
     private final Sinks.Empty<Void> closing = Sinks.empty();
     private final Set<PeerConnection> connections = new LinkedHashSet<>();
-    private final TlsRotator upkeep;
-    private final TlsStatusTracker view;
+    private final TlsRotator rotator;
+    private final TlsStatusTracker tlsStatus;
 
     /** The accepted connections that have not been admitted yet, oldest first. */
-    private final Set<PeerConnection> strangers = new LinkedHashSet<>();
+    private final Set<PeerConnection> pendingHandshakes = new LinkedHashSet<>();
 
     private @Nullable DisposableServer server;
     private boolean closed;
@@ -79,9 +79,9 @@ final class RSocketEndpoint implements Endpoint {
         this.limits = transport.limits();
         this.requested = address;
         this.handshake = handshake;
-        this.acceptance = new LinkAcceptor(this, transport, handshake);
-        this.upkeep = new TlsRotator(transport, this::node, this::renew);
-        this.view = new TlsStatusTracker(transport);
+        this.acceptor = new LinkAcceptor(this, transport, handshake);
+        this.rotator = new TlsRotator(transport, this::node, this::renew);
+        this.tlsStatus = new TlsStatusTracker(transport);
     }
 
     Mono<Endpoint> bind() {
@@ -145,7 +145,7 @@ final class RSocketEndpoint implements Endpoint {
         setupWarning((InetSocketAddress) Objects.requireNonNull(server).address(), transport.security())
                 .ifPresent(warning -> LOG.warn("{}: {}", node(), warning));
         if (transport.security() != null) {
-            upkeep.life()
+            rotator.run()
                     .takeUntilOther(closing.asMono())
                     .subscribe(
                             nothing -> {},
@@ -178,7 +178,7 @@ final class RSocketEndpoint implements Endpoint {
         PeerConnection connection =
                 new PeerConnection(channel, limits, dialled, handshake::rejected, dialled ? c -> {} : this::opened);
         connection.tls().onRefusal(failure -> {
-            view.refused(failure.cause());
+            tlsStatus.refused(failure.cause());
             if (channel.remoteAddress() instanceof InetSocketAddress peer) {
                 handshake.distrusted(new Address(peer.getAddress().getHostAddress(), peer.getPort()), failure.detail());
             }
@@ -192,34 +192,34 @@ final class RSocketEndpoint implements Endpoint {
             connection.close(LinkLoss.LOCAL);
             return;
         }
-        if (strangers.size() >= limits.maxHandshakes()) {
-            giveWay(strangers.iterator().next());
+        if (pendingHandshakes.size() >= limits.maxHandshakes()) {
+            evict(pendingHandshakes.iterator().next());
         }
-        strangers.add(connection);
-        connection.end().then(() -> strangers.remove(connection));
-        acceptance.begin(connection);
+        pendingHandshakes.add(connection);
+        connection.end().then(() -> pendingHandshakes.remove(connection));
+        acceptor.begin(connection);
     }
 
     /**
      * Evicts the oldest pending connection rather than the new one. A member sends its hello immediately and is never
      * the oldest for long, whereas silent connections evict each other.
      */
-    private void giveWay(PeerConnection oldest) {
+    private void evict(PeerConnection oldest) {
         if (!oldest.end().isDone()) {
             oldest.rejected(
                     RejectReason.TOO_MANY_CONNECTIONS,
                     "evicted at the limit of " + limits.maxHandshakes()
                             + " pending handshakes (maxHandshakes): the oldest connection");
         }
-        strangers.remove(oldest);
-        turnAway(oldest);
+        pendingHandshakes.remove(oldest);
+        refuseAndClose(oldest);
     }
 
     /** Promotes a pending connection whose hello was accepted, unless the connection limit is reached. */
     boolean admit(PeerConnection connection) {
         boolean admitted = register(connection);
         if (admitted) {
-            strangers.remove(connection);
+            pendingHandshakes.remove(connection);
         }
         return admitted;
     }
@@ -245,7 +245,7 @@ final class RSocketEndpoint implements Endpoint {
     }
 
     /** Sends a best-effort refusal and closes the connection immediately. */
-    private static void turnAway(PeerConnection connection) {
+    private static void refuseAndClose(PeerConnection connection) {
         connection.sendErrorAndClose(
                 new RejectedSetupException(HelloCodec.encodeRefusal(new Refusal(DialFailure.NOT_READY, "full"))));
         connection.close(LinkLoss.LOCAL);
@@ -257,8 +257,8 @@ final class RSocketEndpoint implements Endpoint {
 
     /** Starts tracking the TLS state of a new inbound or outbound link. */
     void watch(RSocketLink link) {
-        upkeep.add(link);
-        view.add(link);
+        rotator.add(link);
+        tlsStatus.add(link);
     }
 
     /** Opens a replacement for a dialled link, to the same IP address even if the host name now resolves to another. */
@@ -290,7 +290,7 @@ final class RSocketEndpoint implements Endpoint {
 
     @Override
     public Flux<TlsStatus> tls() {
-        return view.status().takeUntilOther(closing.asMono());
+        return tlsStatus.status().takeUntilOther(closing.asMono());
     }
 
     @Override
@@ -325,9 +325,9 @@ final class RSocketEndpoint implements Endpoint {
             accepted.tryEmitComplete();
         }
         List<Mono<?>> ends = new ArrayList<>();
-        for (PeerConnection stranger : List.copyOf(strangers)) {
-            ends.add(stranger.end().closed());
-            stranger.close(LinkLoss.LOCAL);
+        for (PeerConnection pending : List.copyOf(pendingHandshakes)) {
+            ends.add(pending.end().closed());
+            pending.close(LinkLoss.LOCAL);
         }
         for (PeerConnection connection : List.copyOf(connections)) {
             ends.add(connection.end().closed());
@@ -338,13 +338,13 @@ final class RSocketEndpoint implements Endpoint {
             server.dispose();
         }
         Mono<Void> ended = Mono.when(ends);
-        return ended.timeout(LAST_WORDS, Mono.defer(() -> cutOff(ended)), transport.scheduler())
+        return ended.timeout(DRAIN_TIMEOUT, Mono.defer(() -> forceClose(ended)), transport.scheduler())
                 .then(Mono.delay(SELECTOR_TURN, transport.scheduler()))
                 .then();
     }
 
     /** Closes the connections whose peers did not read the remaining data in time. */
-    private Mono<Void> cutOff(Mono<Void> ended) {
+    private Mono<Void> forceClose(Mono<Void> ended) {
         List.copyOf(connections).forEach(connection -> connection.close(LinkLoss.LOCAL));
         return ended;
     }

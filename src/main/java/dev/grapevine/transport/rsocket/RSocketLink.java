@@ -142,12 +142,12 @@ final class RSocketLink implements Link {
         try {
             connection.sendFrame(stream, RequestNFrameCodec.encode(connection.alloc(), stream, frames));
         } catch (OutOfMemoryError e) {
-            noBuffer(e);
+            allocationFailed(e);
         }
     }
 
     void broken(RejectReason reason, String detail) {
-        connection.breakOff(reason, detail);
+        connection.abort(reason, detail);
     }
 
     void skipped(RejectReason reason, String detail) {
@@ -163,7 +163,7 @@ final class RSocketLink implements Link {
             skipped(RejectReason.OVERSIZED_FRAME, "not sent: " + e.getMessage());
             return;
         } catch (OutOfMemoryError e) {
-            noBuffer(e);
+            allocationFailed(e);
             return;
         }
         int bytes = encoded.readableBytes() - SharedCodec.PREFIX_BYTES;
@@ -182,7 +182,7 @@ final class RSocketLink implements Link {
      * Closes the link, whose queued data may be the cause. Rethrowing would abort the current step and so stop the
      * node.
      */
-    private void noBuffer(OutOfMemoryError error) {
+    private void allocationFailed(OutOfMemoryError error) {
         LOG.error("Failed to allocate an outbound buffer for {}: closing the link", remote.member(), error);
         close();
     }

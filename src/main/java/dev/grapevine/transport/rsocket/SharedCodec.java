@@ -17,10 +17,10 @@ import java.util.List;
 final class SharedCodec {
 
     /** The size of the largest batch that is cached. */
-    private static final int KEPT_BYTES = 256 << 10;
+    private static final int MAX_CACHED_BYTES = 256 << 10;
 
     /** The minimum buffer size, so that later batches can reuse the buffer. */
-    private static final int SMALLEST_BYTES = 1 << 10;
+    private static final int MIN_BUFFER_BYTES = 1 << 10;
 
     /** The size of the RSocket framing that precedes the wire frame. */
     static final int PREFIX_BYTES = RSocketFrame.LENGTH_BYTES + RSocketFrame.HEADER_BYTES;
@@ -42,14 +42,14 @@ final class SharedCodec {
      * @throws IllegalArgumentException as for {@link FrameCodec#encode}
      */
     ByteBuf encode(Lane lane, List<Frame> batch, ByteBufAllocator allocator) {
-        if (stream == StreamIds.of(lane) && isKept(batch)) {
+        if (stream == StreamIds.of(lane) && isCached(batch)) {
             return bytes.retainedDuplicate();
         }
         frames = NONE;
         ByteBuf encoded = codec.encode(batch, PREFIX_BYTES, size -> buffer(size, allocator));
         stream = StreamIds.of(lane);
         RSocketFrame.setPayload(encoded, stream);
-        if (encoded.readableBytes() > KEPT_BYTES) {
+        if (encoded.readableBytes() > MAX_CACHED_BYTES) {
             return encoded;
         }
         frames = batch.toArray(NONE);
@@ -62,18 +62,18 @@ final class SharedCodec {
      * only for the bytes of a batch, not for the larger buffer that it would pin.
      */
     private ByteBuf buffer(int size, ByteBufAllocator allocator) {
-        int largest = Math.max(2 * size, SMALLEST_BYTES);
+        int largest = Math.max(2 * size, MIN_BUFFER_BYTES);
         if (bytes.refCnt() == 1 && size <= bytes.capacity() && bytes.capacity() <= largest) {
             return bytes.clear();
         }
         forget();
-        int capacity = Math.max(size, SMALLEST_BYTES);
+        int capacity = Math.max(size, MIN_BUFFER_BYTES);
         return allocator.buffer(capacity, capacity);
     }
 
     /** Returns whether the cached batch consists of the same frame instances. Frames are immutable. */
     @SuppressWarnings("ReferenceEquality")
-    private boolean isKept(List<Frame> batch) {
+    private boolean isCached(List<Frame> batch) {
         if (frames.length == 0 || batch.size() != frames.length) {
             return false;
         }

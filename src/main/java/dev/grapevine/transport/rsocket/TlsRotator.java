@@ -42,9 +42,9 @@ final class TlsRotator {
     private final Set<Secured> links = new LinkedHashSet<>();
     private final Set<Plain> plainLinks = new LinkedHashSet<>();
     private String problem = "";
-    private String told = "";
+    private String loggedProblem = "";
     private String warned = "";
-    private Instant judgement = Instant.MAX;
+    private Instant trustCheckDue = Instant.MAX;
 
     /**
      * Creates a rotator with no links.
@@ -70,8 +70,8 @@ final class TlsRotator {
             this.link = link;
             this.tls = link.connection().tls();
             this.since = now;
-            double chance = (link.remote().member().origin().hashCode() & 0xff) / 255.0;
-            this.due = RenewalSchedule.next(certificate().getNotBefore().toInstant(), end(), now, chance);
+            double jitter = (link.remote().member().origin().hashCode() & 0xff) / 255.0;
+            this.due = RenewalSchedule.next(certificate().getNotBefore().toInstant(), end(), now, jitter);
         }
 
         private X509Certificate certificate() {
@@ -121,8 +121,8 @@ final class TlsRotator {
     }
 
     /** Runs the periodic tasks; never completes. */
-    Mono<Void> life() {
-        return Mono.when(every(this::readAgain), every(this::renewLinks));
+    Mono<Void> run() {
+        return Mono.when(every(this::reload), every(this::renewLinks));
     }
 
     private Mono<Void> every(Supplier<Mono<Void>> work) {
@@ -136,7 +136,7 @@ final class TlsRotator {
         return Objects.requireNonNull(transport.security());
     }
 
-    private Mono<Void> readAgain() {
+    private Mono<Void> reload() {
         TlsCredentials present = security();
         Instant now = transport.wallTime();
         return transport
@@ -144,17 +144,17 @@ final class TlsRotator {
                 .onThreads("TLS", () -> present.renewed(now))
                 .doOnNext(changed -> {
                     problem = "";
-                    told = "";
+                    loggedProblem = "";
                     changed.ifPresent(this::changed);
                 })
                 .doOnError(this::unusable)
                 .onErrorComplete()
-                .then(Mono.fromRunnable(this::lookAtOwnEnd))
-                .then(Mono.defer(this::judgeLinks));
+                .then(Mono.fromRunnable(this::warnOfExpiry))
+                .then(Mono.defer(this::recheckTrust));
     }
 
     /** Warns once when this member's certificate or one of its CAs is about to expire, and once when it has expired. */
-    private void lookAtOwnEnd() {
+    private void warnOfExpiry() {
         Instant now = transport.wallTime();
         Instant ends = security().ends();
         if (now.isBefore(security().warnsFrom())) {
@@ -177,7 +177,7 @@ final class TlsRotator {
     private void changed(TlsCredentials fresh) {
         LOG.info("{}: TLS: new links use the changed certificates: {}", node.get(), fresh.material());
         if (!fresh.material().trusted().equals(security().material().trusted())) {
-            judgement = transport.wallTime().plus(TRUST_GRACE);
+            trustCheckDue = transport.wallTime().plus(TRUST_GRACE);
         }
         // Only warn, because the previous certificate may have been the wrong one. Only an open link proves that peers
         // accepted its names.
@@ -193,18 +193,18 @@ final class TlsRotator {
      */
     private void unusable(Throwable error) {
         String message = String.valueOf(error.getMessage());
-        if (message.equals(problem) && !message.equals(told)) {
-            told = message;
+        if (message.equals(problem) && !message.equals(loggedProblem)) {
+            loggedProblem = message;
             LOG.warn("{}: {}. Continuing with the previous key and certificates", node.get(), message);
         }
         problem = message;
     }
 
-    private Mono<Void> judgeLinks() {
-        if (transport.wallTime().isBefore(judgement)) {
+    private Mono<Void> recheckTrust() {
+        if (transport.wallTime().isBefore(trustCheckDue)) {
             return Mono.empty();
         }
-        judgement = Instant.MAX;
+        trustCheckDue = Instant.MAX;
         TlsCredentials latest = security();
         List<Secured> all = List.copyOf(links);
         return transport
@@ -212,7 +212,7 @@ final class TlsRotator {
                 .onThreads("TLS", () -> all.stream()
                         .filter(link -> !latest.verifier().trusts(link.tls.chain(), link.since))
                         .toList())
-                .doOnNext(distrusted -> distrusted.forEach(link -> link.tls.isTrustedNoMore()))
+                .doOnNext(distrusted -> distrusted.forEach(link -> link.tls.revokeTrust()))
                 .then();
     }
 

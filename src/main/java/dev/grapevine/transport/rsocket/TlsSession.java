@@ -54,29 +54,29 @@ final class TlsSession {
     }
 
     /** Starts TLS as the client; {@link #over} signals the end of the handshake. Call before the channel is active. */
-    void dial(TlsCredentials by) {
-        SslHandler handler = by.handler(true, channel.alloc(), RSocketTransport.WRITE_HIGH_WATER);
+    void dial(TlsCredentials credentials) {
+        SslHandler handler = credentials.handler(true, channel.alloc(), RSocketTransport.WRITE_HIGH_WATER);
         channel.pipeline().addFirst(HANDLER, handler);
-        judge(handler, by);
+        verifyAfterHandshake(handler, credentials);
     }
 
     /** Accepts TLS, or plaintext if the mode allows it. Call before the channel is active. */
-    void accept(TlsCredentials by) {
-        channel.pipeline().addFirst(HANDLER, new Detector(by));
+    void accept(TlsCredentials credentials) {
+        channel.pipeline().addFirst(HANDLER, new Detector(credentials));
     }
 
     /** Starts TLS as the server, after the dialler's first bytes were recognized as TLS. */
-    private void begin(Detector detector, TlsCredentials by) {
-        SslHandler handler = by.handler(false, channel.alloc(), RSocketTransport.WRITE_HIGH_WATER);
+    private void begin(Detector detector, TlsCredentials credentials) {
+        SslHandler handler = credentials.handler(false, channel.alloc(), RSocketTransport.WRITE_HIGH_WATER);
         channel.pipeline().replace(detector, HANDLER, handler);
-        judge(handler, by);
+        verifyAfterHandshake(handler, credentials);
     }
 
     /** Verifies the peer's names after its certificate is found trusted and before any of its data is read. */
-    private void judge(SslHandler handler, TlsCredentials by) {
+    private void verifyAfterHandshake(SslHandler handler, TlsCredentials credentials) {
         handler.handshakeFuture().addListener(handshake -> {
             if (handshake.isSuccess()) {
-                shown(chain(handler), by);
+                shown(chain(handler), credentials);
             } else {
                 untrusted(handshake.cause());
             }
@@ -84,10 +84,10 @@ final class TlsSession {
         });
     }
 
-    private void shown(List<X509Certificate> shown, TlsCredentials by) {
-        TlsFailure failure = by.verifier().verifyPeer(shown, by.now());
+    private void shown(List<X509Certificate> shown, TlsCredentials credentials) {
+        TlsFailure failure = credentials.verifier().verifyPeer(shown, credentials.now());
         if (failure == null) {
-            security = by;
+            security = credentials;
             chain = shown;
             names = TlsMaterial.names(shown.get(0));
         } else {
@@ -102,7 +102,7 @@ final class TlsSession {
 
     private void untrusted(Throwable error) {
         if (error instanceof NotSslRecordException) {
-            connection.breakOff(RejectReason.MALFORMED_FRAME, "bytes that are not TLS");
+            connection.abort(RejectReason.MALFORMED_FRAME, "bytes that are not TLS");
         } else if (!TlsFailure.isRejection(error)) {
             connection.close(LinkLoss.LOST);
         } else {
@@ -118,13 +118,13 @@ final class TlsSession {
     }
 
     /** Reports that the dialled peer does not use TLS. */
-    void isAbsent(String detail) {
+    void reportPlaintextPeer(String detail) {
         refused.accept(new TlsFailure(Distrust.PLAIN, detail));
         connection.rejected(RejectReason.NOT_TRUSTED, detail);
     }
 
     /** Reports that the peer started TLS although this member has none configured. */
-    void isUnexpected() {
+    void reportUnexpectedTls() {
         refused.accept(new TlsFailure(Distrust.OTHER, "it connected with TLS, which is not configured here"));
     }
 
@@ -138,16 +138,15 @@ final class TlsSession {
     }
 
     /** Refuses a peer that connected in plaintext although TLS is required. */
-    private void isMissing() {
+    private void refusePlaintext() {
         refuse(new TlsFailure(Distrust.PLAIN, "it connected without TLS, which is required here"));
     }
 
     /** Closes the connection because the CA of the peer's certificate was removed from the trusted CAs. */
-    void isTrustedNoMore() {
+    void revokeTrust() {
         refused.accept(new TlsFailure(
                 Distrust.UNKNOWN_AUTHORITY, "the CA of its certificate was removed from the trusted CAs"));
-        connection.breakOff(
-                RejectReason.NOT_TRUSTED, "the CA of its certificate is no longer trusted; closing the link");
+        connection.abort(RejectReason.NOT_TRUSTED, "the CA of its certificate is no longer trusted; closing the link");
     }
 
     /**
@@ -156,11 +155,11 @@ final class TlsSession {
      * @return whether it was a TLS error
      */
     boolean failed(Throwable cause) {
-        boolean isOfTls = cause instanceof SSLException || cause.getCause() instanceof SSLException;
-        if (isOfTls) {
+        boolean isTlsFailure = cause instanceof SSLException || cause.getCause() instanceof SSLException;
+        if (isTlsFailure) {
             untrusted(cause instanceof SSLException ? cause : Objects.requireNonNull(cause.getCause()));
         }
-        return isOfTls;
+        return isTlsFailure;
     }
 
     /** Completes when the TLS handshake has succeeded or failed. */
@@ -169,7 +168,7 @@ final class TlsSession {
     }
 
     /** Returns whether the admission rule admits the peer. The rule does not apply to plaintext peers. */
-    boolean isLetIn(Member peer) {
+    boolean isAdmitted(Member peer) {
         String outcome = "";
         try {
             if (security == null || names == null || security.admits(names, peer)) {
@@ -214,11 +213,11 @@ final class TlsSession {
         /** The size of a TLS record header. The first frame of an RSocket peer is always longer. */
         private static final int HEADER_BYTES = 5;
 
-        private final TlsCredentials by;
+        private final TlsCredentials credentials;
         private boolean done;
 
-        Detector(TlsCredentials by) {
-            this.by = by;
+        Detector(TlsCredentials credentials) {
+            this.credentials = credentials;
         }
 
         @Override
@@ -228,11 +227,11 @@ final class TlsSession {
             } else if (in.readableBytes() < HEADER_BYTES) {
                 return;
             } else if (SslHandler.isEncrypted(in, false)) {
-                begin(this, by);
-            } else if (by.isRequired()) {
+                begin(this, credentials);
+            } else if (credentials.isRequired()) {
                 done = true;
                 in.skipBytes(in.readableBytes());
-                isMissing();
+                refusePlaintext();
             } else {
                 context.pipeline().remove(this);
             }

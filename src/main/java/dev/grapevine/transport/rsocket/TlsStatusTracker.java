@@ -52,9 +52,9 @@ final class TlsStatusTracker {
         });
     }
 
-    private TlsStatus status(TlsCredentials atFirst) {
+    private TlsStatus status(TlsCredentials initial) {
         TlsCredentials latest = transport.security();
-        TlsCredentials security = latest == null ? atFirst : latest;
+        TlsCredentials security = latest == null ? initial : latest;
         TlsMaterial own = security.material();
         Map<MemberId, Set<String>> peers = new TreeMap<>();
         int plain = 0;

@@ -86,10 +86,9 @@ class RSocketLinkSendTest {
                     .map(seen -> seen.equals("|") ? seen : "written")
                     .toList();
 
-            boolean isWaitedFor = lane == Lane.DATA || lane == Lane.CRITICAL;
+            boolean urgent = lane == Lane.DATA || lane == Lane.CRITICAL;
             assertThat(flushes)
-                    .isEqualTo(
-                            isWaitedFor ? List.of("written", "|", "written", "|") : List.of("written", "written", "|"));
+                    .isEqualTo(urgent ? List.of("written", "|", "written", "|") : List.of("written", "written", "|"));
         }
     }
 

@@ -23,13 +23,13 @@ public final class RenewalSchedule {
      * @param from the start of the peer certificate's validity
      * @param to the end of its validity
      * @param now the current time
-     * @param chance a jitter from 0 to 1, which spreads the renewals of certificates that were issued together
+     * @param jitter a jitter from 0 to 1, which spreads the renewals of certificates that were issued together
      * @return a time 75% to 85% through the validity period or, if that has passed, halfway through the remainder
      */
-    public static Instant next(Instant from, Instant to, Instant now, double chance) {
+    public static Instant next(Instant from, Instant to, Instant now, double jitter) {
         long life = Duration.between(from, to).toMillis();
-        Instant planned = from.plusMillis((long) (life * (EARLIEST + (LATEST - EARLIEST) * chance)));
-        return planned.isAfter(now) ? planned : now.plus(halfOfTheRest(to, now));
+        Instant planned = from.plusMillis((long) (life * (EARLIEST + (LATEST - EARLIEST) * jitter)));
+        return planned.isAfter(now) ? planned : now.plus(halfOfRemaining(to, now));
     }
 
     /**
@@ -40,11 +40,11 @@ public final class RenewalSchedule {
      * @return a minute later, or sooner if the certificate is about to expire
      */
     public static Instant afterFailure(Instant to, Instant now) {
-        Duration wait = halfOfTheRest(to, now);
+        Duration wait = halfOfRemaining(to, now);
         return now.plus(wait.compareTo(LONGEST_WAIT) < 0 ? wait : LONGEST_WAIT);
     }
 
-    private static Duration halfOfTheRest(Instant to, Instant now) {
+    private static Duration halfOfRemaining(Instant to, Instant now) {
         Duration half = Duration.between(now, to).dividedBy(2);
         if (half.isNegative() || half.isZero()) {
             return LONGEST_WAIT;

@@ -110,7 +110,7 @@ public final class TlsCredentials {
         // A batch spans many TLS records. Wrapped one by one, each would need its own buffers and write.
         handler.setWrapDataSize(wrapBytes);
         if (contexts.provider() == SslProvider.JDK) {
-            handler.setCumulator(TlsCredentials::inArray);
+            handler.setCumulator(TlsCredentials::cumulateOnHeap);
         }
         SSLEngine engine = handler.engine();
         SSLParameters parameters = engine.getSSLParameters();
@@ -120,7 +120,7 @@ public final class TlsCredentials {
     }
 
     /** Cumulates reads in a heap array, which the JDK decrypts in two thirds of the time. */
-    private static ByteBuf inArray(ByteBufAllocator allocator, ByteBuf held, ByteBuf read) {
+    private static ByteBuf cumulateOnHeap(ByteBufAllocator allocator, ByteBuf held, ByteBuf read) {
         try {
             ByteBuf all = allocator.heapBuffer(held.readableBytes() + read.readableBytes());
             all.writeBytes(held).writeBytes(read);

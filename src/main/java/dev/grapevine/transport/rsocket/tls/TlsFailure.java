@@ -36,9 +36,10 @@ public record TlsFailure(Distrust cause, String detail) {
 
     /** Returns whether one side rejected the other. A closed or timed-out connection implies nothing about trust. */
     public static boolean isRejection(Throwable failure) {
-        boolean isOfSocket = failure.getCause() instanceof IOException && !(failure.getCause() instanceof SSLException);
+        boolean isSocketFailure =
+                failure.getCause() instanceof IOException && !(failure.getCause() instanceof SSLException);
         return failure instanceof SSLException
-                && !isOfSocket
+                && !isSocketFailure
                 && !(failure instanceof SslHandshakeTimeoutException)
                 && !(failure instanceof SslClosedEngineException)
                 && !CLOSED.matcher(String.valueOf(failure.getMessage())).find();
