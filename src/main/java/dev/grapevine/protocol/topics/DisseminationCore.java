@@ -31,24 +31,24 @@ import dev.grapevine.protocol.topics.backpressure.CreditIssuer;
 import dev.grapevine.protocol.topics.backpressure.CreditLedger;
 import dev.grapevine.protocol.topics.backpressure.JoinGuard;
 import dev.grapevine.protocol.topics.causal.CausalOrder;
-import dev.grapevine.protocol.topics.inbound.Departed;
+import dev.grapevine.protocol.topics.inbound.DepartedMembers;
 import dev.grapevine.protocol.topics.inbound.InboundStream;
 import dev.grapevine.protocol.topics.inbound.InboundStreams;
 import dev.grapevine.protocol.topics.inbound.Transfer;
 import dev.grapevine.protocol.topics.outbound.LocalStream;
 import dev.grapevine.protocol.topics.outbound.LocalStreams;
-import dev.grapevine.protocol.topics.outbound.StartOrder;
+import dev.grapevine.protocol.topics.outbound.StartOrderResolver;
+import dev.grapevine.protocol.topics.replay.ReplayManager;
 import dev.grapevine.protocol.topics.replay.ReplaySources;
-import dev.grapevine.protocol.topics.replay.Replays;
 import dev.grapevine.protocol.topics.stream.BroadcastTree;
 import dev.grapevine.protocol.topics.stream.DigestBatch;
 import dev.grapevine.protocol.topics.stream.KnownStream;
 import dev.grapevine.protocol.topics.stream.Limits;
 import dev.grapevine.protocol.topics.stream.Neighbour;
 import dev.grapevine.protocol.topics.stream.Neighbours;
-import dev.grapevine.protocol.topics.stream.Pacing;
+import dev.grapevine.protocol.topics.stream.Pacer;
 import dev.grapevine.protocol.topics.stream.Topology;
-import dev.grapevine.protocol.topics.stream.TreeDigests;
+import dev.grapevine.protocol.topics.stream.TreeDigestSender;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -80,19 +80,19 @@ import java.util.stream.Stream;
 public final class DisseminationCore implements PublishRoom {
 
     private final Origin self;
-    private final Pacing pacing;
+    private final Pacer pacing;
     private final Neighbours neighbours = new Neighbours();
     private final Topology topology = new Topology(neighbours);
     private final BroadcastTree tree = new BroadcastTree(neighbours);
-    private final TreeDigests digests;
+    private final TreeDigestSender digests;
     private final LocalStreams local;
     private final InboundStreams inbound;
-    private final Serving serving;
-    private final TreeLinks treeLinks;
-    private final Replays replays;
+    private final RequestHandler serving;
+    private final TreeFrameHandler treeLinks;
+    private final ReplayManager replays;
     private final CausalOrder order;
-    private final Departed departed;
-    private final StartOrder startOrder;
+    private final DepartedMembers departed;
+    private final StartOrderResolver startOrder;
     private final CreditIssuer issuer;
     private final CreditLedger ledger;
     private final JoinGuard joinGuard;
@@ -117,14 +117,14 @@ public final class DisseminationCore implements PublishRoom {
             PeerCapabilities capabilities,
             LongSupplier uptimeNanos) {
         this.self = self;
-        this.startOrder = new StartOrder(self, neighbours, capabilities, uptimeNanos);
-        this.pacing = new Pacing(settings, random);
-        this.digests = new TreeDigests(pacing, neighbours, this::state);
+        this.startOrder = new StartOrderResolver(self, neighbours, capabilities, uptimeNanos);
+        this.pacing = new Pacer(settings, random);
+        this.digests = new TreeDigestSender(pacing, neighbours, this::state);
         this.local = new LocalStreams(self, settings, topology, pacing, tree, digests, startOrder);
         this.inbound = new InboundStreams(self, settings, pacing, topology, tree, digests, isPresent);
-        this.serving = new Serving(self, local, inbound, topology);
-        this.treeLinks = new TreeLinks(self, isPresent, topology, local, inbound, this::state);
-        this.replays = new Replays(new ReplaySources(self, local, inbound, topology, pacing));
+        this.serving = new RequestHandler(self, local, inbound, topology);
+        this.treeLinks = new TreeFrameHandler(self, isPresent, topology, local, inbound, this::state);
+        this.replays = new ReplayManager(new ReplaySources(self, local, inbound, topology, pacing));
         this.order = new CausalOrder(self, topology, inbound, isPresent, settings);
         this.departed = inbound.table().departed();
         this.issuer = new CreditIssuer(self, topology, capabilities, this::lastReceived);
@@ -139,7 +139,7 @@ public final class DisseminationCore implements PublishRoom {
      * @return the pace until another is given
      */
     public static TopicPace setPace(DisseminationSettings settings) {
-        return Pacing.configured(settings);
+        return Pacer.configured(settings);
     }
 
     /**

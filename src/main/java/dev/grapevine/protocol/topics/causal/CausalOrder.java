@@ -43,7 +43,7 @@ public final class CausalOrder {
     private final InboundStreams inbound;
     private final Predicate<Origin> isPresent;
     private final DisseminationSettings settings;
-    private final CausalRoom room;
+    private final CausalBudget room;
     private final Map<String, CausalTopic> topics = new LinkedHashMap<>();
     private long forgotten;
 
@@ -58,7 +58,7 @@ public final class CausalOrder {
         this.inbound = inbound;
         this.isPresent = isPresent;
         this.settings = settings;
-        this.room = new CausalRoom(settings.reorderBytes());
+        this.room = new CausalBudget(settings.reorderBytes());
     }
 
     /** What this member publishes, as it travels. */

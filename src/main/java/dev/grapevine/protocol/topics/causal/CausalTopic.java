@@ -45,7 +45,7 @@ final class CausalTopic {
     private static final float LOAD = 0.75f;
 
     private final String name;
-    private final CausalRoom room;
+    private final CausalBudget room;
     private final Publishers publishers;
     private final Map<Origin, CausalStream> streams = new LinkedHashMap<>();
 
@@ -67,7 +67,7 @@ final class CausalTopic {
      * @param room for what waits
      * @param publishers what is known of them
      */
-    CausalTopic(String name, CausalRoom room, Publishers publishers) {
+    CausalTopic(String name, CausalBudget room, Publishers publishers) {
         this.name = name;
         this.room = room;
         this.publishers = publishers;

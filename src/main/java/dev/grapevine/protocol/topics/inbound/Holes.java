@@ -1,7 +1,7 @@
 package dev.grapevine.protocol.topics.inbound;
 
 import dev.grapevine.protocol.topics.stream.Limits;
-import dev.grapevine.protocol.topics.stream.Pacing;
+import dev.grapevine.protocol.topics.stream.Pacer;
 import dev.grapevine.protocol.topics.stream.Range;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,12 +24,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class Holes {
 
-    private final Pacing pacing;
+    private final Pacer pacing;
     private final TreeMap<Long, Hole> unasked = new TreeMap<>();
     private final TreeMap<Long, Hole> asked = new TreeMap<>();
     private long askedMessages;
 
-    Holes(Pacing pacing) {
+    Holes(Pacer pacing) {
         this.pacing = pacing;
     }
 

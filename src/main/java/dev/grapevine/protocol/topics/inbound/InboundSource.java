@@ -1,8 +1,8 @@
 package dev.grapevine.protocol.topics.inbound;
 
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.topics.stream.IdleStreams;
 import dev.grapevine.protocol.topics.stream.Limits;
-import dev.grapevine.protocol.topics.stream.RestingStreams;
 import dev.grapevine.protocol.topics.stream.TreeEdges;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -17,7 +17,7 @@ public final class InboundSource {
     private final TreeEdges edges = new TreeEdges();
     private final Map<String, InboundStream> streams = new LinkedHashMap<>();
     /** How far those were that rest; null if none ever did. */
-    private @Nullable RestingStreams resting;
+    private @Nullable IdleStreams resting;
 
     private @Nullable InboundStream latest;
     private String latestTopic = "";
@@ -72,7 +72,7 @@ public final class InboundSource {
                 .filter(stream -> stream.mayRest(now))
                 .limit(excess)
                 .toList();
-        RestingStreams remembered = resting == null ? new RestingStreams(Limits.RESTING_STREAMS / 4) : resting;
+        IdleStreams remembered = resting == null ? new IdleStreams(Limits.RESTING_STREAMS / 4) : resting;
         resting = remembered;
         for (InboundStream stream : unused) {
             streams.remove(stream.topic());

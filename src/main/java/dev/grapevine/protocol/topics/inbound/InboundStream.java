@@ -10,12 +10,12 @@ import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
-import dev.grapevine.protocol.topics.stream.HeldBudget;
+import dev.grapevine.protocol.topics.stream.ByteBudget;
 import dev.grapevine.protocol.topics.stream.KnownStream;
 import dev.grapevine.protocol.topics.stream.Limits;
-import dev.grapevine.protocol.topics.stream.Pacing;
+import dev.grapevine.protocol.topics.stream.Pacer;
 import dev.grapevine.protocol.topics.stream.Range;
-import dev.grapevine.protocol.topics.stream.StreamPlace;
+import dev.grapevine.protocol.topics.stream.StreamId;
 import dev.grapevine.protocol.topics.stream.TreeEdges;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -55,11 +55,11 @@ public final class InboundStream extends KnownStream {
      * @param now the time
      */
     InboundStream(
-            StreamPlace place,
+            StreamId place,
             TreeEdges edges,
             DisseminationSettings settings,
-            Pacing pacing,
-            HeldBudget budget,
+            Pacer pacing,
+            ByteBudget budget,
             long now) {
         super(place, edges);
         this.settings = settings;
@@ -150,11 +150,11 @@ public final class InboundStream extends KnownStream {
     }
 
     /** Messages arrived. The usual case, all in order and nothing missing, comes first and costs nothing a message. */
-    Arrival accept(Publications run, long now, Effects out) {
+    ReceiveResult accept(Publications run, long now, Effects out) {
         if (run.first() == next() && knownLast < next()) {
             knownLast = run.last();
             progress.deliver(run.first(), run.payloads(), now, out);
-            return Arrival.FRESH;
+            return ReceiveResult.FRESH;
         }
         if (!isOpen() && run.first() == 1) {
             open(1, now, out);
@@ -169,7 +169,7 @@ public final class InboundStream extends KnownStream {
         }
     }
 
-    private Arrival acceptOutOfOrder(Publications run, long now, Effects out) {
+    private ReceiveResult acceptOutOfOrder(Publications run, long now, Effects out) {
         long first = Math.max(run.first(), next());
         reach(first, now);
         long fresh = 0;
@@ -194,9 +194,9 @@ public final class InboundStream extends KnownStream {
                     RejectReason.REORDER_OVERFLOW, origin(), refused + " messages of " + topic() + " not held back"));
         }
         if (fresh == 0) {
-            return Arrival.DUPLICATE;
+            return ReceiveResult.DUPLICATE;
         }
-        return refused == fresh ? Arrival.REFUSED : Arrival.FRESH;
+        return refused == fresh ? ReceiveResult.REFUSED : ReceiveResult.FRESH;
     }
 
     /** Of a part that is retained even the bytes are copied: they may be views of a frame larger than what is counted. */
@@ -223,14 +223,14 @@ public final class InboundStream extends KnownStream {
     }
 
     /** A large message was announced: it has its place, and is fetched by others than this class. */
-    Arrival announced(Announcement announcement, long now, Effects out) {
+    ReceiveResult announced(Announcement announcement, long now, Effects out) {
         long at = announcement.sequence();
         if (!isOpen() && at == 1) {
             open(1, now, out);
         }
         if (at < next() || held.absent(at, at).isEmpty()) {
             out.note(ProtocolEvent.DUPLICATE_MESSAGE);
-            return Arrival.DUPLICATE;
+            return ReceiveResult.DUPLICATE;
         }
         reach(at, now);
         knownLast = Math.max(knownLast, at);
@@ -241,13 +241,13 @@ public final class InboundStream extends KnownStream {
             refused(at, at, now);
             out.add(new Effect.Rejected(
                     RejectReason.REORDER_OVERFLOW, origin(), "No room for " + at + " of " + topic()));
-            return Arrival.REFUSED;
+            return ReceiveResult.REFUSED;
         }
         if (!isResumed) {
             progressed(at, now); // somebody has it after all, and whoever announced it may have to wait for it
         }
         progress.drain(now, out);
-        return isResumed ? Arrival.RESUMED : transfer.isTooLong() ? Arrival.REFUSED : Arrival.FRESH;
+        return isResumed ? ReceiveResult.RESUMED : transfer.isTooLong() ? ReceiveResult.REFUSED : ReceiveResult.FRESH;
     }
 
     /** A large message is whole. */

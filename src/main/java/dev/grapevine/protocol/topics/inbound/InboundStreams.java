@@ -14,16 +14,16 @@ import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.topics.stream.BroadcastTree;
-import dev.grapevine.protocol.topics.stream.HeldBudget;
+import dev.grapevine.protocol.topics.stream.ByteBudget;
 import dev.grapevine.protocol.topics.stream.Limits;
 import dev.grapevine.protocol.topics.stream.Neighbour;
 import dev.grapevine.protocol.topics.stream.Neighbours;
-import dev.grapevine.protocol.topics.stream.Pacing;
+import dev.grapevine.protocol.topics.stream.Pacer;
 import dev.grapevine.protocol.topics.stream.Range;
-import dev.grapevine.protocol.topics.stream.RequestAllowance;
+import dev.grapevine.protocol.topics.stream.RequestBudget;
 import dev.grapevine.protocol.topics.stream.RetainedWindow;
 import dev.grapevine.protocol.topics.stream.Topology;
-import dev.grapevine.protocol.topics.stream.TreeDigests;
+import dev.grapevine.protocol.topics.stream.TreeDigestSender;
 import dev.grapevine.protocol.topics.stream.TreeEdges;
 import java.util.Collection;
 import java.util.List;
@@ -45,24 +45,24 @@ public final class InboundStreams {
     private final Topology topology;
     private final Neighbours neighbours;
     private final BroadcastTree tree;
-    private final TreeDigests digests;
+    private final TreeDigestSender digests;
     private final Predicate<Origin> isPresent;
-    private final RequestAllowance allowance = new RequestAllowance();
+    private final RequestBudget allowance = new RequestBudget();
     private final NeighbourRepair repair;
-    private final Hearsay hearsay;
-    private final IncompleteStreams incomplete;
+    private final DigestHandler hearsay;
+    private final RepairQueue incomplete;
     private final InboundTable table;
-    private final Transfers transfers;
+    private final TransferScheduler transfers;
     private final RetainedWindow forwarded;
-    private final Introductions introductions;
+    private final PendingStarts introductions;
 
     public InboundStreams(
             Origin self,
             DisseminationSettings settings,
-            Pacing pacing,
+            Pacer pacing,
             Topology topology,
             BroadcastTree tree,
-            TreeDigests digests,
+            TreeDigestSender digests,
             Predicate<Origin> isPresent) {
         this.self = self;
         this.settings = settings;
@@ -72,13 +72,13 @@ public final class InboundStreams {
         this.digests = digests;
         this.isPresent = isPresent;
         this.repair = new NeighbourRepair(pacing, neighbours, tree, allowance, isPresent);
-        this.hearsay = new Hearsay(settings, topology, tree, repair);
-        this.incomplete = new IncompleteStreams(topology, digests, repair, allowance);
-        HeldBudget budget = new HeldBudget(settings.reorderBytes());
+        this.hearsay = new DigestHandler(settings, topology, tree, repair);
+        this.incomplete = new RepairQueue(topology, digests, repair, allowance);
+        ByteBudget budget = new ByteBudget(settings.reorderBytes());
         this.table = new InboundTable(settings, topology, pacing, budget, isPresent);
-        this.transfers = new Transfers(budget, new Owner());
+        this.transfers = new TransferScheduler(budget, new Owner());
         this.forwarded = new RetainedWindow(settings.retainedBytes());
-        this.introductions = new Introductions(settings.maxStreams());
+        this.introductions = new PendingStarts(settings.maxStreams());
     }
 
     public InboundTable table() {
@@ -86,7 +86,7 @@ public final class InboundStreams {
     }
 
     /** How many more requests may go out before the next tick. */
-    public RequestAllowance allowance() {
+    public RequestBudget allowance() {
         return allowance;
     }
 
@@ -142,7 +142,7 @@ public final class InboundStreams {
 
     /** After messages, or the announcement of one: what is fresh goes on, and what is missing is asked for; before, this was known. */
     private void arrived(
-            Origin from, InboundStream stream, Pushed run, Arrival arrival, long before, long now, Effects out) {
+            Origin from, InboundStream stream, Pushed run, ReceiveResult arrival, long before, long now, Effects out) {
         Neighbour sender = topology.treeNeighbour(from);
         if (sender != null) {
             forward(stream, run, arrival, sender, run.last() > before, now, out);
@@ -168,8 +168,8 @@ public final class InboundStreams {
         InboundStream stream = table.open(from, announcement.origin(), announcement.topic(), now, out);
         if (stream != null) {
             long before = stream.knownLast();
-            Arrival arrival = stream.announced(announcement, now, out);
-            if (announcement.length() > settings.maxPayloadBytes() && arrival != Arrival.DUPLICATE) {
+            ReceiveResult arrival = stream.announced(announcement, now, out);
+            if (announcement.length() > settings.maxPayloadBytes() && arrival != ReceiveResult.DUPLICATE) {
                 reject(RejectReason.OVERSIZED_MESSAGE, from, "A message of " + announcement.length() + " bytes", out);
             }
             transfers.announced(from, announcement, stream, now, out);
@@ -208,14 +208,14 @@ public final class InboundStreams {
     private void forward(
             InboundStream stream,
             Pushed run,
-            Arrival arrival,
+            ReceiveResult arrival,
             Neighbour sender,
             boolean isNewest,
             long now,
             Effects out) {
-        if (arrival == Arrival.FRESH) {
+        if (arrival == ReceiveResult.FRESH) {
             tree.fresh(stream, sender, run, isNewest, out);
-        } else if (arrival == Arrival.DUPLICATE) {
+        } else if (arrival == ReceiveResult.DUPLICATE) {
             tree.duplicate(stream, sender, run, now, out);
         }
         if (stream.hasAdvanced()) {
@@ -391,7 +391,7 @@ public final class InboundStreams {
         incomplete.tick(now, out);
     }
 
-    private final class Owner implements Transfers.Owner {
+    private final class Owner implements TransferScheduler.Owner {
         @Override
         public void follow(InboundStream stream, long now, Effects out) {
             incomplete.follow(stream, now, out);

@@ -6,12 +6,12 @@ import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.RejectReason;
-import dev.grapevine.protocol.topics.stream.HeldBudget;
+import dev.grapevine.protocol.topics.stream.ByteBudget;
 import dev.grapevine.protocol.topics.stream.Limits;
-import dev.grapevine.protocol.topics.stream.Pacing;
+import dev.grapevine.protocol.topics.stream.Pacer;
 import dev.grapevine.protocol.topics.stream.RetainedRuns;
 import dev.grapevine.protocol.topics.stream.RetainedWindow;
-import dev.grapevine.protocol.topics.stream.StreamPlace;
+import dev.grapevine.protocol.topics.stream.StreamId;
 import dev.grapevine.protocol.topics.stream.Topology;
 import java.util.BitSet;
 import java.util.Collection;
@@ -36,12 +36,12 @@ public final class InboundTable {
 
     private final DisseminationSettings settings;
     private final Topology topology;
-    private final Pacing pacing;
-    private final HeldBudget budget;
+    private final Pacer pacing;
+    private final ByteBudget budget;
     private final Predicate<Origin> isPresent;
     private final Map<Origin, InboundSource> sources = new LinkedHashMap<>();
     private final Set<InboundSource> gone = new LinkedHashSet<>();
-    private final Departed departed;
+    private final DepartedMembers departed;
     private final BitSet indexes = new BitSet();
     private @Nullable InboundSource latest;
     private @Nullable RetainedWindow forwarded;
@@ -52,15 +52,15 @@ public final class InboundTable {
     InboundTable(
             DisseminationSettings settings,
             Topology topology,
-            Pacing pacing,
-            HeldBudget budget,
+            Pacer pacing,
+            ByteBudget budget,
             Predicate<Origin> isPresent) {
         this.settings = settings;
         this.topology = topology;
         this.pacing = pacing;
         this.budget = budget;
         this.isPresent = isPresent;
-        this.departed = new Departed(topology, isPresent);
+        this.departed = new DepartedMembers(topology, isPresent);
     }
 
     public @Nullable InboundSource source(Origin origin) {
@@ -73,7 +73,7 @@ public final class InboundTable {
     }
 
     /** Who left, be anything known of its streams or not. */
-    public Departed departed() {
+    public DepartedMembers departed() {
         return departed;
     }
 
@@ -122,7 +122,7 @@ public final class InboundTable {
         InboundSource source = sources.computeIfAbsent(origin, InboundSource::new);
         int index = indexes.nextClearBit(0);
         indexes.set(index);
-        StreamPlace place = new StreamPlace(origin, topic, index, everKnown);
+        StreamId place = new StreamId(origin, topic, index, everKnown);
         InboundStream stream = new InboundStream(place, source.edges(), settings, pacing, budget, now);
         long rested = source.rested(topic);
         if (rested > 0) {

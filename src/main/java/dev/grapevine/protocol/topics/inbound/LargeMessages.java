@@ -2,9 +2,9 @@ package dev.grapevine.protocol.topics.inbound;
 
 import dev.grapevine.protocol.dissemination.DisseminationSettings;
 import dev.grapevine.protocol.frame.DisseminationFrame.Announcement;
-import dev.grapevine.protocol.topics.stream.HeldBudget;
+import dev.grapevine.protocol.topics.stream.ByteBudget;
 import dev.grapevine.protocol.topics.stream.Limits;
-import dev.grapevine.protocol.topics.stream.Pacing;
+import dev.grapevine.protocol.topics.stream.Pacer;
 import dev.grapevine.protocol.topics.stream.Range;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -21,8 +21,8 @@ final class LargeMessages {
 
     private final InboundStream stream;
     private final DisseminationSettings settings;
-    private final Pacing pacing;
-    private final HeldBudget budget;
+    private final Pacer pacing;
+    private final ByteBudget budget;
     private final ReorderBuffer held;
     private final Holes holes;
     private NavigableMap<Long, Transfer> transfers = Collections.emptyNavigableMap();
@@ -33,8 +33,8 @@ final class LargeMessages {
     LargeMessages(
             InboundStream stream,
             DisseminationSettings settings,
-            Pacing pacing,
-            HeldBudget budget,
+            Pacer pacing,
+            ByteBudget budget,
             ReorderBuffer held,
             Holes holes) {
         this.stream = stream;

@@ -8,8 +8,8 @@ import dev.grapevine.protocol.topics.stream.BroadcastTree;
 import dev.grapevine.protocol.topics.stream.Limits;
 import dev.grapevine.protocol.topics.stream.Neighbour;
 import dev.grapevine.protocol.topics.stream.Neighbours;
-import dev.grapevine.protocol.topics.stream.Pacing;
-import dev.grapevine.protocol.topics.stream.RequestAllowance;
+import dev.grapevine.protocol.topics.stream.Pacer;
+import dev.grapevine.protocol.topics.stream.RequestBudget;
 import java.util.function.Predicate;
 
 /**
@@ -30,17 +30,17 @@ import java.util.function.Predicate;
  */
 final class NeighbourRepair {
 
-    private final Pacing pacing;
+    private final Pacer pacing;
     private final Neighbours neighbours;
     private final BroadcastTree tree;
-    private final RequestAllowance allowance;
+    private final RequestBudget allowance;
     private final Predicate<Origin> isPresent;
 
     NeighbourRepair(
-            Pacing pacing,
+            Pacer pacing,
             Neighbours neighbours,
             BroadcastTree tree,
-            RequestAllowance allowance,
+            RequestBudget allowance,
             Predicate<Origin> isPresent) {
         this.pacing = pacing;
         this.neighbours = neighbours;

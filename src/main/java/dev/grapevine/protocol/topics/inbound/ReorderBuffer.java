@@ -2,7 +2,7 @@ package dev.grapevine.protocol.topics.inbound;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
-import dev.grapevine.protocol.topics.stream.HeldBudget;
+import dev.grapevine.protocol.topics.stream.ByteBudget;
 import dev.grapevine.protocol.topics.stream.Limits;
 import dev.grapevine.protocol.topics.stream.Range;
 import java.util.ArrayList;
@@ -20,12 +20,12 @@ import org.jspecify.annotations.Nullable;
 final class ReorderBuffer {
 
     private final int maxMessages;
-    private final HeldBudget budget;
-    private final TreeMap<Long, Held> runs = new TreeMap<>();
+    private final ByteBudget budget;
+    private final TreeMap<Long, BufferEntry> runs = new TreeMap<>();
     private int messages;
     private boolean refused;
 
-    ReorderBuffer(int maxMessages, HeldBudget budget) {
+    ReorderBuffer(int maxMessages, ByteBudget budget) {
         this.maxMessages = maxMessages;
         this.budget = budget;
     }
@@ -56,7 +56,7 @@ final class ReorderBuffer {
     List<Range> absent(long from, long to) {
         List<Range> absent = new ArrayList<>();
         long at = from;
-        Map.Entry<Long, Held> run = runs.floorEntry(from);
+        Map.Entry<Long, BufferEntry> run = runs.floorEntry(from);
         if (run == null) {
             run = runs.higherEntry(from);
         }
@@ -83,9 +83,9 @@ final class ReorderBuffer {
         int taken = fitting(payloads);
         refused |= taken < payloads.size();
         if (taken == payloads.size()) {
-            runs.put(part.from(), new Held.Run(payloads));
+            runs.put(part.from(), new BufferEntry.Run(payloads));
         } else if (taken > 0) {
-            runs.put(part.from(), new Held.Run(copy(run, new Range(part.from(), part.from() + taken - 1))));
+            runs.put(part.from(), new BufferEntry.Run(copy(run, new Range(part.from(), part.from() + taken - 1))));
         }
         return taken;
     }
@@ -149,8 +149,8 @@ final class ReorderBuffer {
      *
      * @return null if there is nothing
      */
-    @Nullable Held take(long first) {
-        Held held = runs.get(first);
+    @Nullable BufferEntry take(long first) {
+        BufferEntry held = runs.get(first);
         if (held == null || !isSettled(held)) {
             return null;
         }
@@ -159,14 +159,14 @@ final class ReorderBuffer {
         return held;
     }
 
-    private static boolean isSettled(Held held) {
+    private static boolean isSettled(BufferEntry held) {
         return held.isWhole() || (held instanceof Transfer transfer && transfer.isTooLong());
     }
 
-    private void taken(Held held) {
+    private void taken(BufferEntry held) {
         refused = false;
         messages -= held.count();
-        if (held instanceof Held.Run run) {
+        if (held instanceof BufferEntry.Run run) {
             budget.give(Limits.RUN_OVERHEAD);
             for (Bytes payload : run.payloads()) {
                 budget.give(Limits.cost(payload));
@@ -178,7 +178,7 @@ final class ReorderBuffer {
 
     /** Where the first messages are that are all here; {@link Long#MAX_VALUE} if there are none. */
     long firstWhole() {
-        for (Map.Entry<Long, Held> entry : runs.entrySet()) {
+        for (Map.Entry<Long, BufferEntry> entry : runs.entrySet()) {
             if (entry.getValue().isWhole()) {
                 return entry.getKey();
             }

@@ -1,17 +1,17 @@
 package dev.grapevine.protocol.topics.inbound;
 
 import dev.grapevine.protocol.topics.stream.Limits;
-import dev.grapevine.protocol.topics.stream.Pacing;
+import dev.grapevine.protocol.topics.stream.Pacer;
 
 /** When to ask where a stream begins for this member, as long as nobody has told. */
 final class StartQuery {
 
-    private final Pacing pacing;
+    private final Pacer pacing;
     private boolean wasSent;
     private long due;
     private long patience;
 
-    StartQuery(Pacing pacing, long now) {
+    StartQuery(Pacer pacing, long now) {
         this.pacing = pacing;
         renew(now);
     }

@@ -111,7 +111,7 @@ final class StreamProgress {
 
     /** Delivers what was held back and is next. */
     void drain(long now, Effects out) {
-        for (Held taken = held.take(next); taken != null; taken = held.take(next)) {
+        for (BufferEntry taken = held.take(next); taken != null; taken = held.take(next)) {
             if (taken.isWhole()) {
                 deliver(next, taken.payloads(), now, out);
             } else {

@@ -8,9 +8,9 @@ import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.ProtocolEvent;
-import dev.grapevine.protocol.topics.stream.Pacing;
+import dev.grapevine.protocol.topics.stream.Pacer;
 import dev.grapevine.protocol.topics.stream.Range;
-import dev.grapevine.protocol.topics.stream.RequestAllowance;
+import dev.grapevine.protocol.topics.stream.RequestBudget;
 import org.jspecify.annotations.Nullable;
 
 /** What one stream asks for: where it begins, as long as nobody has told, and then what is missing. */
@@ -26,7 +26,7 @@ final class StreamRequests {
     StreamRequests(
             InboundStream stream,
             DisseminationSettings settings,
-            Pacing pacing,
+            Pacer pacing,
             ReorderBuffer held,
             Holes holes,
             long now) {
@@ -94,7 +94,7 @@ final class StreamRequests {
      * @param out where effects go
      * @return whether anything was asked for
      */
-    boolean ask(Origin whom, long now, RequestAllowance allowance, Effects out) {
+    boolean ask(Origin whom, long now, RequestBudget allowance, Effects out) {
         int before = allowance.left();
         if (stream.isOpen()) {
             holes.ask(now, held, missing -> pull(whom, missing, allowance, out));
@@ -106,12 +106,12 @@ final class StreamRequests {
     }
 
     /** Repeats the requests to the origin whose answer is overdue, then sends those that have their turn. */
-    void tick(long now, RequestAllowance allowance, Effects out) {
+    void tick(long now, RequestBudget allowance, Effects out) {
         holes.askAgain(now, missing -> pull(stream.origin(), missing, allowance, out));
         ask(stream.origin(), now, allowance, out);
     }
 
-    private boolean pull(Origin whom, Range missing, RequestAllowance allowance, Effects out) {
+    private boolean pull(Origin whom, Range missing, RequestBudget allowance, Effects out) {
         if (!allowance.take()) {
             return false;
         }

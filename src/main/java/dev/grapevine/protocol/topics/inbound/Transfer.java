@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * it stands in its stream's reorder buffer. Else it is a hole for which a part has come already: it goes on there once
  * somebody announces it again.
  */
-public final class Transfer implements Held {
+public final class Transfer implements BufferEntry {
 
     private static final @Nullable Bytes[] NONE = {};
     private static final int CHUNK_BYTES = DisseminationFrame.MAX_CHUNK_BYTES;

@@ -2,7 +2,7 @@ package dev.grapevine.protocol.topics.outbound;
 
 import dev.grapevine.protocol.topics.stream.DigestBatch;
 import dev.grapevine.protocol.topics.stream.Limits;
-import dev.grapevine.protocol.topics.stream.Pacing;
+import dev.grapevine.protocol.topics.stream.Pacer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -16,13 +16,13 @@ import java.util.List;
  */
 final class DigestSchedule {
 
-    private final Pacing pacing;
+    private final Pacer pacing;
     private final ArrayDeque<LocalStream> active = new ArrayDeque<>();
     private boolean started;
     private long activeDue;
     private long idleDue;
 
-    DigestSchedule(Pacing pacing) {
+    DigestSchedule(Pacer pacing) {
         this.pacing = pacing;
     }
 

@@ -4,7 +4,7 @@ import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.topics.stream.KnownStream;
 import dev.grapevine.protocol.topics.stream.Limits;
-import dev.grapevine.protocol.topics.stream.StreamPlace;
+import dev.grapevine.protocol.topics.stream.StreamId;
 import dev.grapevine.protocol.topics.stream.TreeEdges;
 
 /** What this member published to one topic: how far it is, and the runs that are still retained. */
@@ -23,7 +23,7 @@ public final class LocalStream extends KnownStream {
      * @param edges of this member's tree
      * @param last the sequence after which it begins
      */
-    LocalStream(StreamPlace place, TreeEdges edges, long last) {
+    LocalStream(StreamId place, TreeEdges edges, long last) {
         super(place, edges);
         this.last = last;
         this.begin = last + 1;

@@ -19,10 +19,10 @@ import dev.grapevine.protocol.topics.stream.BroadcastTree;
 import dev.grapevine.protocol.topics.stream.DigestBatch;
 import dev.grapevine.protocol.topics.stream.KnownStream;
 import dev.grapevine.protocol.topics.stream.Limits;
-import dev.grapevine.protocol.topics.stream.Pacing;
+import dev.grapevine.protocol.topics.stream.Pacer;
 import dev.grapevine.protocol.topics.stream.RetainedWindow;
 import dev.grapevine.protocol.topics.stream.Topology;
-import dev.grapevine.protocol.topics.stream.TreeDigests;
+import dev.grapevine.protocol.topics.stream.TreeDigestSender;
 import dev.grapevine.protocol.topics.stream.TreeEdges;
 import java.util.Collection;
 import java.util.List;
@@ -38,11 +38,11 @@ public final class LocalStreams {
     private final RepairBudget repairs = new RepairBudget();
     private final DigestSchedule schedule;
     private final BroadcastTree tree;
-    private final TreeDigests digests;
+    private final TreeDigestSender digests;
     private final ZoneRelays zones;
-    private final OwnStreams streams;
+    private final LocalStreamTable streams;
     private final Readers readers;
-    private final StartOrder startOrder;
+    private final StartOrderResolver startOrder;
     private long bytesSinceTick;
     private boolean isJudging;
     private long judgedAt;
@@ -57,15 +57,15 @@ public final class LocalStreams {
             Origin self,
             DisseminationSettings settings,
             Topology topology,
-            Pacing pacing,
+            Pacer pacing,
             BroadcastTree tree,
-            TreeDigests digests,
-            StartOrder startOrder) {
+            TreeDigestSender digests,
+            StartOrderResolver startOrder) {
         this.self = self;
         this.topology = topology;
         this.zones = new ZoneRelays(self);
         this.window = new RetainedWindow(settings.retainedBytes());
-        this.streams = new OwnStreams(self, settings.maxStreams(), window);
+        this.streams = new LocalStreamTable(self, settings.maxStreams(), window);
         this.mostUnfetched =
                 Math.min(Limits.UNFETCHED_BYTES, Math.max(0, settings.retainedBytes() - settings.longestMessage()));
         this.schedule = new DigestSchedule(pacing);
@@ -178,7 +178,7 @@ public final class LocalStreams {
         }
         int length = run.payloads().get(0).length();
         send(stream, new Announcement(self, stream.topic(), run.first(), length, Way.NONE), now, out);
-        for (PeerView peer : readers.linked()) {
+        for (RemoteReader peer : readers.linked()) {
             if (!topology.isPartial() || tree.isPushed(stream, peer.origin())) {
                 peer.unfetched().announced(stream, run.first(), length, now);
             }
@@ -189,14 +189,14 @@ public final class LocalStreams {
     /** So many bytes of large messages were published, or came: whoever asks for them is served them at that pace. */
     public void moved(int length, long now, Effects out) {
         bytesSinceTick += length;
-        for (PeerView peer : readers.linked()) {
+        for (RemoteReader peer : readers.linked()) {
             peer.moved(length, now, out);
         }
     }
 
     /** A peer has what somebody publishes from others; only large messages of this member's own are waited for. */
     public void pruned(Origin peer, Origin publisher) {
-        PeerView view = readers.linked(peer);
+        RemoteReader view = readers.linked(peer);
         if (view != null && publisher.equals(self)) {
             view.unfetched().clear();
         }
@@ -210,7 +210,7 @@ public final class LocalStreams {
     /** The most bytes of large messages that a peer was told of and has yet to fetch; those that lag do not count. */
     public long unfetched(long now) {
         long most = 0;
-        for (PeerView peer : readers.linked()) {
+        for (RemoteReader peer : readers.linked()) {
             most = Math.max(most, peer.unfetched().bytes(now));
         }
         return most;
@@ -225,7 +225,7 @@ public final class LocalStreams {
         if (isRelayed) {
             zones.send((Publications) run, stream.lane(), now, out);
         }
-        for (PeerView peer : readers.linked()) {
+        for (RemoteReader peer : readers.linked()) {
             if (!isRelayed || !zones.reaches(peer.origin(), now)) {
                 out.add(new Effect.Send(peer.origin(), stream.lane(), run));
             }
@@ -239,19 +239,19 @@ public final class LocalStreams {
 
     public void linkUp(Origin peer, boolean wasThere, @Nullable Long presentSince, Effects out) {
         isIdle = false;
-        PeerView view = readers.linkUp(peer, wasThere, presentSince);
+        RemoteReader view = readers.linkUp(peer, wasThere, presentSince);
         tell(view, streams.all(), out);
     }
 
     /** What is remembered of a peer to which there is a link, and which asks for something. */
-    public @Nullable PeerView view(Origin peer) {
+    public @Nullable RemoteReader view(Origin peer) {
         asked();
         return readers.linked(peer);
     }
 
     /** Where a stream begins for a peer to which there is a link. */
     public long start(LocalStream stream, Origin peer) {
-        PeerView view = readers.linked(peer);
+        RemoteReader view = readers.linked(peer);
         return view == null ? stream.last() + 1 : view.start(stream);
     }
 
@@ -280,7 +280,7 @@ public final class LocalStreams {
             return;
         }
         LocalStream stream = own(from, pull.origin(), pull.topic(), now, out);
-        PeerView view = readers.linked(from);
+        RemoteReader view = readers.linked(from);
         if (stream == null || view == null) {
             return;
         }
@@ -296,7 +296,7 @@ public final class LocalStreams {
     public void query(Origin from, StreamQuery query, long now, Effects out) {
         asked();
         LocalStream stream = own(from, query.origin(), query.topic(), now, out);
-        PeerView view = readers.linked(from);
+        RemoteReader view = readers.linked(from);
         if (stream == null || view == null) {
             return;
         }
@@ -310,7 +310,7 @@ public final class LocalStreams {
     public void chunkRequest(Origin from, ChunkRequest request, long now, Effects out) {
         asked();
         LocalStream stream = own(from, request.origin(), request.topic(), now, out);
-        PeerView view = readers.linked(from);
+        RemoteReader view = readers.linked(from);
         if (stream == null || view == null) {
             return;
         }
@@ -368,7 +368,7 @@ public final class LocalStreams {
 
     /** Whether a peer waits for repairs, or has large messages to fetch. */
     public boolean isServing() {
-        return readers.linked().stream().anyMatch(PeerView::isWaiting);
+        return readers.linked().stream().anyMatch(RemoteReader::isWaiting);
     }
 
     /** Lets streams rest that were not used for a while; who is away would not be told of them when it is back. */
@@ -392,7 +392,7 @@ public final class LocalStreams {
         bytesSinceTick = 0;
         repairs.tick(now, out);
         long told = 0;
-        for (PeerView peer : readers.linked()) {
+        for (RemoteReader peer : readers.linked()) {
             told += due.isEmpty() ? 0 : tell(peer, due, out);
             peer.tick(repairBytes, now, out);
             isIdle &= !peer.isWaiting();
@@ -410,13 +410,13 @@ public final class LocalStreams {
         }
         boolean hasAnyHadAll =
                 readers.linked().stream().anyMatch(peer -> peer.unfetched().hadAll());
-        for (PeerView peer : readers.linked()) {
+        for (RemoteReader peer : readers.linked()) {
             peer.unfetched().judge(judgedAt, hasAnyHadAll, now);
         }
         judgedAt = now;
     }
 
-    private long tell(PeerView peer, Collection<LocalStream> told, Effects out) {
+    private long tell(RemoteReader peer, Collection<LocalStream> told, Effects out) {
         DigestBatch batch = new DigestBatch(peer.origin(), startOrder.uptimeMillisFor(peer.origin()), out);
         told.forEach(stream -> batch.add(stream.lane(), stream.state(peer.start(stream))));
         return batch.end();

@@ -20,10 +20,10 @@ import org.jspecify.annotations.Nullable;
 final class PendingChunks {
 
     private final Origin peer;
-    private final Unfetched unfetched;
+    private final FetchBacklog unfetched;
     private final ArrayDeque<Pending> pending = new ArrayDeque<>();
 
-    PendingChunks(Origin peer, Unfetched unfetched) {
+    PendingChunks(Origin peer, FetchBacklog unfetched) {
         this.peer = peer;
         this.unfetched = unfetched;
     }

@@ -18,11 +18,11 @@ import org.jspecify.annotations.Nullable;
 final class Readers {
 
     private final Topology topology;
-    private final OwnStreams streams;
+    private final LocalStreamTable streams;
     private final RetainedWindow window;
     private final RepairBudget repairs;
-    private final Map<Origin, PeerView> linked = new LinkedHashMap<>();
-    private final Map<Origin, PeerView> unlinked = new LinkedHashMap<>();
+    private final Map<Origin, RemoteReader> linked = new LinkedHashMap<>();
+    private final Map<Origin, RemoteReader> unlinked = new LinkedHashMap<>();
 
     /** Those who were removed last: should one come back in the same life, the streams go on for it where they were. */
     private final Map<Origin, StreamStarts> removed = new LinkedHashMap<>();
@@ -34,7 +34,7 @@ final class Readers {
      * @param window where it is retained
      * @param repairs what they may be sent again
      */
-    Readers(Topology topology, OwnStreams streams, RetainedWindow window, RepairBudget repairs) {
+    Readers(Topology topology, LocalStreamTable streams, RetainedWindow window, RepairBudget repairs) {
         this.topology = topology;
         this.streams = streams;
         this.window = window;
@@ -42,12 +42,12 @@ final class Readers {
     }
 
     /** Those to whom there is a link. */
-    Collection<PeerView> linked() {
+    Collection<RemoteReader> linked() {
         return linked.values();
     }
 
     /** What is remembered of a peer to which there is a link. */
-    @Nullable PeerView linked(Origin peer) {
+    @Nullable RemoteReader linked(Origin peer) {
         return linked.get(peer);
     }
 
@@ -63,8 +63,8 @@ final class Readers {
      * @param wasThere whether it was there when this member joined, and is owed all that this one said before they met
      * @param presentSince since when the peer may have been spoken to by way of others; null if it was not lately
      */
-    PeerView linkUp(Origin peer, boolean wasThere, @Nullable Long presentSince) {
-        PeerView view = unlinked.remove(peer);
+    RemoteReader linkUp(Origin peer, boolean wasThere, @Nullable Long presentSince) {
+        RemoteReader view = unlinked.remove(peer);
         if (view == null) {
             view = linked.get(peer);
         }
@@ -78,7 +78,7 @@ final class Readers {
     }
 
     void linkDown(Origin peer) {
-        PeerView view = linked.remove(peer);
+        RemoteReader view = linked.remove(peer);
         if (view != null) {
             view.linkDown();
             remember(view);
@@ -93,17 +93,17 @@ final class Readers {
     }
 
     void memberGone(Origin member) {
-        PeerView last = linked.remove(member);
-        PeerView view = last == null ? unlinked.remove(member) : last;
+        RemoteReader last = linked.remove(member);
+        RemoteReader view = last == null ? unlinked.remove(member) : last;
         if (view != null && !topology.isPartial() && view.starts().isSmall()) {
             keep(member, view.starts(), removed, Limits.REMOVED_PEERS);
         }
     }
 
     /** A peer is met for the first time, or is back after it was removed. */
-    private PeerView met(Origin peer, StreamStarts now) {
+    private RemoteReader met(Origin peer, StreamStarts now) {
         StreamStarts before = removed.remove(peer);
-        return new PeerView(peer, before == null ? now : before, repairs);
+        return new RemoteReader(peer, before == null ? now : before, repairs);
     }
 
     private StreamStarts starts(boolean isOwedAll) {
@@ -116,7 +116,7 @@ final class Readers {
         return streams.starts(stream -> wentOn.getOrDefault(stream.runs(), stream.last() + 1));
     }
 
-    private void remember(PeerView view) {
+    private void remember(RemoteReader view) {
         keep(view.origin(), view, unlinked, Limits.UNLINKED_PEERS);
     }
 

@@ -10,7 +10,7 @@ import java.util.ArrayDeque;
  */
 final class RepairBudget {
 
-    private final ArrayDeque<PeerView> waiting = new ArrayDeque<>();
+    private final ArrayDeque<RemoteReader> waiting = new ArrayDeque<>();
     private long bytesPerSecond;
     private long mostAtOnce;
     private long left;
@@ -37,7 +37,7 @@ final class RepairBudget {
     }
 
     /** A peer has its turn as soon as something may be sent again. */
-    void await(PeerView peer) {
+    void await(RemoteReader peer) {
         if (!peer.awaitsBudget) {
             peer.awaitsBudget = true;
             waiting.addLast(peer);
@@ -50,7 +50,7 @@ final class RepairBudget {
         filledAt = now;
         left = Math.min(mostAtOnce, left + (long) filled);
         for (int turns = waiting.size(); turns > 0 && !isEmpty(); turns--) {
-            PeerView peer = waiting.removeFirst();
+            RemoteReader peer = waiting.removeFirst();
             peer.awaitsBudget = false;
             peer.serveInTurn(out);
         }

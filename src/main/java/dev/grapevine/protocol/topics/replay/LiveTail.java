@@ -2,7 +2,7 @@ package dev.grapevine.protocol.topics.replay;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
-import dev.grapevine.protocol.topics.stream.HeldBudget;
+import dev.grapevine.protocol.topics.stream.ByteBudget;
 import dev.grapevine.protocol.topics.stream.Limits;
 import dev.grapevine.protocol.topics.stream.RetainedRuns;
 
@@ -13,10 +13,10 @@ import dev.grapevine.protocol.topics.stream.RetainedRuns;
 final class LiveTail {
 
     private final RetainedRuns runs = new RetainedRuns();
-    private final HeldBudget budget;
+    private final ByteBudget budget;
     private long bytes;
 
-    LiveTail(HeldBudget budget) {
+    LiveTail(ByteBudget budget) {
         this.budget = budget;
     }
 

@@ -21,13 +21,13 @@ import java.util.List;
  */
 final class ReplayCursor {
 
-    private final Replay replay;
+    private final ReplaySession replay;
     private final Origin origin;
     private final String name;
     private final ReplaySources sources;
     private final LiveTail tail;
-    private final ReplaySeek seek;
-    private final ReplayPull pull;
+    private final ReplayStartFinder seek;
+    private final ReplayFetcher pull;
     private final long startsNow;
 
     /** What it was given begins with this sequence; 0 until that is known. */
@@ -46,15 +46,15 @@ final class ReplayCursor {
      *     nothing may be left out in silence
      * @param sources where it finds what is retained
      */
-    ReplayCursor(Replay replay, Origin origin, String name, long startsNow, ReplaySources sources) {
+    ReplayCursor(ReplaySession replay, Origin origin, String name, long startsNow, ReplaySources sources) {
         this.replay = replay;
         this.origin = origin;
         this.name = name;
         this.startsNow = startsNow;
         this.sources = sources;
         this.tail = new LiveTail(sources.tails());
-        this.seek = new ReplaySeek(startsNow - 1);
-        this.pull = new ReplayPull(sources);
+        this.seek = new ReplayStartFinder(startsNow - 1);
+        this.pull = new ReplayFetcher(sources);
     }
 
     Origin origin() {

@@ -6,11 +6,11 @@ import dev.grapevine.protocol.topics.inbound.InboundStream;
 import dev.grapevine.protocol.topics.inbound.InboundStreams;
 import dev.grapevine.protocol.topics.outbound.LocalStream;
 import dev.grapevine.protocol.topics.outbound.LocalStreams;
-import dev.grapevine.protocol.topics.stream.HeldBudget;
+import dev.grapevine.protocol.topics.stream.ByteBudget;
 import dev.grapevine.protocol.topics.stream.KnownStream;
 import dev.grapevine.protocol.topics.stream.Limits;
 import dev.grapevine.protocol.topics.stream.Neighbours;
-import dev.grapevine.protocol.topics.stream.Pacing;
+import dev.grapevine.protocol.topics.stream.Pacer;
 import dev.grapevine.protocol.topics.stream.Topology;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -31,13 +31,13 @@ public final class ReplaySources {
     private final InboundStreams inbound;
     private final Topology topology;
     private final Neighbours neighbours;
-    private final Pacing pacing;
-    private final HeldBudget tails = new HeldBudget(Limits.REPLAY_TAILS_BYTES);
-    private final Set<Replay> waiting = new LinkedHashSet<>();
-    private final Set<Replay> ready = new LinkedHashSet<>();
+    private final Pacer pacing;
+    private final ByteBudget tails = new ByteBudget(Limits.REPLAY_TAILS_BYTES);
+    private final Set<ReplaySession> waiting = new LinkedHashSet<>();
+    private final Set<ReplaySession> ready = new LinkedHashSet<>();
     private int underWay;
 
-    public ReplaySources(Origin self, LocalStreams local, InboundStreams inbound, Topology topology, Pacing pacing) {
+    public ReplaySources(Origin self, LocalStreams local, InboundStreams inbound, Topology topology, Pacer pacing) {
         this.self = self;
         this.local = local;
         this.inbound = inbound;
@@ -50,7 +50,7 @@ public final class ReplaySources {
         return topology;
     }
 
-    HeldBudget tails() {
+    ByteBudget tails() {
         return tails;
     }
 
@@ -124,7 +124,7 @@ public final class ReplaySources {
     }
 
     /** Whether a replay may ask now; otherwise its turn comes. */
-    boolean takeTurn(Replay replay) {
+    boolean takeTurn(ReplaySession replay) {
         if (underWay >= Limits.REPLAY_REQUESTS) {
             waiting.add(replay);
             return false;
@@ -136,28 +136,28 @@ public final class ReplaySources {
     void giveTurn() {
         underWay--;
         if (!waiting.isEmpty()) {
-            Replay next = waiting.iterator().next();
+            ReplaySession next = waiting.iterator().next();
             waiting.remove(next);
             ready.add(next);
         }
     }
 
     /** A replay may be able to go on. */
-    void ready(Replay replay) {
+    void ready(ReplaySession replay) {
         ready.add(replay);
     }
 
     /** The next replay that may be able to go on, or null. */
-    @Nullable Replay nextReady() {
+    @Nullable ReplaySession nextReady() {
         if (ready.isEmpty()) {
             return null;
         }
-        Replay next = ready.iterator().next();
+        ReplaySession next = ready.iterator().next();
         ready.remove(next);
         return next;
     }
 
-    void forget(Replay replay) {
+    void forget(ReplaySession replay) {
         waiting.remove(replay);
         ready.remove(replay);
     }

@@ -121,7 +121,7 @@ public final class BroadcastTree {
      * The parent in a publisher's tree is gone, or has lost its own: another neighbour is asked to push, as far as requests may
      * go out. If none was nearer to the publisher than this member, so are those that get its messages from here.
      */
-    public void orphaned(Origin publisher, TreeEdges edges, RequestAllowance allowance, Effects out) {
+    public void orphaned(Origin publisher, TreeEdges edges, RequestBudget allowance, Effects out) {
         int lost = edges.orphaned();
         Neighbour best = nearest(edges);
         if (best != null && allowance.take()) {

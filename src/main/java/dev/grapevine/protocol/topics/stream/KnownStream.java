@@ -39,7 +39,7 @@ public abstract class KnownStream {
      * @param place its identity
      * @param edges of its publisher's tree
      */
-    protected KnownStream(StreamPlace place, TreeEdges edges) {
+    protected KnownStream(StreamId place, TreeEdges edges) {
         this.origin = place.origin();
         this.topic = place.topic();
         this.index = place.index();

@@ -26,7 +26,7 @@ import dev.grapevine.protocol.topics.causal.CausalEnvelope.Cause;
 import dev.grapevine.protocol.topics.inbound.InboundStreams;
 import dev.grapevine.protocol.topics.stream.Limits;
 import dev.grapevine.protocol.topics.stream.Neighbours;
-import dev.grapevine.protocol.topics.stream.Pacing;
+import dev.grapevine.protocol.topics.stream.Pacer;
 import dev.grapevine.protocol.topics.stream.Topology;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -450,7 +450,7 @@ class CausalOrderTest {
         return new InboundStreams(
                 SELF,
                 settings,
-                new Pacing(settings, new SplittableRandom(1)),
+                new Pacer(settings, new SplittableRandom(1)),
                 new Topology(new Neighbours()),
                 null,
                 null,

@@ -30,11 +30,11 @@ import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.topics.Fixture;
+import dev.grapevine.protocol.topics.stream.ByteBudget;
 import dev.grapevine.protocol.topics.stream.DigestBatch;
-import dev.grapevine.protocol.topics.stream.HeldBudget;
 import dev.grapevine.protocol.topics.stream.Limits;
-import dev.grapevine.protocol.topics.stream.Pacing;
-import dev.grapevine.protocol.topics.stream.StreamPlace;
+import dev.grapevine.protocol.topics.stream.Pacer;
+import dev.grapevine.protocol.topics.stream.StreamId;
 import dev.grapevine.protocol.topics.stream.TreeEdges;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -249,11 +249,11 @@ class HostileInputTest {
     /** A stream that begins at 1. */
     private static InboundStream stream(DisseminationSettings settings) {
         InboundStream stream = new InboundStream(
-                new StreamPlace(ANN, NEWS, 0, 0),
+                new StreamId(ANN, NEWS, 0, 0),
                 new TreeEdges(),
                 settings,
-                new Pacing(settings, new SplittableRandom(1)),
-                new HeldBudget(settings.reorderBytes()),
+                new Pacer(settings, new SplittableRandom(1)),
+                new ByteBudget(settings.reorderBytes()),
                 0);
         stream.learn(new StreamState(ANN, NEWS, 1, 1, 0), 0, effect -> {});
         return stream;

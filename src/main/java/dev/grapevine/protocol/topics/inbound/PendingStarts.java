@@ -13,7 +13,7 @@ import java.util.Map;
  * counts once these are present and there is no full mesh: then only the first neighbours know what was published when others
  * had seen the new member already.
  */
-final class Introductions {
+final class PendingStarts {
 
     private final int most;
     private final Map<Origin, Map<String, StreamState>> states = new LinkedHashMap<>();
@@ -24,7 +24,7 @@ final class Introductions {
      *
      * @param most of how many streams it is remembered; further ones begin where a later neighbour says
      */
-    Introductions(int most) {
+    PendingStarts(int most) {
         this.most = most;
     }
 

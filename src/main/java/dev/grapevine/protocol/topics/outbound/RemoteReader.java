@@ -19,7 +19,7 @@ import java.util.ArrayDeque;
  * asked for and has not been sent. Repairs are served in the order of the requests, up to a number of bytes between two
  * ticks; so a request costs what is sent, whatever range it names.
  */
-public final class PeerView {
+public final class RemoteReader {
 
     /** Whether it waits in the queue of those whose repairs found no budget; kept here so that the queue needs no look-up. */
     boolean awaitsBudget;
@@ -27,7 +27,7 @@ public final class PeerView {
     private final Origin origin;
     private final StreamStarts starts;
     private final ArrayDeque<Repair> pending = new ArrayDeque<>();
-    private final Unfetched unfetched = new Unfetched();
+    private final FetchBacklog unfetched = new FetchBacklog();
     private final PendingChunks chunks;
     private final RepairBudget repairs;
     private long allowance = Limits.REPAIR_BYTES_PER_TICK;
@@ -39,7 +39,7 @@ public final class PeerView {
      * @param starts where the streams begin for it
      * @param repairs what it may be sent again
      */
-    PeerView(Origin origin, StreamStarts starts, RepairBudget repairs) {
+    RemoteReader(Origin origin, StreamStarts starts, RepairBudget repairs) {
         this.origin = origin;
         this.starts = starts;
         this.repairs = repairs;
@@ -119,7 +119,7 @@ public final class PeerView {
     }
 
     /** What of this member's large messages it has not fetched. */
-    Unfetched unfetched() {
+    FetchBacklog unfetched() {
         return unfetched;
     }
 

@@ -13,7 +13,7 @@ import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.topics.inbound.InboundStreams;
 import dev.grapevine.protocol.topics.outbound.LocalStream;
 import dev.grapevine.protocol.topics.outbound.LocalStreams;
-import dev.grapevine.protocol.topics.outbound.PeerView;
+import dev.grapevine.protocol.topics.outbound.RemoteReader;
 import dev.grapevine.protocol.topics.stream.DigestBatch;
 import dev.grapevine.protocol.topics.stream.KnownStream;
 import dev.grapevine.protocol.topics.stream.Limits;
@@ -27,7 +27,7 @@ import java.util.function.Predicate;
  * What neighbours want of this member's links in the trees (Plumtree: Leitao, Pereira, Rodrigues, "Epidemic Broadcast Trees",
  * 2007, section 3.2): to be pushed what a publisher says, or no longer; and what comes back to its own publisher.
  */
-final class TreeLinks {
+final class TreeFrameHandler {
 
     private final Origin self;
     private final Predicate<Origin> isPresent;
@@ -42,7 +42,7 @@ final class TreeLinks {
      * @param isPresent whether a member is one of the cluster
      * @param states what a neighbour is told of a stream
      */
-    TreeLinks(
+    TreeFrameHandler(
             Origin self,
             Predicate<Origin> isPresent,
             Topology topology,
@@ -113,7 +113,7 @@ final class TreeLinks {
             inbound.orphaned(publisher, edges, out);
             return;
         }
-        PeerView view = local.view(by.origin());
+        RemoteReader view = local.view(by.origin());
         DigestBatch batch = new DigestBatch(by.origin(), out);
         for (KnownStream stream : publisher.equals(self) ? local.streams() : inbound.streams(publisher)) {
             if (stream.hasPendingDigest() && view != null && view.charge(DigestBatch.bytes(stream.topic()))) {

@@ -13,7 +13,7 @@ import dev.grapevine.protocol.topics.inbound.InboundStream;
 import dev.grapevine.protocol.topics.inbound.InboundStreams;
 import dev.grapevine.protocol.topics.outbound.LocalStream;
 import dev.grapevine.protocol.topics.outbound.LocalStreams;
-import dev.grapevine.protocol.topics.outbound.PeerView;
+import dev.grapevine.protocol.topics.outbound.RemoteReader;
 import dev.grapevine.protocol.topics.stream.KnownStream;
 import dev.grapevine.protocol.topics.stream.Limits;
 import dev.grapevine.protocol.topics.stream.Neighbour;
@@ -22,14 +22,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** What peers ask for: of this member's own streams, and beyond a full mesh of all that it retains or is being given. */
-final class Serving {
+final class RequestHandler {
 
     private final Origin self;
     private final LocalStreams local;
     private final InboundStreams inbound;
     private final Topology topology;
 
-    Serving(Origin self, LocalStreams local, InboundStreams inbound, Topology topology) {
+    RequestHandler(Origin self, LocalStreams local, InboundStreams inbound, Topology topology) {
         this.self = self;
         this.local = local;
         this.inbound = inbound;
@@ -37,7 +37,7 @@ final class Serving {
     }
 
     void chunkRequest(Origin from, ChunkRequest request, long now, Effects out) {
-        PeerView view = local.view(from);
+        RemoteReader view = local.view(from);
         if (!topology.isPartial() || view == null || request.origin().equals(self)) {
             local.chunkRequest(from, request, now, out);
             return;
@@ -55,7 +55,7 @@ final class Serving {
     }
 
     void pull(Origin from, Pull pull, long now, Effects out) {
-        PeerView view = local.view(from);
+        RemoteReader view = local.view(from);
         if (!topology.isPartial() || view == null) {
             local.pull(from, pull, now, out);
             return;
@@ -81,7 +81,7 @@ final class Serving {
     /** Says that what is asked for has not come here; that is charged as if it had. */
     private void nothingYet(
             Origin from,
-            PeerView view,
+            RemoteReader view,
             Origin origin,
             String topic,
             @Nullable KnownStream stream,
@@ -99,7 +99,7 @@ final class Serving {
     }
 
     void query(Origin from, StreamQuery query, long now, Effects out) {
-        PeerView view = local.view(from);
+        RemoteReader view = local.view(from);
         if (!topology.isPartial() || view == null || query.origin().equals(self)) {
             local.query(from, query, now, out);
             return;

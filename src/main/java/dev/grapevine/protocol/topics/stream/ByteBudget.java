@@ -1,12 +1,12 @@
 package dev.grapevine.protocol.topics.stream;
 
 /** The bytes that all streams together may hold back. A stream that finds none left loses time, not messages. */
-public final class HeldBudget {
+public final class ByteBudget {
 
     private final long limit;
     private long used;
 
-    public HeldBudget(long limit) {
+    public ByteBudget(long limit) {
         this.limit = limit;
     }
 

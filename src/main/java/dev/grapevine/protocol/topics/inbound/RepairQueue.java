@@ -2,24 +2,24 @@ package dev.grapevine.protocol.topics.inbound;
 
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.topics.stream.Neighbour;
-import dev.grapevine.protocol.topics.stream.RequestAllowance;
+import dev.grapevine.protocol.topics.stream.RequestBudget;
 import dev.grapevine.protocol.topics.stream.Topology;
-import dev.grapevine.protocol.topics.stream.TreeDigests;
+import dev.grapevine.protocol.topics.stream.TreeDigestSender;
 import java.util.ArrayDeque;
 
 /**
  * The streams that lack something: each in its turn asks for it, in a full mesh its publisher and beyond it a neighbour, as far
  * as requests may go out between two ticks.
  */
-final class IncompleteStreams {
+final class RepairQueue {
 
     private final Topology topology;
-    private final TreeDigests digests;
+    private final TreeDigestSender digests;
     private final NeighbourRepair repair;
-    private final RequestAllowance allowance;
+    private final RequestBudget allowance;
     private final ArrayDeque<InboundStream> streams = new ArrayDeque<>();
 
-    IncompleteStreams(Topology topology, TreeDigests digests, NeighbourRepair repair, RequestAllowance allowance) {
+    RepairQueue(Topology topology, TreeDigestSender digests, NeighbourRepair repair, RequestBudget allowance) {
         this.topology = topology;
         this.digests = digests;
         this.repair = repair;

@@ -4,7 +4,7 @@ import dev.grapevine.bytes.Bytes;
 import java.util.List;
 
 /** What stands in the {@link ReorderBuffer} at one place: messages that came too early, or one that is on its way. */
-sealed interface Held permits Held.Run, Transfer {
+sealed interface BufferEntry permits BufferEntry.Run, Transfer {
 
     /** How many messages. */
     int count();
@@ -20,7 +20,7 @@ sealed interface Held permits Held.Run, Transfer {
      *
      * @param payloads one or more, consecutive
      */
-    record Run(List<Bytes> payloads) implements Held {
+    record Run(List<Bytes> payloads) implements BufferEntry {
         @Override
         public int count() {
             return payloads.size();

@@ -10,4 +10,4 @@ import dev.grapevine.membership.Origin;
  * @param index a small number that no other stream has that is known at the same time
  * @param number how many streams were known before it, ever
  */
-public record StreamPlace(Origin origin, String topic, int index, long number) {}
+public record StreamId(Origin origin, String topic, int index, long number) {}

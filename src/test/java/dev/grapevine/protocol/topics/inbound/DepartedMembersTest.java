@@ -26,7 +26,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Ben and Cle hand on what Ann said, who is gone. */
-class DepartedTest {
+class DepartedMembersTest {
 
     private final Fixture node = Fixture.partial(DisseminationSettings.DEFAULT, BEN, CLE);
 

@@ -1,7 +1,7 @@
 package dev.grapevine.protocol.topics.inbound;
 
 /** What became of messages that arrived, or of one that was announced. */
-enum Arrival {
+enum ReceiveResult {
     /** Some of it was not known. */
     FRESH,
     /** All of it was known. */

@@ -27,18 +27,18 @@ import java.util.Set;
  * <p>Nothing that was fetched is kept here: no more is asked for than the subscription has room for. A range is asked for
  * with the frames of repair, and so served within the same bounds.
  */
-public final class Replays {
+public final class ReplayManager {
 
     private final ReplaySources sources;
-    private final Map<Long, Replay> replays = new LinkedHashMap<>();
-    private final Map<String, List<Replay>> byTopic = new LinkedHashMap<>();
+    private final Map<Long, ReplaySession> replays = new LinkedHashMap<>();
+    private final Map<String, List<ReplaySession>> byTopic = new LinkedHashMap<>();
 
-    public Replays(ReplaySources sources) {
+    public ReplayManager(ReplaySources sources) {
         this.sources = sources;
     }
 
     public void begin(long subscription, String topic) {
-        Replay replay = new Replay(subscription, topic, sources);
+        ReplaySession replay = new ReplaySession(subscription, topic, sources);
         replays.put(subscription, replay);
         byTopic.computeIfAbsent(topic, key -> new ArrayList<>()).add(replay);
         for (String name : List.of(StreamName.critical(topic), topic)) {
@@ -49,17 +49,17 @@ public final class Replays {
     }
 
     public void room(long subscription, int messages) {
-        Replay replay = replays.get(subscription);
+        ReplaySession replay = replays.get(subscription);
         if (replay != null) {
             replay.room(messages);
         }
     }
 
     public void end(long subscription) {
-        Replay replay = replays.remove(subscription);
+        ReplaySession replay = replays.remove(subscription);
         if (replay != null) {
             replay.end();
-            List<Replay> others = of(replay.topic());
+            List<ReplaySession> others = of(replay.topic());
             others.remove(replay);
             if (others.isEmpty()) {
                 byTopic.remove(replay.topic());
@@ -67,7 +67,7 @@ public final class Replays {
         }
     }
 
-    private List<Replay> of(String topic) {
+    private List<ReplaySession> of(String topic) {
         return byTopic.getOrDefault(topic, List.of());
     }
 
@@ -98,7 +98,7 @@ public final class Replays {
             return false;
         }
         boolean isAnswer = false;
-        for (Replay replay : of(StreamName.topic(run.topic()))) {
+        for (ReplaySession replay : of(StreamName.topic(run.topic()))) {
             isAnswer |= replay.answered(by, run, now, out);
         }
         KnownStream stream = isAnswer ? sources.find(run.origin(), run.topic()) : null;
@@ -113,7 +113,7 @@ public final class Replays {
             return false;
         }
         boolean isExpected = false;
-        for (Replay replay : of(StreamName.topic(announcement.topic()))) {
+        for (ReplaySession replay : of(StreamName.topic(announcement.topic()))) {
             isExpected |= replay.announced(by, announcement, now);
         }
         return isExpected;
@@ -147,7 +147,7 @@ public final class Replays {
 
     /** A publisher may have said more than what was heard here, which is told to all others as it is. */
     private void unheard(Effect.Unheard unheard, Effects out) {
-        for (Replay replay : replays.values()) {
+        for (ReplaySession replay : replays.values()) {
             for (String name : List.of(StreamName.critical(replay.topic()), replay.topic())) {
                 Long next = unheard.nextOf(name);
                 if (next != null) {
@@ -167,11 +167,11 @@ public final class Replays {
 
     /** Whether nobody waits for an answer. */
     public boolean isIdle() {
-        return replays.isEmpty() || replays.values().stream().noneMatch(Replay::isWaiting);
+        return replays.isEmpty() || replays.values().stream().noneMatch(ReplaySession::isWaiting);
     }
 
     public void tick() {
-        for (Replay replay : replays.values()) {
+        for (ReplaySession replay : replays.values()) {
             if (!replay.hasCaughtUp()) {
                 sources.ready(replay);
             }
@@ -180,7 +180,7 @@ public final class Replays {
 
     /** Goes on after a step. */
     public void proceed(long now, Effects out) {
-        for (Replay next = sources.nextReady(); next != null; next = sources.nextReady()) {
+        for (ReplaySession next = sources.nextReady(); next != null; next = sources.nextReady()) {
             next.proceed(now, out);
         }
     }

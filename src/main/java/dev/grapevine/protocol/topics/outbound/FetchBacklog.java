@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * whoever is slower than that holds up nobody. Only what is waited for counts, so nobody gains time by fetching other messages
  * over and over. Of a peer that lags nothing is remembered until it is faster or fetches the newest.
  */
-final class Unfetched {
+final class FetchBacklog {
 
     private final ArrayDeque<Message> messages = new ArrayDeque<>();
     private @Nullable Message newest;

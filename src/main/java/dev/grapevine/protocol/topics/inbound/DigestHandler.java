@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Those whom a new member meets first tell where streams begin for it; what later ones tell of streams that it has not
  * heard of began while it was there, and so with the first message.
  */
-final class Hearsay {
+final class DigestHandler {
 
     private final DisseminationSettings settings;
     private final Topology topology;
@@ -26,7 +26,7 @@ final class Hearsay {
     private final BroadcastTree tree;
     private final NeighbourRepair repair;
 
-    Hearsay(DisseminationSettings settings, Topology topology, BroadcastTree tree, NeighbourRepair repair) {
+    DigestHandler(DisseminationSettings settings, Topology topology, BroadcastTree tree, NeighbourRepair repair) {
         this.settings = settings;
         this.topology = topology;
         this.neighbours = topology.neighbours();

@@ -8,7 +8,7 @@ import java.util.random.RandomGenerator;
  * When streams are told of and what is missing is asked for again: as set, until what was measured or a budget makes another
  * {@link TopicPace}. A round of digests that sent more than it may puts the next one off until that is paid for.
  */
-public final class Pacing {
+public final class Pacer {
 
     private final RandomGenerator random;
     private final long setInterval;
@@ -30,7 +30,7 @@ public final class Pacing {
      * @param settings the intervals
      * @param random for their jitter
      */
-    public Pacing(DisseminationSettings settings, RandomGenerator random) {
+    public Pacer(DisseminationSettings settings, RandomGenerator random) {
         this.random = random;
         this.setInterval = settings.digestInterval().toNanos();
         this.idleInterval = settings.idleDigestInterval().toNanos();

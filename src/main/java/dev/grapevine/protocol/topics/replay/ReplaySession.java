@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * retained only as much as it says it takes; what goes on in the streams with which it has caught up comes in between, as it
  * would to any subscription.
  */
-final class Replay {
+final class ReplaySession {
 
     private record Stream(Origin origin, String name) {}
 
@@ -45,7 +45,7 @@ final class Replay {
     private int room;
     private boolean waitsForRoom;
 
-    Replay(long subscription, String topic, ReplaySources sources) {
+    ReplaySession(long subscription, String topic, ReplaySources sources) {
         this.subscription = subscription;
         this.topic = topic;
         this.sources = sources;

@@ -1,10 +1,10 @@
 package dev.grapevine.protocol.topics.outbound;
 
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.topics.stream.IdleStreams;
 import dev.grapevine.protocol.topics.stream.Limits;
-import dev.grapevine.protocol.topics.stream.RestingStreams;
 import dev.grapevine.protocol.topics.stream.RetainedWindow;
-import dev.grapevine.protocol.topics.stream.StreamPlace;
+import dev.grapevine.protocol.topics.stream.StreamId;
 import dev.grapevine.protocol.topics.stream.TreeEdges;
 import java.util.BitSet;
 import java.util.Collection;
@@ -18,14 +18,14 @@ import org.jspecify.annotations.Nullable;
  * This member's own streams by name. Of a member that publishes under ever more names, those rest that it has not used for a while:
  * nothing of them is retained, no digest tells of them, and should it use one again it goes on where it was.
  */
-final class OwnStreams {
+final class LocalStreamTable {
 
     private final Origin self;
     private final int most;
     private final RetainedWindow window;
     private final TreeEdges edges = new TreeEdges();
     private final Map<String, LocalStream> awake = new LinkedHashMap<>();
-    private final RestingStreams resting = new RestingStreams(Limits.RESTING_STREAMS);
+    private final IdleStreams resting = new IdleStreams(Limits.RESTING_STREAMS);
     private final BitSet indexes = new BitSet();
     private long begun;
 
@@ -36,7 +36,7 @@ final class OwnStreams {
      * @param most how many there may be that do not rest
      * @param window where they are retained
      */
-    OwnStreams(Origin self, int most, RetainedWindow window) {
+    LocalStreamTable(Origin self, int most, RetainedWindow window) {
         this.self = self;
         this.most = most;
         this.window = window;
@@ -81,7 +81,7 @@ final class OwnStreams {
             indexes.set(index);
             // Who remembers a stream that is forgotten here would take lower sequences for old messages.
             stream = new LocalStream(
-                    new StreamPlace(self, topic, index, begun++), edges, last > 0 ? last : resting.forgotten());
+                    new StreamId(self, topic, index, begun++), edges, last > 0 ? last : resting.forgotten());
             awake.put(topic, stream);
         }
         return stream;

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * Asks others for what a replay of one stream lacks, one range at a time: in a full mesh its publisher, which knows what is
  * gone; beyond it one neighbour after the other as in {@link NeighbourRepair}, until none has it.
  */
-final class ReplayPull {
+final class ReplayFetcher {
 
     private final ReplaySources sources;
     private final RepairRound round = new RepairRound();
@@ -26,7 +26,7 @@ final class ReplayPull {
     private long due;
     private long patience;
 
-    ReplayPull(ReplaySources sources) {
+    ReplayFetcher(ReplaySources sources) {
         this.sources = sources;
         this.patience = sources.retryNanos();
     }
@@ -56,7 +56,7 @@ final class ReplayPull {
      *
      * @return up to which sequence it is given up, 0 for nowhere
      */
-    long ask(Replay replay, KnownStream stream, Range missing, long now, Effects out) {
+    long ask(ReplaySession replay, KnownStream stream, Range missing, long now, Effects out) {
         if (isWaiting() && due - now > 0) {
             return 0;
         }
@@ -80,7 +80,7 @@ final class ReplayPull {
         }
     }
 
-    private long askOthers(Replay replay, KnownStream stream, Range missing, long now, Effects out) {
+    private long askOthers(ReplaySession replay, KnownStream stream, Range missing, long now, Effects out) {
         round.frontIs(missing.from(), now);
         Neighbour whom = sources.topology().isPartial()
                 ? round.whom(sources.neighbours(), stream.edges().parent())

@@ -15,7 +15,7 @@ import java.util.function.Predicate;
  * Who left lately. Beyond a full mesh neighbours hand on what such members said, though nothing of it may have come here before.
  * Where subscribers were told that a publisher may have said more, they are told so again behind what still comes of it.
  */
-public final class Departed {
+public final class DepartedMembers {
 
     /** Whether subscribers were told that it may have said more, by member. Who left first is forgotten first. */
     private final Map<Origin, Boolean> members = new LinkedHashMap<>();
@@ -33,7 +33,7 @@ public final class Departed {
      *
      * @param isPresent whether a member is one of the cluster: whoever left may be back
      */
-    Departed(Topology topology, Predicate<Origin> isPresent) {
+    DepartedMembers(Topology topology, Predicate<Origin> isPresent) {
         this.topology = topology;
         this.isPresent = isPresent;
     }

@@ -9,7 +9,7 @@ import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
-import dev.grapevine.protocol.topics.stream.HeldBudget;
+import dev.grapevine.protocol.topics.stream.ByteBudget;
 import dev.grapevine.protocol.topics.stream.Limits;
 import dev.grapevine.protocol.topics.stream.Range;
 import java.util.ArrayDeque;
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * back. Since what it waits for may itself be held back behind it, one that is next in its stream may run beyond the budget;
  * or one that only a replay wants, which need not wait for others.
  */
-final class Transfers {
+final class TransferScheduler {
 
     /** What happens to a stream by what happens to its transfers. */
     interface Owner {
@@ -50,13 +50,13 @@ final class Transfers {
         void interrupted(InboundStream stream, long sequence, Origin by, long goneTo, long now);
     }
 
-    private final HeldBudget budget;
+    private final ByteBudget budget;
     private final Owner owner;
     private final Set<Transfer> running = new LinkedHashSet<>();
     private final ArrayDeque<InboundStream> waiting = new ArrayDeque<>();
     private @Nullable Transfer beyondBudget;
 
-    Transfers(HeldBudget budget, Owner owner) {
+    TransferScheduler(ByteBudget budget, Owner owner) {
         this.budget = budget;
         this.owner = owner;
     }

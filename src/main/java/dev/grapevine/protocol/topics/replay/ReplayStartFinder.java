@@ -15,7 +15,7 @@ import java.util.BitSet;
  * all have answered, or some have and the others were asked twice, the oldest counts. The requests are counted with those of
  * repair; where no more may go out now the rest follows on later ticks.
  */
-final class ReplaySeek {
+final class ReplayStartFinder {
 
     private final BitSet unanswered = new BitSet();
 
@@ -30,7 +30,7 @@ final class ReplaySeek {
     private long patience;
 
     /** Nobody was asked yet about a stream that is as far as this here. */
-    ReplaySeek(long last) {
+    ReplayStartFinder(long last) {
         this.last = last;
     }
 

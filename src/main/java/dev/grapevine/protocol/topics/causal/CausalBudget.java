@@ -1,7 +1,7 @@
 package dev.grapevine.protocol.topics.causal;
 
 import dev.grapevine.membership.Origin;
-import dev.grapevine.protocol.topics.stream.HeldBudget;
+import dev.grapevine.protocol.topics.stream.ByteBudget;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -12,7 +12,7 @@ import java.util.Set;
  * The bytes that all causal topics together may hold back, and who takes how many of them: where there is no room, it is the
  * publisher that takes most of it who gives way, and not whoever comes last.
  */
-final class CausalRoom {
+final class CausalBudget {
 
     private static final class Share {
         private final Set<CausalStream> streams = new LinkedHashSet<>();
@@ -20,12 +20,12 @@ final class CausalRoom {
     }
 
     private final long limit;
-    private final HeldBudget budget;
+    private final ByteBudget budget;
     private final Map<Origin, Share> shares = new LinkedHashMap<>();
 
-    CausalRoom(long limit) {
+    CausalBudget(long limit) {
         this.limit = limit;
-        this.budget = new HeldBudget(limit);
+        this.budget = new ByteBudget(limit);
     }
 
     /** Whether there would be room for so much if nothing else were held back. */

@@ -19,9 +19,9 @@ import java.util.function.BiFunction;
  * <p>Over an eager link a neighbour is told once a stream rests, since the last message has none behind it that would show
  * its loss; and all are told {@link Limits#RETELLINGS} times more at long intervals, since digests can be lost too.
  */
-public final class TreeDigests {
+public final class TreeDigestSender {
 
-    private final Pacing pacing;
+    private final Pacer pacing;
     private final Neighbours neighbours;
     private final BiFunction<KnownStream, Neighbour, StreamState> states;
     private final ArrayDeque<KnownStream> active = new ArrayDeque<>();
@@ -51,7 +51,8 @@ public final class TreeDigests {
      * @param neighbours whom to tell
      * @param states what a neighbour is told of a stream
      */
-    public TreeDigests(Pacing pacing, Neighbours neighbours, BiFunction<KnownStream, Neighbour, StreamState> states) {
+    public TreeDigestSender(
+            Pacer pacing, Neighbours neighbours, BiFunction<KnownStream, Neighbour, StreamState> states) {
         this.pacing = pacing;
         this.neighbours = neighbours;
         this.states = states;

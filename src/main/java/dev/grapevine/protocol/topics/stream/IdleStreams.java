@@ -7,14 +7,14 @@ import java.util.Map;
  * How far the streams of one publisher were that nobody has used for a while, so that names that are used once cost next to
  * nothing. Remembers at least the newest so many, and at most twice as many.
  */
-public final class RestingStreams {
+public final class IdleStreams {
 
     private final int most;
     private Map<String, Long> young = new HashMap<>();
     private Map<String, Long> old = Map.of();
     private long forgotten;
 
-    public RestingStreams(int most) {
+    public IdleStreams(int most) {
         this.most = most;
     }
 

@@ -25,7 +25,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Of a publisher with many streams those rest that are not used. */
-class RestingStreamsTest {
+class IdleStreamsTest {
 
     private static final int MANY = Limits.AWAKE_STREAMS + 10;
 

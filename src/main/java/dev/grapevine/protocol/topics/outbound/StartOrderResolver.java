@@ -17,7 +17,7 @@ import java.util.function.LongSupplier;
  * <p>Epochs answer that only as well as wall clocks agree. A new member therefore adds its uptime to the digests for its first
  * peers, and a receiver with a longer uptime reads its streams from the beginning.
  */
-public final class StartOrder {
+public final class StartOrderResolver {
 
     private final Origin self;
     private final Neighbours neighbours;
@@ -27,7 +27,8 @@ public final class StartOrder {
     /** First peers that are younger by epoch, with the uptime at which each was met. */
     private final Map<Origin, Long> undecided = new HashMap<>();
 
-    public StartOrder(Origin self, Neighbours neighbours, PeerCapabilities capabilities, LongSupplier uptimeNanos) {
+    public StartOrderResolver(
+            Origin self, Neighbours neighbours, PeerCapabilities capabilities, LongSupplier uptimeNanos) {
         this.self = self;
         this.neighbours = neighbours;
         this.capabilities = capabilities;

@@ -1,7 +1,7 @@
 package dev.grapevine.protocol.topics.stream;
 
 /** How many more requests may go out before the next tick, of all streams together. */
-public final class RequestAllowance {
+public final class RequestBudget {
 
     private int left = Limits.REQUESTS_PER_TICK;
 
