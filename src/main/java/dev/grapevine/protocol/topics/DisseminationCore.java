@@ -80,15 +80,15 @@ import java.util.stream.Stream;
 public final class DisseminationCore implements PublishRoom {
 
     private final Origin self;
-    private final Pacer pacing;
+    private final Pacer pacer;
     private final Neighbours neighbours = new Neighbours();
     private final Topology topology = new Topology(neighbours);
     private final BroadcastTree tree = new BroadcastTree(neighbours);
     private final TreeDigestSender digests;
     private final LocalStreams local;
     private final InboundStreams inbound;
-    private final RequestHandler serving;
-    private final TreeFrameHandler treeLinks;
+    private final RequestHandler requestHandler;
+    private final TreeFrameHandler treeHandler;
     private final ReplayManager replays;
     private final CausalOrder order;
     private final DepartedMembers departed;
@@ -96,8 +96,8 @@ public final class DisseminationCore implements PublishRoom {
     private final CreditIssuer issuer;
     private final CreditLedger ledger;
     private final JoinGuard joinGuard;
-    private boolean hasRestDue;
-    private long restDue;
+    private boolean hasSweepDue;
+    private long sweepDue;
 
     /**
      * A core that has published nothing and knows nobody.
@@ -118,13 +118,13 @@ public final class DisseminationCore implements PublishRoom {
             LongSupplier uptimeNanos) {
         this.self = self;
         this.startOrder = new StartOrderResolver(self, neighbours, capabilities, uptimeNanos);
-        this.pacing = new Pacer(settings, random);
-        this.digests = new TreeDigestSender(pacing, neighbours, this::state);
-        this.local = new LocalStreams(self, settings, topology, pacing, tree, digests, startOrder);
-        this.inbound = new InboundStreams(self, settings, pacing, topology, tree, digests, isPresent);
-        this.serving = new RequestHandler(self, local, inbound, topology);
-        this.treeLinks = new TreeFrameHandler(self, isPresent, topology, local, inbound, this::state);
-        this.replays = new ReplayManager(new ReplaySources(self, local, inbound, topology, pacing));
+        this.pacer = new Pacer(settings, random);
+        this.digests = new TreeDigestSender(pacer, neighbours, this::state);
+        this.local = new LocalStreams(self, settings, topology, pacer, tree, digests, startOrder);
+        this.inbound = new InboundStreams(self, settings, pacer, topology, tree, digests, isPresent);
+        this.requestHandler = new RequestHandler(self, local, inbound, topology);
+        this.treeHandler = new TreeFrameHandler(self, isPresent, topology, local, inbound, this::state);
+        this.replays = new ReplayManager(new ReplaySources(self, local, inbound, topology, pacer));
         this.order = new CausalOrder(self, topology, inbound, isPresent, settings);
         this.departed = inbound.table().departed();
         this.issuer = new CreditIssuer(self, topology, capabilities, this::lastReceived);
@@ -148,7 +148,7 @@ public final class DisseminationCore implements PublishRoom {
      * @param changed the pace
      */
     public void pace(TopicPace changed) {
-        if (pacing.pace(changed)) {
+        if (pacer.pace(changed)) {
             local.limitRepairs(changed.repairBytesPerSecond(), changed.repairBytesAtOnce());
         }
     }
@@ -177,7 +177,7 @@ public final class DisseminationCore implements PublishRoom {
         local.prepareSwitch(partial, now.nanos());
         // This step can release buffered messages, which must be ordered and credited under the old mode. A full mesh
         // would not wait for a cause from a departed publisher, even one that this same step is about to release.
-        inbound.prepareSwitch(partial, now.nanos(), seen(now, out));
+        inbound.prepareSwitch(partial, now.nanos(), ordered(now, out));
         topology.switchTo(partial);
         issuer.resetGrants(now.nanos(), out);
     }
@@ -194,7 +194,7 @@ public final class DisseminationCore implements PublishRoom {
      *     nothing is published
      */
     public void publish(String topic, List<Bytes> payloads, Time now, Effects out) {
-        local.publish(topic, order.seal(topic, payloads, now.nanos()), now.nanos(), seen(now, out));
+        local.publish(topic, order.seal(topic, payloads, now.nanos()), now.nanos(), ordered(now, out));
         ledger.published(topic, payloads, now.nanos());
         joinGuard.published(payloads, now.nanos());
     }
@@ -206,7 +206,7 @@ public final class DisseminationCore implements PublishRoom {
 
     /** Ends a step; {@code seeking} tells whether a seed or member has yet to be tried. */
     public void settle(BooleanSupplier seeking, Time now, Effects out) {
-        joinGuard.update(() -> neighbours.meetsFirst(now.nanos()) && seeking.getAsBoolean(), now.nanos(), out);
+        joinGuard.update(() -> neighbours.isJoining(now.nanos()) && seeking.getAsBoolean(), now.nanos(), out);
     }
 
     /** Whether the first peers may still lack what this member published before it had links to them. */
@@ -258,7 +258,7 @@ public final class DisseminationCore implements PublishRoom {
         if (input instanceof Input.Replay replay) {
             replays.begin(replay.subscription(), replay.topic());
         } else if (input instanceof Input.ReplayRoom room) {
-            replays.room(room.subscription(), room.messages());
+            replays.demand(room.subscription(), room.messages());
         } else if (input instanceof Input.ReplayEnd end) {
             replays.end(end.subscription());
         }
@@ -282,7 +282,7 @@ public final class DisseminationCore implements PublishRoom {
         local.linkUp(peer, startOrder.meet(peer, now.nanos()), neighbours.presentSince(peer), out);
         inbound.linkUp(neighbour, now.nanos());
         order.linkUp();
-        if (neighbours.meetsFirst(now.nanos())) {
+        if (neighbours.isJoining(now.nanos())) {
             joinGuard.linkUp(now.nanos());
         }
         issuer.linkUp(peer, now.nanos(), out);
@@ -350,7 +350,7 @@ public final class DisseminationCore implements PublishRoom {
     public void memberPresent(Origin member, Time now, Effects out) {
         neighbours.present(member, now.nanos());
         local.memberPresent(member, startOrder.meet(member, now.nanos()));
-        inbound.memberPresent(member, now.nanos(), seen(now, out));
+        inbound.memberPresent(member, now.nanos(), ordered(now, out));
     }
 
     /**
@@ -365,9 +365,9 @@ public final class DisseminationCore implements PublishRoom {
     public void memberGone(Origin member, Time now, Effects out) {
         local.memberGone(member);
         ledger.memberGone(member, out);
-        inbound.table().memberGone(member, now.nanos(), seen(now, out));
+        inbound.table().memberGone(member, now.nanos(), ordered(now, out));
         replays.memberGone();
-        order.memberGone(now.nanos(), delivered(now, out));
+        order.memberGone(now.nanos(), credited(now, out));
     }
 
     /**
@@ -380,7 +380,7 @@ public final class DisseminationCore implements PublishRoom {
      */
     public void unheard(Origin member, boolean wasAway, Effects out) {
         departed.unheard(member);
-        given(out).add(new Effect.Unheard(member, order.unheard(member, inbound.next(member)), wasAway));
+        observed(out).add(new Effect.Unheard(member, order.unheard(member, inbound.next(member)), wasAway));
     }
 
     /**
@@ -403,7 +403,7 @@ public final class DisseminationCore implements PublishRoom {
     public void memberBack(Origin member, Effects out) {
         // It lets streams rest beyond a number of them; this member may lack some of those that it would know
         // otherwise.
-        if (inbound.streams(member).size() > Limits.AWAKE_STREAMS / 2) {
+        if (inbound.streams(member).size() > Limits.ACTIVE_STREAMS / 2) {
             unheard(member, true, out);
         }
     }
@@ -422,7 +422,7 @@ public final class DisseminationCore implements PublishRoom {
         } else if (frame instanceof CreditRequest request) {
             issuer.requested(from, request.topic(), now.nanos(), out);
         } else {
-            dispatch(from, frame, now.nanos(), seen(now, out));
+            dispatch(from, frame, now.nanos(), ordered(now, out));
         }
         replays.proceed(now.nanos(), out);
     }
@@ -433,19 +433,19 @@ public final class DisseminationCore implements PublishRoom {
         } else if (frame instanceof StreamDigest received) {
             StreamDigest digest = startOrder.resolve(from, received);
             inbound.digest(from, digest, now, out);
-            replays.told(from, digest, now);
+            replays.onDigest(from, digest, now);
         } else if (frame instanceof Unavailable unavailable) {
             inbound.unavailable(from, unavailable, now, out);
             replays.unavailable(from, unavailable, now, out);
         } else if (frame instanceof Pull pull) {
             joinGuard.repairing(now);
-            serving.pull(from, pull, now, out);
+            requestHandler.pull(from, pull, now, out);
         } else if (frame instanceof StreamQuery query) {
-            serving.query(from, query, now, out);
+            requestHandler.query(from, query, now, out);
         } else if (frame instanceof Graft graft) {
-            treeLinks.graft(from, graft.origin(), out);
+            treeHandler.graft(from, graft.origin(), out);
         } else if (frame instanceof Prune prune) {
-            treeLinks.prune(from, prune.origin(), out);
+            treeHandler.prune(from, prune.origin(), out);
         } else {
             dispatchLarge(from, frame, now, out);
         }
@@ -456,10 +456,10 @@ public final class DisseminationCore implements PublishRoom {
             receiveAnnouncement(from, announcement, now, out);
         } else if (frame instanceof ChunkRequest request) {
             joinGuard.repairing(now);
-            serving.chunkRequest(from, request, now, out);
+            requestHandler.chunkRequest(from, request, now, out);
         } else if (frame instanceof Chunk chunk) {
             Transfer transfer = inbound.chunk(from, chunk, now, out);
-            if (transfer != null && transfer.isAgain()) {
+            if (transfer != null && transfer.isForReplay()) {
                 replays.fetched(transfer, now, out);
             } else if (transfer != null && topology.isPartial()) {
                 local.moved(chunk.bytes().length(), now, out);
@@ -469,9 +469,9 @@ public final class DisseminationCore implements PublishRoom {
 
     private void receiveAnnouncement(Origin from, Announcement announcement, long now, Effects out) {
         if (topology.isPartial() && announcement.origin().equals(self)) {
-            treeLinks.echo(from, announcement, out);
+            treeHandler.echo(from, announcement, out);
         } else if (replays.expects(from, announcement, now)) {
-            if (!inbound.fetchAgain(from, announcement, now, out)) {
+            if (!inbound.fetchForReplay(from, announcement, now, out)) {
                 long sequence = announcement.sequence();
                 Unavailable none = new Unavailable(announcement.origin(), announcement.topic(), sequence, sequence);
                 replays.unavailable(from, none, now, out);
@@ -483,22 +483,22 @@ public final class DisseminationCore implements PublishRoom {
 
     private void receivePublications(Origin from, Publications run, long now, Effects out) {
         if (topology.isPartial() && run.origin().equals(self)) {
-            treeLinks.echo(from, run, out);
+            treeHandler.echo(from, run, out);
         } else if (!replays.answered(from, run, now, out)) {
             inbound.publications(from, run, now, out);
         }
     }
 
     /** What subscribers are given of a step's effects: in causal order where that is wanted, and to who caught up too. */
-    private Effects seen(Time now, Effects out) {
-        return order.watch(now.nanos(), delivered(now, out));
+    private Effects ordered(Time now, Effects out) {
+        return order.watch(now.nanos(), credited(now, out));
     }
 
-    private Effects delivered(Time now, Effects out) {
-        return issuer.watch(now.nanos(), given(out));
+    private Effects credited(Time now, Effects out) {
+        return issuer.watch(now.nanos(), observed(out));
     }
 
-    private Effects given(Effects out) {
+    private Effects observed(Effects out) {
         return replays.watch(departed.watch(out));
     }
 
@@ -550,13 +550,13 @@ public final class DisseminationCore implements PublishRoom {
      * @param now the time
      */
     public void rest(boolean isCalm, Time now) {
-        if (!isCalm || !hasRestDue) {
-            hasRestDue = true;
-            restDue = now.nanos() + Limits.UNUSED_NANOS;
-        } else if (!topology.isPartial() && now.nanos() - restDue >= 0) {
-            restDue = now.nanos() + Limits.REST_NANOS;
-            local.rest(now.nanos());
-            inbound.table().rest(now.nanos());
+        if (!isCalm || !hasSweepDue) {
+            hasSweepDue = true;
+            sweepDue = now.nanos() + Limits.UNUSED_NANOS;
+        } else if (!topology.isPartial() && now.nanos() - sweepDue >= 0) {
+            sweepDue = now.nanos() + Limits.IDLE_SWEEP_NANOS;
+            local.evictIdle(now.nanos());
+            inbound.table().evictIdle(now.nanos());
         }
     }
 
@@ -571,10 +571,10 @@ public final class DisseminationCore implements PublishRoom {
             joinGuard.repairing(now.nanos());
         }
         local.tick(now.nanos(), out);
-        inbound.tick(now.nanos(), seen(now, out));
+        inbound.tick(now.nanos(), ordered(now, out));
         digests.tick(now.nanos(), out);
-        order.tick(now.nanos(), delivered(now, out));
-        departed.tick(now.nanos()).forEach(given(out)::add);
+        order.tick(now.nanos(), credited(now, out));
+        departed.tick(now.nanos()).forEach(observed(out)::add);
         replays.tick();
         replays.proceed(now.nanos(), out);
         neighbours.tick(now.nanos());

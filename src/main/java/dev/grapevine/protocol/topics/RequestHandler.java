@@ -37,8 +37,8 @@ final class RequestHandler {
     }
 
     void chunkRequest(Origin from, ChunkRequest request, long now, Effects out) {
-        RemoteReader view = local.view(from);
-        if (!topology.isPartial() || view == null || request.origin().equals(self)) {
+        RemoteReader reader = local.reader(from);
+        if (!topology.isPartial() || reader == null || request.origin().equals(self)) {
             local.chunkRequest(from, request, now, out);
             return;
         }
@@ -48,15 +48,15 @@ final class RequestHandler {
         if (!Limits.isPart(request, stream == null ? 0 : stream.largeLength(request.sequence()))) {
             reject(RejectReason.INVALID_RANGE, from, "Request of " + request.length() + " bytes", out);
         } else if (stream == null || !isKnown) {
-            nothingYet(from, view, request.origin(), request.topic(), stream, request.size(), out);
+            nothingYet(from, reader, request.origin(), request.topic(), stream, request.size(), out);
         } else {
-            view.chunk(stream, request, now, out);
+            reader.chunk(stream, request, now, out);
         }
     }
 
     void pull(Origin from, Pull pull, long now, Effects out) {
-        RemoteReader view = local.view(from);
-        if (!topology.isPartial() || view == null) {
+        RemoteReader reader = local.reader(from);
+        if (!topology.isPartial() || reader == null) {
             local.pull(from, pull, now, out);
             return;
         }
@@ -67,46 +67,46 @@ final class RequestHandler {
         long last = stream == null ? 0 : stream.last();
         if (!Limits.isRange(pull.from(), pull.to())) {
             reject(RejectReason.INVALID_RANGE, from, "Pull of " + pull.from() + " to " + pull.to(), out);
-        } else if (stream != null && pull.from() > last && view.announce(stream, pull.from(), pull.to(), now, out)) {
+        } else if (stream != null && pull.from() > last && reader.announce(stream, pull.from(), pull.to(), now, out)) {
             return; // what is on its way here; the rest will be asked for again
         } else if (stream != null && pull.from() <= last) {
-            if (!view.pull(stream, pull.from(), Math.min(pull.to(), last), out)) {
+            if (!reader.pull(stream, pull.from(), Math.min(pull.to(), last), out)) {
                 reject(RejectReason.TOO_MANY_REQUESTS, from, "Pull while too many wait to be served", out);
             }
         } else {
-            nothingYet(from, view, pull.origin(), pull.topic(), stream, pull.size(), out);
+            nothingYet(from, reader, pull.origin(), pull.topic(), stream, pull.size(), out);
         }
     }
 
     /** Says that what is asked for has not come here; that is charged as if it had. */
     private void nothingYet(
             Origin from,
-            RemoteReader view,
+            RemoteReader reader,
             Origin origin,
             String topic,
             @Nullable KnownStream stream,
             int size,
             Effects out) {
-        if (!view.charge(size)) {
+        if (!reader.charge(size)) {
             reject(RejectReason.TOO_MANY_REQUESTS, from, "Request while repairs take all there is", out);
             return;
         }
         long last = stream == null ? 0 : stream.last();
         StreamState nothingYet = stream instanceof LocalStream own
-                ? own.state(view.start(own))
+                ? own.state(reader.start(own))
                 : new StreamState(origin, topic, 1, last + 1, last);
         out.add(new Effect.Send(from, KnownStream.repairLane(topic), new StreamDigest(List.of(nothingYet))));
     }
 
     void query(Origin from, StreamQuery query, long now, Effects out) {
-        RemoteReader view = local.view(from);
-        if (!topology.isPartial() || view == null || query.origin().equals(self)) {
+        RemoteReader reader = local.reader(from);
+        if (!topology.isPartial() || reader == null || query.origin().equals(self)) {
             local.query(from, query, now, out);
             return;
         }
         InboundStream stream = inbound.table().find(query.origin(), query.topic());
         Neighbour neighbour = topology.treeNeighbour(from);
-        if (!view.charge(query.size())) {
+        if (!reader.charge(query.size())) {
             reject(RejectReason.TOO_MANY_REQUESTS, from, "Query while repairs take all there is", out);
         } else if (stream != null && stream.isOpen() && neighbour != null) { // else another neighbour may know
             StreamState state = stream.state(neighbour.start(stream));

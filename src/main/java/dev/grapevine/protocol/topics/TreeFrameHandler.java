@@ -113,10 +113,10 @@ final class TreeFrameHandler {
             inbound.orphaned(publisher, edges, out);
             return;
         }
-        RemoteReader view = local.view(by.origin());
+        RemoteReader reader = local.reader(by.origin());
         DigestBatch batch = new DigestBatch(by.origin(), out);
         for (KnownStream stream : publisher.equals(self) ? local.streams() : inbound.streams(publisher)) {
-            if (stream.hasPendingDigest() && view != null && view.charge(DigestBatch.bytes(stream.topic()))) {
+            if (stream.hasPendingDigest() && reader != null && reader.charge(DigestBatch.bytes(stream.topic()))) {
                 stream.markUpToDate(by.slot());
                 batch.add(stream.lane(), states.apply(stream, by));
             }

@@ -107,7 +107,7 @@ public final class CausalRecord {
             reader.saysSo |= noted.event() == ProtocolEvent.CAUSE_GIVEN_UP;
         } else if (effect instanceof Effect.Gap gap) {
             begins(who, reader, gap.origin(), gap.from());
-            reader.wholeAgain.put(gap.origin(), gap.to() + Limits.WHOLE_CAUSES_EVERY);
+            reader.wholeAgain.put(gap.origin(), gap.to() + Limits.FULL_CAUSES_EVERY);
             reader.given.put(gap.origin(), gap.to());
             reader.saysSo = false;
         } else if (effect instanceof Effect.Deliver messages) {
@@ -133,7 +133,7 @@ public final class CausalRecord {
 
     private void begins(Origin who, Reader reader, Origin publisher, long first) {
         if (newcomers.contains(who) && !reader.given.containsKey(publisher) && first > 1) {
-            reader.wholeAgain.put(publisher, first + Limits.WHOLE_CAUSES_EVERY - 1);
+            reader.wholeAgain.put(publisher, first + Limits.FULL_CAUSES_EVERY - 1);
         }
         Long assumed = reader.assumedBefore.remove(publisher);
         if (assumed != null && assumed >= first && !record.wereParted(publisher, who)) {

@@ -33,8 +33,8 @@ final class CausalBudget {
         return bytes <= limit;
     }
 
-    boolean take(CausalStream stream, long bytes) {
-        if (!budget.take(bytes)) {
+    boolean reserve(CausalStream stream, long bytes) {
+        if (!budget.reserve(bytes)) {
             return false;
         }
         Share share = shares.computeIfAbsent(stream.origin(), key -> new Share());
@@ -44,8 +44,8 @@ final class CausalBudget {
     }
 
     /** Of a stream something is held back no more; that was already taken out of it. */
-    void give(CausalStream stream, long bytes) {
-        budget.give(bytes);
+    void release(CausalStream stream, long bytes) {
+        budget.release(bytes);
         Share share = shares.get(stream.origin());
         if (share != null) {
             share.bytes -= bytes;

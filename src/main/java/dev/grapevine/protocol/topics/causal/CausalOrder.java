@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * 1991): no subscriber is given a message before those that its publisher had been given when it published it. Each message
  * names these as what came new since the one before (causal barriers: Prakash, Raynal, Singhal, "An adaptive causal ordering
  * algorithm suited to mobile computing environments", 1997; here with each publisher's messages in order, so that a
- * difference is enough), and all of them every {@link Limits#WHOLE_CAUSES_EVERY} messages and after a link was opened.
+ * difference is enough), and all of them every {@link Limits#FULL_CAUSES_EVERY} messages and after a link was opened.
  *
  * <p>Stands between the streams, which come here in order and whole but for gaps, and the subscribers. A message is held back
  * until what it names was given here or told as a gap. It is not waited for what was before this member's time, nor for what
@@ -43,9 +43,9 @@ public final class CausalOrder {
     private final InboundStreams inbound;
     private final Predicate<Origin> isPresent;
     private final DisseminationSettings settings;
-    private final CausalBudget room;
+    private final CausalBudget budget;
     private final Map<String, CausalTopic> topics = new LinkedHashMap<>();
-    private long forgotten;
+    private long evicted;
 
     public CausalOrder(
             Origin self,
@@ -58,7 +58,7 @@ public final class CausalOrder {
         this.inbound = inbound;
         this.isPresent = isPresent;
         this.settings = settings;
-        this.room = new CausalBudget(settings.reorderBytes());
+        this.budget = new CausalBudget(settings.reorderBytes());
     }
 
     /** What this member publishes, as it travels. */
@@ -71,19 +71,19 @@ public final class CausalOrder {
         int longestSealed = Math.max(settings.longestMessage(), Limits.LARGE_BYTES);
         List<Bytes> sealed = new ArrayList<>(payloads.size());
         for (Bytes payload : payloads) {
-            int most = CausalEnvelope.fitting(longestSealed - payload.length());
-            sealed.add(CausalEnvelope.seal(topic == null ? List.of() : topic.causes(most, now), payload));
+            int max = CausalEnvelope.fitting(longestSealed - payload.length());
+            sealed.add(CausalEnvelope.seal(topic == null ? List.of() : topic.causes(max, now), payload));
         }
         return sealed;
     }
 
     /** A peer may begin with what this member publishes next. */
     public void linkUp() {
-        topics.values().forEach(CausalTopic::wholeNext);
+        topics.values().forEach(CausalTopic::sendFullCausesNext);
     }
 
     private CausalTopic topic(String name) {
-        return topics.computeIfAbsent(name, key -> new CausalTopic(key, room, new KnownPublishers(key)));
+        return topics.computeIfAbsent(name, key -> new CausalTopic(key, budget, new KnownPublishers(key)));
     }
 
     /** Where the effects of a step go, so that those of causal topics come in order. */
@@ -93,7 +93,7 @@ public final class CausalOrder {
                 open(messages, now, out);
             } else if (effect instanceof Effect.Gap gap && StreamName.isCausal(gap.topic())) {
                 Part part = new Part(gap.from(), gap.to(), List.of(), List.of(), now);
-                came(topic(gap.topic()), gap.origin(), part, now, out);
+                accept(topic(gap.topic()), gap.origin(), part, now, out);
             } else {
                 out.add(effect);
             }
@@ -107,22 +107,22 @@ public final class CausalOrder {
      * @return the same, but 0 for streams of which something is held back
      */
     public Map<String, Long> unheard(Origin publisher, Map<String, Long> next) {
-        Map<String, Long> told = new TreeMap<>(next);
-        told.replaceAll((name, sequence) -> {
+        Map<String, Long> positions = new TreeMap<>(next);
+        positions.replaceAll((name, sequence) -> {
             CausalTopic topic = topics.get(name);
-            return topic != null && topic.tellsLater(publisher) ? 0 : sequence;
+            return topic != null && topic.deferUnheard(publisher) ? 0 : sequence;
         });
-        return told;
+        return positions;
     }
 
     /** A part of a stream came, in its order. */
-    private void came(CausalTopic topic, Origin origin, Part part, long now, Effects out) {
+    private void accept(CausalTopic topic, Origin origin, Part part, long now, Effects out) {
         CausalStream stream = topic.stream(origin, part.first());
-        if (topic.isGiven(stream, part, now, out)) {
+        if (topic.tryDeliver(stream, part, now, out)) {
             return;
         }
-        Part held = part.apart();
-        if (isRoom(stream, held.cost(), now, out)) {
+        Part held = part.compact();
+        if (reserve(stream, held.cost(), now, out)) {
             topic.hold(stream, held, now, out);
         } else {
             topic.force(stream, part, now, out);
@@ -130,12 +130,12 @@ public final class CausalOrder {
     }
 
     /** Takes room for what is to be held back, if need be from the publisher that takes most of it. */
-    private boolean isRoom(CausalStream stream, long bytes, long now, Effects out) {
-        while (room.fits(bytes)) {
-            if (room.take(stream, bytes)) {
+    private boolean reserve(CausalStream stream, long bytes, long now, Effects out) {
+        while (budget.fits(bytes)) {
+            if (budget.reserve(stream, bytes)) {
                 return true;
             }
-            room.largest().forEach(large -> large.topic().giveAll(large, now, out));
+            budget.largest().forEach(large -> large.topic().flush(large, now, out));
         }
         return false;
     }
@@ -154,7 +154,7 @@ public final class CausalOrder {
             Opened opened = CausalEnvelope.open(sealed);
             if ((opened == null || !opened.causes().isEmpty()) && !payloads.isEmpty()) {
                 Part part = new Part(first, sequence - 1, causes, List.copyOf(payloads), now);
-                came(topic, messages.origin(), part, now, out);
+                accept(topic, messages.origin(), part, now, out);
                 payloads.clear();
             }
             if (payloads.isEmpty()) {
@@ -165,7 +165,7 @@ public final class CausalOrder {
                 out.add(new Effect.Rejected(
                         RejectReason.UNDECODABLE, messages.origin(), "Message " + sequence + " without its causes"));
                 Part gap = new Part(sequence, sequence, List.of(), List.of(), now);
-                came(topic, messages.origin(), gap, now, out);
+                accept(topic, messages.origin(), gap, now, out);
             } else {
                 payloads.add(opened.payload());
             }
@@ -173,7 +173,7 @@ public final class CausalOrder {
         }
         if (!payloads.isEmpty()) {
             Part part = new Part(first, sequence - 1, causes, List.copyOf(payloads), now);
-            came(topic, messages.origin(), part, now, out);
+            accept(topic, messages.origin(), part, now, out);
         }
     }
 
@@ -196,19 +196,19 @@ public final class CausalOrder {
 
     /** Whether nothing waits. */
     public boolean isIdle() {
-        return room.isEmpty();
+        return budget.isEmpty();
     }
 
     public void tick(long now, Effects out) {
-        if (!room.isEmpty()) {
+        if (!budget.isEmpty()) {
             topics.values().forEach(topic -> topic.tick(now, out));
         }
     }
 
     /** A member left; others that left before may have been forgotten over it. */
     public void memberGone(long now, Effects out) {
-        if (forgotten != inbound.table().everForgotten()) {
-            forgotten = inbound.table().everForgotten();
+        if (evicted != inbound.table().everEvicted()) {
+            evicted = inbound.table().everEvicted();
             topics.entrySet().removeIf(entry -> {
                 KnownPublishers known = new KnownPublishers(entry.getKey());
                 return entry.getValue().retainOnly(publisher -> known.stream(publisher) != null);
@@ -231,13 +231,13 @@ public final class CausalOrder {
         }
 
         @Override
-        public boolean isOver(Origin publisher, long now) {
+        public boolean isExpired(Origin publisher, long now) {
             InboundSource source = inbound.table().source(publisher);
             return source != null && source.isGoneFor(Limits.CAUSE_NANOS, now);
         }
 
         @Override
-        public long comesTo(Origin publisher, long waited) {
+        public long exemptUpTo(Origin publisher, long waited) {
             InboundStream stream = stream(publisher);
             if (!isPresent.test(publisher) && !mayCome(publisher, stream, waited)) {
                 return Long.MAX_VALUE;
@@ -258,7 +258,7 @@ public final class CausalOrder {
         private boolean mayCome(Origin publisher, @Nullable InboundStream stream, long waited) {
             InboundSource source = inbound.table().source(publisher);
             if (source == null) {
-                return topology.isPartial() && waited < Limits.UNHEARD_NANOS;
+                return topology.isPartial() && waited < Limits.UNKNOWN_PUBLISHER_NANOS;
             }
             return stream != null && (topology.isPartial() || !source.isGone());
         }

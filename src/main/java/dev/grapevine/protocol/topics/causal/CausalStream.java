@@ -38,13 +38,13 @@ final class CausalStream {
         }
 
         /** The same, to be held back: it pins no more than is counted. */
-        Part apart() {
+        Part compact() {
             return new Part(
-                    first, last, causes, payloads.stream().map(Part::apart).toList(), since);
+                    first, last, causes, payloads.stream().map(Part::compact).toList(), since);
         }
 
         /** Messages are views of the frame that they came in, which may be far larger. */
-        private static Bytes apart(Bytes payload) {
+        private static Bytes compact(Bytes payload) {
             return payload.read((array, offset, length) ->
                     array.length <= length + length / 4 ? payload : Bytes.wrap(payload.toArray()));
         }
@@ -55,9 +55,9 @@ final class CausalStream {
     private final ArrayDeque<Part> waiting = new ArrayDeque<>();
 
     /** Publishers that are not waited for, each as long as nothing of it is given beyond what had been then. */
-    private final Map<Origin, Long> doubted = new LinkedHashMap<>();
+    private final Map<Origin, Long> skipped = new LinkedHashMap<>();
 
-    private long given;
+    private long delivered;
     private int met;
     private @Nullable Origin waitsFor;
     private boolean isUnheard;
@@ -67,12 +67,12 @@ final class CausalStream {
      *
      * @param topic to which it is published
      * @param origin who publishes it
-     * @param given the sequence before the first one that is to be given here
+     * @param delivered the sequence before the first one that is to be given here
      */
-    CausalStream(CausalTopic topic, Origin origin, long given) {
+    CausalStream(CausalTopic topic, Origin origin, long delivered) {
         this.topic = topic;
         this.origin = origin;
-        this.given = given;
+        this.delivered = delivered;
     }
 
     CausalTopic topic() {
@@ -84,12 +84,12 @@ final class CausalStream {
     }
 
     /** Up to which sequence it was given, or told to be lost. */
-    long given() {
-        return given;
+    long delivered() {
+        return delivered;
     }
 
-    void given(long last) {
-        given = last;
+    void delivered(long last) {
+        delivered = last;
         met = 0;
     }
 
@@ -138,19 +138,19 @@ final class CausalStream {
     }
 
     /** A publisher, of whom so much was given here, was waited for in vain. */
-    void doubt(Origin publisher, long givenOfIt) {
-        doubted.remove(publisher);
-        doubted.put(publisher, givenOfIt);
-        if (doubted.size() > Limits.DOUBTED_PUBLISHERS) {
-            Iterator<Origin> eldest = doubted.keySet().iterator();
+    void skip(Origin publisher, long deliveredOfPublisher) {
+        skipped.remove(publisher);
+        skipped.put(publisher, deliveredOfPublisher);
+        if (skipped.size() > Limits.SKIPPED_PUBLISHERS) {
+            Iterator<Origin> eldest = skipped.keySet().iterator();
             eldest.next();
             eldest.remove();
         }
     }
 
     /** Whether a publisher was waited for in vain and nothing of it came since. */
-    boolean doubts(Origin publisher, long givenOfIt) {
-        Long then = doubted.get(publisher);
-        return then != null && then == givenOfIt;
+    boolean isSkipped(Origin publisher, long deliveredOfPublisher) {
+        Long then = skipped.get(publisher);
+        return then != null && then == deliveredOfPublisher;
     }
 }

@@ -26,7 +26,7 @@ final class CausalTopic {
     interface Publishers {
 
         /** Whether a publisher has been gone for so long that nobody waits any more for what it said. */
-        boolean isOver(Origin publisher, long now);
+        boolean isExpired(Origin publisher, long now);
 
         /**
          * Up to where a publisher's messages need not be waited for, nothing of it being held back: they were before this
@@ -35,7 +35,7 @@ final class CausalTopic {
          * @param publisher who
          * @param waited for how long it was waited for already, in nanoseconds
          */
-        long comesTo(Origin publisher, long waited);
+        long exemptUpTo(Origin publisher, long waited);
 
         /** Whether a publisher's message is known to exist, and what there is to come before it and of it goes on coming. */
         boolean isComing(Origin publisher, long sequence, long now);
@@ -45,7 +45,7 @@ final class CausalTopic {
     private static final float LOAD = 0.75f;
 
     private final String name;
-    private final CausalBudget room;
+    private final CausalBudget budget;
     private final Publishers publishers;
     private final Map<Origin, CausalStream> streams = new LinkedHashMap<>();
 
@@ -57,19 +57,19 @@ final class CausalTopic {
     /** What was given here since this member's last message, and what had no room in that; what is newest last. */
     private Map<Origin, Long> sinceLast = newestLast();
 
-    private final ArrayDeque<CausalStream> mayGoOn = new ArrayDeque<>();
-    private int untilWhole;
+    private final ArrayDeque<CausalStream> runnable = new ArrayDeque<>();
+    private int untilFullCauses;
 
     /**
      * A topic to which nothing was published.
      *
      * @param name the stream's name
-     * @param room for what waits
+     * @param budget for what waits
      * @param publishers what is known of them
      */
-    CausalTopic(String name, CausalBudget room, Publishers publishers) {
+    CausalTopic(String name, CausalBudget budget, Publishers publishers) {
         this.name = name;
-        this.room = room;
+        this.budget = budget;
         this.publishers = publishers;
     }
 
@@ -81,13 +81,13 @@ final class CausalTopic {
      * What the next message of this member depends on, what is new at any rate; every now and then all of it, but for what
      * nobody waits for. At most so many: what was given last is most likely to be under way elsewhere, so that comes first.
      */
-    List<Cause> causes(int most, long now) {
-        if (untilWhole-- == 0) {
-            untilWhole = Limits.WHOLE_CAUSES_EVERY - 1;
+    List<Cause> causes(int max, long now) {
+        if (untilFullCauses-- == 0) {
+            untilFullCauses = Limits.FULL_CAUSES_EVERY - 1;
             Map<Origin, Long> all = newestLast();
             streams.values().stream()
-                    .filter(stream -> stream.given() > 0 && !publishers.isOver(stream.origin(), now))
-                    .forEach(stream -> all.put(stream.origin(), stream.given()));
+                    .filter(stream -> stream.delivered() > 0 && !publishers.isExpired(stream.origin(), now))
+                    .forEach(stream -> all.put(stream.origin(), stream.delivered()));
             all.putAll(sinceLast);
             sinceLast = all;
         }
@@ -95,7 +95,7 @@ final class CausalTopic {
         Iterator<Map.Entry<Origin, Long>> entries = sinceLast.entrySet().iterator();
         for (int left = sinceLast.size(); left > 0; left--) {
             Map.Entry<Origin, Long> entry = entries.next();
-            if (left <= most) {
+            if (left <= max) {
                 causes.add(new Cause(entry.getKey(), entry.getValue()));
                 entries.remove();
             }
@@ -104,8 +104,8 @@ final class CausalTopic {
     }
 
     /** The next message names all that it depends on: somebody begins with it. */
-    void wholeNext() {
-        untilWhole = 0;
+    void sendFullCausesNext() {
+        untilFullCauses = 0;
     }
 
     CausalStream stream(Origin origin, long first) {
@@ -113,7 +113,7 @@ final class CausalTopic {
     }
 
     /** A publisher may have said more than what came; whether something of it waits, so that this is told behind it. */
-    boolean tellsLater(Origin publisher) {
+    boolean deferUnheard(Origin publisher) {
         CausalStream stream = streams.get(publisher);
         if (stream == null || stream.isEmpty()) {
             return false;
@@ -123,12 +123,12 @@ final class CausalTopic {
     }
 
     /** Gives a part of a stream that came, in its order, unless it has to wait. */
-    boolean isGiven(CausalStream stream, Part part, long now, Effects out) {
+    boolean tryDeliver(CausalStream stream, Part part, long now, Effects out) {
         if (!stream.isEmpty() || unmet(stream, part, now) != null) {
             return false;
         }
-        give(stream, part, out);
-        goOn(now, out);
+        deliver(stream, part, out);
+        drain(now, out);
         return true;
     }
 
@@ -136,48 +136,48 @@ final class CausalTopic {
     void hold(CausalStream stream, Part part, long now, Effects out) {
         stream.add(part);
         if (stream.waitsFor() == null) {
-            mayGoOn.add(stream);
-            goOn(now, out);
+            runnable.add(stream);
+            drain(now, out);
         }
     }
 
     /** A part for which there never is room does not wait, nor does what is before it. */
     void force(CausalStream stream, Part part, long now, Effects out) {
-        giveAll(stream, now, out);
+        flush(stream, now, out);
         giveUp(stream, part, now);
-        give(stream, part, out);
-        goOn(now, out);
+        deliver(stream, part, out);
+        drain(now, out);
     }
 
     /** There is no room: nothing of this stream waits any more. */
-    void giveAll(CausalStream stream, long now, Effects out) {
+    void flush(CausalStream stream, long now, Effects out) {
         unblock(stream);
         for (Part part = stream.peek(); part != null; part = stream.peek()) {
             giveUp(stream, part, now);
-            giveFirst(stream, out);
+            deliverFirst(stream, out);
         }
-        goOn(now, out);
+        drain(now, out);
     }
 
-    private void goOn(long now, Effects out) {
-        for (CausalStream stream = mayGoOn.poll(); stream != null; stream = mayGoOn.poll()) {
+    private void drain(long now, Effects out) {
+        for (CausalStream stream = runnable.poll(); stream != null; stream = runnable.poll()) {
             for (Part part = stream.peek(); part != null; part = stream.peek()) {
                 Cause unmet = unmet(stream, part, now);
                 while (unmet != null && !isWaitedFor(unmet, now - part.since(), now)) {
-                    doubt(stream, unmet);
+                    skip(stream, unmet);
                     unmet = unmet(stream, part, now);
                 }
                 if (unmet != null) {
                     block(stream, unmet.origin());
                     break;
                 }
-                giveFirst(stream, out);
+                deliverFirst(stream, out);
             }
         }
     }
 
     private boolean isWaitedFor(Cause unmet, long waited, long now) {
-        return waited < Limits.CAUSE_NANOS || (waited < Limits.CAUSE_MOST_NANOS && isComing(unmet, now));
+        return waited < Limits.CAUSE_NANOS || (waited < Limits.MAX_CAUSE_NANOS && isComing(unmet, now));
     }
 
     /** Whether what is missing goes on coming: the cause itself, or if it waits here for others these. */
@@ -225,31 +225,32 @@ final class CausalTopic {
 
     private boolean isMet(CausalStream by, Cause cause, long waited) {
         CausalStream stream = streams.get(cause.origin());
-        long given = stream == null ? 0 : stream.given();
+        long delivered = stream == null ? 0 : stream.delivered();
         boolean mayCome = stream != null && !stream.isEmpty();
-        return given >= cause.sequence()
-                || (!mayCome && publishers.comesTo(cause.origin(), waited) >= cause.sequence())
-                || by.doubts(cause.origin(), given);
+        return delivered >= cause.sequence()
+                || (!mayCome && publishers.exemptUpTo(cause.origin(), waited) >= cause.sequence())
+                || by.isSkipped(cause.origin(), delivered);
     }
 
     /** Whether it was to come and is waited for no more. */
     private boolean isLacking(Cause cause) {
         CausalStream stream = streams.get(cause.origin());
-        long given = stream == null ? publishers.comesTo(cause.origin(), Limits.CAUSE_NANOS) : stream.given();
-        return given < cause.sequence();
+        long delivered =
+                stream == null ? publishers.exemptUpTo(cause.origin(), Limits.CAUSE_NANOS) : stream.delivered();
+        return delivered < cause.sequence();
     }
 
-    private void giveFirst(CausalStream stream, Effects out) {
+    private void deliverFirst(CausalStream stream, Effects out) {
         Part part = stream.take();
-        room.give(stream, part.cost());
-        give(stream, part, out);
+        budget.release(stream, part.cost());
+        deliver(stream, part, out);
         if (stream.isUnheard() && stream.isEmpty()) {
             stream.unheard(false);
             out.add(new Effect.Unheard(stream.origin(), Map.of(name, part.last() + 1), false));
         }
     }
 
-    private void give(CausalStream stream, Part part, Effects out) {
+    private void deliver(CausalStream stream, Part part, Effects out) {
         if (part.causes().stream().anyMatch(this::isLacking)) {
             out.note(ProtocolEvent.CAUSE_GIVEN_UP);
         }
@@ -258,7 +259,7 @@ final class CausalTopic {
         } else {
             out.add(new Effect.Deliver(name, stream.origin(), part.first(), part.payloads()));
         }
-        stream.given(part.last());
+        stream.delivered(part.last());
         sinceLast.put(stream.origin(), part.last());
         for (CausalStream waiter : List.copyOf(waiting.getOrDefault(stream.origin(), Set.of()))) {
             release(waiter);
@@ -267,7 +268,7 @@ final class CausalTopic {
 
     private void release(CausalStream stream) {
         unblock(stream);
-        mayGoOn.add(stream);
+        runnable.add(stream);
     }
 
     /** What the first that waits of a stream depends on; null if nothing does, or on nothing. */
@@ -279,19 +280,19 @@ final class CausalTopic {
     /** What a part depends on is waited for no more, nor by what its publisher said behind it until something of it comes. */
     private void giveUp(CausalStream stream, Part part, long now) {
         for (Cause cause = unmet(stream, part, now); cause != null; cause = unmet(stream, part, now)) {
-            doubt(stream, cause);
+            skip(stream, cause);
         }
     }
 
-    private void doubt(CausalStream stream, Cause cause) {
+    private void skip(CausalStream stream, Cause cause) {
         CausalStream lacking = streams.get(cause.origin());
-        stream.doubt(cause.origin(), lacking == null ? 0 : lacking.given());
+        stream.skip(cause.origin(), lacking == null ? 0 : lacking.delivered());
     }
 
     /** Looks whether what waits still has something to wait for. */
     void tick(long now, Effects out) {
         List.copyOf(blocked).forEach(this::release);
-        goOn(now, out);
+        drain(now, out);
     }
 
     /**

@@ -75,14 +75,14 @@ public final class DepartedMembers {
             out.add(effect);
             if (effect instanceof Effect.Deliver messages) {
                 long next = messages.first() + messages.payloads().size();
-                came(messages.origin(), messages.topic(), next);
+                recordLate(messages.origin(), messages.topic(), next);
             } else if (effect instanceof Effect.Gap gap) {
-                came(gap.origin(), gap.topic(), gap.to() + 1);
+                recordLate(gap.origin(), gap.topic(), gap.to() + 1);
             }
         };
     }
 
-    private void came(Origin publisher, String stream, long next) {
+    private void recordLate(Origin publisher, String stream, long next) {
         if (members.getOrDefault(publisher, false)) {
             late.computeIfAbsent(publisher, key -> new TreeMap<>()).put(stream, next);
         }

@@ -35,28 +35,34 @@ final class DigestHandler {
     }
 
     /** Somebody told how far a stream is: its publisher or, where they may, others. */
-    void told(Origin from, @Nullable Neighbour teller, InboundStream stream, StreamState state, long now, Effects out) {
+    void onDigest(
+            Origin from,
+            @Nullable Neighbour treeSender,
+            InboundStream stream,
+            StreamState state,
+            long now,
+            Effects out) {
 
-        if (teller != null) {
-            learn(stream, state, teller, now, out);
+        if (treeSender != null) {
+            learn(stream, state, treeSender, now, out);
         } else if (topology.isPartial()) { // this member is its neighbour already, and it is not one here yet
-            introduced(stream, state, now, out);
+            onDigestFromNonNeighbour(stream, state, now, out);
         } else if (from.equals(state.origin())) {
             stream.learn(state, now, out);
         } else if (state.begin() == 1) {
             // How far it is its origin will tell, once there is a link and it can be asked; where it begins here too,
             // unless it is with its first message: what is before would be lost in silence.
-            stream.heardOf(1, 0, 0, now, out);
+            stream.onAdvertised(1, 0, 0, now, out);
         }
     }
 
     /** One that is no neighbour here told how far a stream is. */
-    void introduced(InboundStream stream, StreamState state, long now, Effects out) {
-        boolean isFirst = neighbours.meetsFirst(now);
+    void onDigestFromNonNeighbour(InboundStream stream, StreamState state, long now, Effects out) {
+        boolean isFirst = neighbours.isJoining(now);
         if (isFirst) {
             stream.progress().beginsBefore(state.start(), now);
         }
-        stream.heardOf(isFirst ? state.start() : 1, state.last(), Limits.GRAFT_DELAY_NANOS, now, out);
+        stream.onAdvertised(isFirst ? state.start() : 1, state.last(), Limits.GRAFT_DELAY_NANOS, now, out);
     }
 
     /**
@@ -64,34 +70,34 @@ final class DigestHandler {
      * while it was there already, whatever one that has it sooner told of where it begins. Not where order is causal: what
      * depends on the messages before the beginning that was told may have been given already.
      */
-    void pushedFromTheFirst(Origin from, InboundStream stream, long now) {
+    void onFirstMessagePushed(Origin from, InboundStream stream, long now) {
         Neighbour sender = neighbours.get(from);
-        if (sender != null && sender.metFirst() && !StreamName.isCausal(stream.topic())) {
-            stream.progress().beginsWithTheFirst(now);
+        if (sender != null && sender.isInitial() && !StreamName.isCausal(stream.topic())) {
+            stream.progress().beginAtOne(now);
         }
     }
 
-    private void learn(InboundStream stream, StreamState state, Neighbour teller, long now, Effects out) {
-        long start = teller.metFirst() ? state.start() : 1;
-        if (teller.metFirst() && neighbours.meetsFirst(now)) {
+    private void learn(InboundStream stream, StreamState state, Neighbour treeSender, long now, Effects out) {
+        long start = treeSender.isInitial() ? state.start() : 1;
+        if (treeSender.isInitial() && neighbours.isJoining(now)) {
             stream.progress().beginsBefore(start, now);
         }
         boolean hasNext = state.retained() <= stream.next() && stream.next() <= state.last();
         if (hasNext && stream.isOpen() && stream.isIncomplete()) {
-            repair.hasNow(stream, teller, now);
+            repair.onAvailable(stream, treeSender, now);
         }
         int parent = stream.edges().parent();
-        boolean mayBeOnItsWay = parent >= 0 && parent != teller.slot();
-        long patience =
+        boolean mayBeOnItsWay = parent >= 0 && parent != treeSender.slot();
+        long timeout =
                 mayBeOnItsWay ? Limits.GRAFT_DELAY_NANOS : settings.pullDelay().toNanos();
-        if (stream.heardOf(start, state.last(), patience, now, out)) {
-            repair.heardOf(stream, teller);
+        if (stream.onAdvertised(start, state.last(), timeout, now, out)) {
+            repair.onAdvertised(stream, treeSender);
         } else if (stream.requests().isAsking() && state.last() < stream.next()) {
-            repair.refused(stream, teller, 0, now, out);
+            repair.refused(stream, treeSender, 0, now, out);
         }
         if (state.last() >= stream.last()) {
-            stream.markUpToDate(teller.slot());
-            tree.offered(stream, teller, state.way(), now, out);
+            stream.markUpToDate(treeSender.slot());
+            tree.offered(stream, treeSender, state.way(), now, out);
         }
     }
 }

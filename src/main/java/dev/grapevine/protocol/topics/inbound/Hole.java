@@ -11,7 +11,7 @@ final class Hole {
     private boolean asked;
     private long due;
     private long dueInFront;
-    private long patience;
+    private long timeout;
     private long firstAsked;
     private long lastAsked;
 
@@ -34,7 +34,7 @@ final class Hole {
     Hole part(long partFrom, long partTo) {
         Hole part = new Hole(partFrom, partTo, due, dueInFront);
         part.asked = asked;
-        part.patience = patience;
+        part.timeout = timeout;
         part.firstAsked = firstAsked;
         part.lastAsked = lastAsked;
         return part;
@@ -83,7 +83,7 @@ final class Hole {
         firstAsked = asked ? firstAsked : now;
         lastAsked = now;
         asked = true;
-        patience = nanos;
+        timeout = nanos;
         due = now + nanos;
     }
 
@@ -94,7 +94,7 @@ final class Hole {
 
     /** It is asked for once more; the answer may take twice as long as the last time. */
     void askAgain(long now) {
-        ask(now, Math.max(patience, Math.min(2 * patience, Limits.MAX_PATIENCE_NANOS)));
+        ask(now, Math.max(timeout, Math.min(2 * timeout, Limits.MAX_BACKOFF_NANOS)));
     }
 
     /** A part of the answer came: the rest is on its way. */

@@ -24,13 +24,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class Holes {
 
-    private final Pacer pacing;
+    private final Pacer pacer;
     private final TreeMap<Long, Hole> unasked = new TreeMap<>();
     private final TreeMap<Long, Hole> asked = new TreeMap<>();
     private long askedMessages;
 
-    Holes(Pacer pacing) {
-        this.pacing = pacing;
+    Holes(Pacer pacer) {
+        this.pacer = pacer;
     }
 
     boolean isEmpty() {
@@ -58,7 +58,7 @@ final class Holes {
      */
     void refused(long from, long to, long now) {
         remove(from, to, now);
-        put(new Hole(from, to, now + pacing.retryNanos(), now));
+        put(new Hole(from, to, now + pacer.retryNanos(), now));
     }
 
     /** A range is missing no more, in whole or in parts. */
@@ -71,7 +71,7 @@ final class Holes {
         for (Hole hole = overlapping(holes, from, to); hole != null; hole = overlapping(holes, from, to)) {
             drop(hole);
             if (hole.asked()) {
-                hole.progressed(now, pacing.retryNanos());
+                hole.progressed(now, pacer.retryNanos());
             }
             if (hole.from() < from) {
                 put(hole.part(hole.from(), from - 1));
@@ -175,14 +175,14 @@ final class Holes {
         List<Hole> turn = new ArrayList<>();
         boolean many = unasked.size() > Limits.PULL_RANGES;
         long left = Limits.PULL_MESSAGES - askedMessages;
-        long room = held.room() - askedMessages;
+        long capacity = held.capacity() - askedMessages;
         for (Hole hole : unasked.values()) {
             boolean joins = turn.isEmpty() || (many && near(turn.get(turn.size() - 1), hole));
-            long most = hole.from() < held.last() ? left : Math.min(left, room);
-            if (most <= 0 || !joins || !hole.due(now, hole.from() < held.first())) {
+            long max = hole.from() < held.last() ? left : Math.min(left, capacity);
+            if (max <= 0 || !joins || !hole.due(now, hole.from() < held.first())) {
                 break;
             }
-            Hole part = hole.part(hole.from(), Math.min(hole.to(), hole.from() + most - 1));
+            Hole part = hole.part(hole.from(), Math.min(hole.to(), hole.from() + max - 1));
             turn.add(part);
             left -= part.count();
         }
@@ -200,7 +200,7 @@ final class Holes {
     private void askFirst(Hole part, long now) {
         Hole hole = Objects.requireNonNull(unasked.remove(part.from()));
         Hole request = hole.part(part.from(), part.to());
-        request.ask(now, pacing.retryNanos());
+        request.ask(now, pacer.retryNanos());
         put(request);
         if (part.to() < hole.to()) {
             put(hole.part(part.to() + 1, hole.to()));

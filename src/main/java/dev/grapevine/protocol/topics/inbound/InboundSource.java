@@ -17,7 +17,7 @@ public final class InboundSource {
     private final TreeEdges edges = new TreeEdges();
     private final Map<String, InboundStream> streams = new LinkedHashMap<>();
     /** How far those were that rest; null if none ever did. */
-    private @Nullable IdleStreams resting;
+    private @Nullable IdleStreams idle;
 
     private @Nullable InboundStream latest;
     private String latestTopic = "";
@@ -58,22 +58,22 @@ public final class InboundSource {
     }
 
     /** The last sequence of a stream that rests, or 0. */
-    long rested(String topic) {
-        return resting == null ? 0 : resting.last(topic);
+    long idleLast(String topic) {
+        return idle == null ? 0 : idle.last(topic);
     }
 
     /** Of many streams lets those rest that did not go on for long; which. */
-    List<InboundStream> rest(long now) {
-        int excess = streams.size() - Limits.AWAKE_STREAMS;
+    List<InboundStream> evictIdle(long now) {
+        int excess = streams.size() - Limits.ACTIVE_STREAMS;
         if (excess <= 0) {
             return List.of();
         }
         List<InboundStream> unused = streams.values().stream()
-                .filter(stream -> stream.mayRest(now))
+                .filter(stream -> stream.isEvictable(now))
                 .limit(excess)
                 .toList();
-        IdleStreams remembered = resting == null ? new IdleStreams(Limits.RESTING_STREAMS / 4) : resting;
-        resting = remembered;
+        IdleStreams remembered = idle == null ? new IdleStreams(Limits.IDLE_STREAMS / 4) : idle;
+        idle = remembered;
         for (InboundStream stream : unused) {
             streams.remove(stream.topic());
             remembered.add(stream.topic(), stream.last());

@@ -47,26 +47,21 @@ public final class InboundStream extends KnownStream {
     /**
      * A stream that was just heard of.
      *
-     * @param place who publishes it, to which topic, and its place here
+     * @param id who publishes it, to which topic, and its place here
      * @param edges of its publisher's tree
      * @param settings the bounds
-     * @param pacing when to ask again
+     * @param pacer when to ask again
      * @param budget for what is held back
      * @param now the time
      */
     InboundStream(
-            StreamId place,
-            TreeEdges edges,
-            DisseminationSettings settings,
-            Pacer pacing,
-            ByteBudget budget,
-            long now) {
-        super(place, edges);
+            StreamId id, TreeEdges edges, DisseminationSettings settings, Pacer pacer, ByteBudget budget, long now) {
+        super(id, edges);
         this.settings = settings;
         this.held = new ReorderBuffer(settings.reorderMessages(), budget);
-        this.holes = new Holes(pacing);
-        this.requests = new StreamRequests(this, settings, pacing, held, holes, now);
-        this.large = new LargeMessages(this, settings, pacing, budget, held, holes);
+        this.holes = new Holes(pacer);
+        this.requests = new StreamRequests(this, settings, pacer, held, holes, now);
+        this.large = new LargeMessages(this, settings, pacer, budget, held, holes);
         this.progress = new StreamProgress(
                 this, held, holes, large, settings.pullDelay().toNanos());
     }
@@ -122,20 +117,20 @@ public final class InboundStream extends KnownStream {
     }
 
     /** It rested since this sequence, up to which all is settled. */
-    void goOn(long settled) {
+    void resumeAfter(long settled) {
         progress.beginWith(settled + 1);
         knownLast = settled;
     }
 
     /** Whether it did not go on for long and nothing of it is missing or waits; what others depend on is remembered. */
-    boolean mayRest(long now) {
+    boolean isEvictable(long now) {
         return isOpen()
                 && knownLast < next()
                 && held.isEmpty()
                 && !isQueued
                 && !awaitsTransfers
                 && large.all().isEmpty()
-                && now - progress.cameAt() >= 2 * Limits.UNUSED_NANOS
+                && now - progress.progressAt() >= 2 * Limits.UNUSED_NANOS
                 && !StreamName.isCausal(topic());
     }
 
@@ -258,7 +253,7 @@ public final class InboundStream extends KnownStream {
     /** A part of a large message came. */
     void progressed(long sequence, long now) {
         if (sequence == next()) {
-            progress.came(now);
+            progress.progressed(now);
             requests.progressed(now);
         }
     }
@@ -268,7 +263,7 @@ public final class InboundStream extends KnownStream {
         return isOpen()
                 && next() <= sequence
                 && sequence <= knownLast
-                && now - progress.cameAt() < Limits.MAX_PATIENCE_NANOS;
+                && now - progress.progressAt() < Limits.MAX_BACKOFF_NANOS;
     }
 
     @Override
@@ -291,7 +286,7 @@ public final class InboundStream extends KnownStream {
 
     /** The origin told how far the stream is. */
     void learn(StreamState state, long now, Effects out) {
-        heardOf(state.start(), state.last(), settings.pullDelay().toNanos(), now, out);
+        onAdvertised(state.start(), state.last(), settings.pullDelay().toNanos(), now, out);
         // What was asked for may be on its way still: the answer will tell.
         long asked = Math.min(holes.firstAsked(), large.firstUnfinished());
         abandon(Math.min(state.retained(), asked) - 1, now, out);
@@ -302,18 +297,18 @@ public final class InboundStream extends KnownStream {
      *
      * @param start where it begins here if nobody has told yet
      * @param last how far it is
-     * @param patience how long what has not come may be merely late
+     * @param timeout how long what has not come may be merely late
      * @param now the time
      * @param out where effects go
      * @return whether that was not known
      */
-    boolean heardOf(long start, long last, long patience, long now, Effects out) {
+    boolean onAdvertised(long start, long last, long timeout, long now, Effects out) {
         if (!isOpen()) {
             open(start, now, out);
         }
         boolean isNews = last > knownLast;
         if (isNews) {
-            holes.add(knownLast + 1, last, now + patience);
+            holes.add(knownLast + 1, last, now + timeout);
             knownLast = last;
         }
         return isNews;
@@ -322,7 +317,7 @@ public final class InboundStream extends KnownStream {
     private void open(long start, long now, Effects out) {
         // What came was sent to us, whatever the origin says now: it may have forgotten us and met us anew since.
         progress.beginWith(Math.min(start, held.first()));
-        progress.came(now);
+        progress.progressed(now);
         knownLast = Math.max(knownLast, next() - 1);
         for (Range missing : held.absent(next(), knownLast)) {
             holes.add(missing.from(), missing.to(), now + settings.pullDelay().toNanos());
@@ -378,7 +373,7 @@ public final class InboundStream extends KnownStream {
     }
 
     /** What was only told of and nobody has is missing no more: should it come after all, it is taken. */
-    void disbelieve(long now) {
+    void discardAdvertised(long now) {
         holes.remove(next(), knownLast, now);
         knownLast = next() - 1;
     }

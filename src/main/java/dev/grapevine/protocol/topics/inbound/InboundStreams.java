@@ -49,17 +49,17 @@ public final class InboundStreams {
     private final Predicate<Origin> isPresent;
     private final RequestBudget allowance = new RequestBudget();
     private final NeighbourRepair repair;
-    private final DigestHandler hearsay;
-    private final RepairQueue incomplete;
+    private final DigestHandler digestHandler;
+    private final RepairQueue repairQueue;
     private final InboundTable table;
     private final TransferScheduler transfers;
     private final RetainedWindow forwarded;
-    private final PendingStarts introductions;
+    private final PendingStarts pendingStarts;
 
     public InboundStreams(
             Origin self,
             DisseminationSettings settings,
-            Pacer pacing,
+            Pacer pacer,
             Topology topology,
             BroadcastTree tree,
             TreeDigestSender digests,
@@ -71,14 +71,14 @@ public final class InboundStreams {
         this.tree = tree;
         this.digests = digests;
         this.isPresent = isPresent;
-        this.repair = new NeighbourRepair(pacing, neighbours, tree, allowance, isPresent);
-        this.hearsay = new DigestHandler(settings, topology, tree, repair);
-        this.incomplete = new RepairQueue(topology, digests, repair, allowance);
+        this.repair = new NeighbourRepair(pacer, neighbours, tree, allowance, isPresent);
+        this.digestHandler = new DigestHandler(settings, topology, tree, repair);
+        this.repairQueue = new RepairQueue(topology, digests, repair, allowance);
         ByteBudget budget = new ByteBudget(settings.reorderBytes());
-        this.table = new InboundTable(settings, topology, pacing, budget, isPresent);
+        this.table = new InboundTable(settings, topology, pacer, budget, isPresent);
         this.transfers = new TransferScheduler(budget, new Owner());
         this.forwarded = new RetainedWindow(settings.retainedBytes());
-        this.introductions = new PendingStarts(settings.maxStreams());
+        this.pendingStarts = new PendingStarts(settings.maxStreams());
     }
 
     public InboundTable table() {
@@ -111,18 +111,20 @@ public final class InboundStreams {
         table.retainIn(partial ? forwarded : null);
         table.forEach(stream -> {
             stream.resetAdvance();
-            transfers.askAnew(stream, now);
-            stream.requests().askAnew(Long.MAX_VALUE, now);
+            transfers.reschedule(stream, now);
+            stream.requests().reschedule(Long.MAX_VALUE, now);
         });
         if (partial) {
-            introductions.publishers().stream().filter(isPresent).forEach(origin -> introduce(origin, now, out));
+            pendingStarts.publishers().stream()
+                    .filter(isPresent)
+                    .forEach(origin -> applyPendingStarts(origin, now, out));
         } else {
             table.endGone(now, out);
         }
     }
 
     public void publications(Origin from, Publications run, long now, Effects out) {
-        if (!maySpeak(from, run.origin())) {
+        if (!maySend(from, run.origin())) {
             reject(RejectReason.FORGED_ORIGIN, from, "Speaks for " + run.origin(), out);
             return;
         }
@@ -133,7 +135,7 @@ public final class InboundStreams {
         InboundStream stream = table.open(from, run.origin(), run.topic(), now, out);
         if (stream != null) {
             if (run.first() == 1 && topology.isPartial()) {
-                hearsay.pushedFromTheFirst(from, stream, now);
+                digestHandler.onFirstMessagePushed(from, stream, now);
             }
             long before = stream.knownLast();
             arrived(from, stream, run, stream.accept(run, now, out), before, now, out);
@@ -147,15 +149,15 @@ public final class InboundStreams {
         if (sender != null) {
             forward(stream, run, arrival, sender, run.last() > before, now, out);
             if (run.first() > before + 1) {
-                repair.heardOf(stream, sender);
+                repair.onAdvertised(stream, sender);
             }
         }
-        incomplete.follow(stream, now, out);
+        repairQueue.follow(stream, now, out);
     }
 
     /** A large message is announced. The announcement goes on at once, and what comes of the message is served at once. */
     public void announcement(Origin from, Announcement announcement, long now, Effects out) {
-        if (!maySpeak(from, announcement.origin())) {
+        if (!maySend(from, announcement.origin())) {
             reject(RejectReason.FORGED_ORIGIN, from, "Speaks for " + announcement.origin(), out);
             return;
         }
@@ -182,7 +184,7 @@ public final class InboundStreams {
      *
      * @return false if it cannot be had of this peer
      */
-    public boolean fetchAgain(Origin from, Announcement announcement, long now, Effects out) {
+    public boolean fetchForReplay(Origin from, Announcement announcement, long now, Effects out) {
         InboundStream stream = table.find(announcement.origin(), announcement.topic());
         if (stream == null || !Limits.isLarge(announcement.length())) {
             reject(RejectReason.INVALID_RANGE, from, "Announces " + announcement.length() + " bytes", out);
@@ -192,13 +194,13 @@ public final class InboundStreams {
             reject(RejectReason.OVERSIZED_MESSAGE, from, "A message of " + announcement.length() + " bytes", out);
             return false;
         }
-        transfers.fetchAgain(from, announcement, stream, now, out);
+        transfers.fetchForReplay(from, announcement, stream, now, out);
         return true;
     }
 
     /** A part of a large message came; of which, or null if it was not needed. */
     public @Nullable Transfer chunk(Origin from, Chunk chunk, long now, Effects out) {
-        if (!maySpeak(from, chunk.origin())) {
+        if (!maySend(from, chunk.origin())) {
             reject(RejectReason.FORGED_ORIGIN, from, "Speaks for " + chunk.origin(), out);
             return null;
         }
@@ -234,16 +236,16 @@ public final class InboundStreams {
                     out);
             return;
         }
-        Neighbour sender = neighbours.tells(from, now);
-        Neighbour teller = topology.isPartial() ? sender : null;
+        Neighbour sender = neighbours.onDigest(from, now);
+        Neighbour treeSender = topology.isPartial() ? sender : null;
         Origin refused = null;
         boolean mayBegin = true;
         for (StreamState state : digest.streams()) {
-            if (!maySpeak(from, state.origin())) {
+            if (!maySend(from, state.origin())) {
                 boolean isOwn = state.origin().equals(self);
-                boolean mayTell = topology.isPartial() || neighbours.meetsFirst(now); // it may be no neighbour here yet
-                if (!isOwn && mayTell && Limits.isState(state) && Limits.isName(state.topic())) {
-                    introductions.add(state);
+                boolean mayDefer = topology.isPartial() || neighbours.isJoining(now); // it may be no neighbour here yet
+                if (!isOwn && mayDefer && Limits.isState(state) && Limits.isName(state.topic())) {
+                    pendingStarts.add(state);
                     if (isKnown(state.origin())) {
                         memberPresent(state.origin(), now, out);
                     }
@@ -256,7 +258,7 @@ public final class InboundStreams {
                 return;
             }
             InboundStream stream = table.find(state.origin(), state.topic());
-            if (stream == null && table.isResting(state)) {
+            if (stream == null && table.isIdleAt(state)) {
                 continue;
             }
             if (stream == null && mayBegin) {
@@ -266,8 +268,8 @@ public final class InboundStreams {
                 mayBegin = false; // it was counted, once for the whole digest
                 continue;
             }
-            hearsay.told(from, teller, stream, state, now, out);
-            incomplete.follow(stream, now, out);
+            digestHandler.onDigest(from, treeSender, stream, state, now, out);
+            repairQueue.follow(stream, now, out);
         }
         if (refused != null) {
             reject(RejectReason.FORGED_ORIGIN, from, "Speaks for " + refused, out);
@@ -295,10 +297,10 @@ public final class InboundStreams {
         } else if (answer.from() <= stream.next() && stream.next() <= answer.to()) {
             repair.refused(stream, by, answer.to(), now, out);
         }
-        incomplete.follow(stream, now, out);
+        repairQueue.follow(stream, now, out);
     }
 
-    private boolean maySpeak(Origin from, Origin origin) {
+    private boolean maySend(Origin from, Origin origin) {
         if (from.equals(origin)) {
             return true;
         }
@@ -314,16 +316,16 @@ public final class InboundStreams {
     /** A publisher is present: what the first neighbours said of it counts. */
     public void memberPresent(Origin publisher, long now, Effects out) {
         if (topology.isPartial()) {
-            introduce(publisher, now, out);
+            applyPendingStarts(publisher, now, out);
         }
     }
 
-    private void introduce(Origin publisher, long now, Effects out) {
-        for (StreamState state : introductions.take(publisher)) {
+    private void applyPendingStarts(Origin publisher, long now, Effects out) {
+        for (StreamState state : pendingStarts.take(publisher)) {
             InboundStream stream = table.open(publisher, publisher, state.topic(), now, out);
             if (stream != null) {
-                hearsay.introduced(stream, state, now, out);
-                incomplete.followInTree(stream, now, out);
+                digestHandler.onDigestFromNonNeighbour(stream, state, now, out);
+                repairQueue.followInTree(stream, now, out);
             }
         }
     }
@@ -341,18 +343,18 @@ public final class InboundStreams {
         }
         if (topology.isPartial()) {
             Long arrival = neighbours.presentSince(neighbour.origin());
-            long since = (arrival == null ? now : arrival) - Limits.FIRST_MOMENTS_NANOS;
-            neighbour.startsAre(table.lastByIndex(forwarded.wentOn(since)), table.everKnown());
+            long since = (arrival == null ? now : arrival) - Limits.START_LOOKBACK_NANOS;
+            neighbour.setStarts(table.lastByIndex(forwarded.firstAddedSince(since)), table.everKnown());
         }
     }
 
     /** Another link to the same peer took the place of one; what was asked for over the former may be lost with it. */
     public void replaced(Neighbour before, long now) {
-        incomplete.linkDown(before, now);
+        repairQueue.linkDown(before, now);
     }
 
     public void linkDown(Neighbour neighbour, long now, Effects out) {
-        incomplete.linkDown(neighbour, now); // before what follows asks on, for it would ask the one that is gone
+        repairQueue.linkDown(neighbour, now); // before what follows asks on, for it would ask the one that is gone
         table.forEach(stream -> transfers.linkDown(stream, neighbour.origin(), now, out));
         for (InboundSource source : table.sources()) {
             boolean wasParent = source.edges().parent() == neighbour.slot();
@@ -377,24 +379,24 @@ public final class InboundStreams {
 
     /** Whether no message is missing, or on its way in parts. */
     public boolean isIdle() {
-        return incomplete.isEmpty() && transfers.isIdle();
+        return repairQueue.isEmpty() && transfers.isIdle();
     }
 
     /** Each incomplete stream in turn; those for which there was no turn left come first the next time. */
     public void tick(long now, Effects out) {
         allowance.renew();
-        if (!neighbours.meetsFirst(now)) {
-            introductions.clear();
+        if (!neighbours.isJoining(now)) {
+            pendingStarts.clear();
         }
         forwarded.expire(now - settings.retainedAge().toNanos());
         transfers.tick(now, out);
-        incomplete.tick(now, out);
+        repairQueue.tick(now, out);
     }
 
     private final class Owner implements TransferScheduler.Owner {
         @Override
         public void follow(InboundStream stream, long now, Effects out) {
-            incomplete.follow(stream, now, out);
+            repairQueue.follow(stream, now, out);
         }
 
         @Override

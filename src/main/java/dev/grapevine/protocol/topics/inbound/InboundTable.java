@@ -36,7 +36,7 @@ public final class InboundTable {
 
     private final DisseminationSettings settings;
     private final Topology topology;
-    private final Pacer pacing;
+    private final Pacer pacer;
     private final ByteBudget budget;
     private final Predicate<Origin> isPresent;
     private final Map<Origin, InboundSource> sources = new LinkedHashMap<>();
@@ -47,17 +47,17 @@ public final class InboundTable {
     private @Nullable RetainedWindow forwarded;
     private int streamCount;
     private long everKnown;
-    private long everForgotten;
+    private long everEvicted;
 
     InboundTable(
             DisseminationSettings settings,
             Topology topology,
-            Pacer pacing,
+            Pacer pacer,
             ByteBudget budget,
             Predicate<Origin> isPresent) {
         this.settings = settings;
         this.topology = topology;
-        this.pacing = pacing;
+        this.pacer = pacer;
         this.budget = budget;
         this.isPresent = isPresent;
         this.departed = new DepartedMembers(topology, isPresent);
@@ -112,10 +112,10 @@ public final class InboundTable {
             out.add(new Effect.Rejected(RejectReason.INVALID_RANGE, from, detail));
             return null;
         }
-        while (!isRoomFor(origin) && !gone.isEmpty()) {
-            forgetEldest(now, out);
+        while (!hasCapacityFor(origin) && !gone.isEmpty()) {
+            evictEldest(now, out);
         }
-        if (!isRoomFor(origin)) {
+        if (!hasCapacityFor(origin)) {
             out.add(new Effect.Rejected(RejectReason.TOO_MANY_STREAMS, from, "Topic " + topic));
             return null;
         }
@@ -123,10 +123,10 @@ public final class InboundTable {
         int index = indexes.nextClearBit(0);
         indexes.set(index);
         StreamId place = new StreamId(origin, topic, index, everKnown);
-        InboundStream stream = new InboundStream(place, source.edges(), settings, pacing, budget, now);
-        long rested = source.rested(topic);
-        if (rested > 0) {
-            stream.goOn(rested);
+        InboundStream stream = new InboundStream(place, source.edges(), settings, pacer, budget, now);
+        long idleLast = source.idleLast(topic);
+        if (idleLast > 0) {
+            stream.resumeAfter(idleLast);
         }
         stream.progress().retainIn(forwarded);
         source.add(topic, stream);
@@ -138,17 +138,17 @@ public final class InboundTable {
         return stream;
     }
 
-    private boolean isRoomFor(Origin origin) {
+    private boolean hasCapacityFor(Origin origin) {
         int left = settings.maxStreams() - streamCount;
         InboundSource source = sources.get(origin);
         return left > 0 && (source == null || source.streams().size() < (long) Limits.STREAMS_SHARE * left);
     }
 
-    /** Where all streams were before they went on lately, by their index; for {@link Neighbour#startsAre}. */
-    long[] lastByIndex(Map<RetainedRuns, Long> wentOn) {
+    /** Where all streams were before they went on lately, by their index; for {@link Neighbour#setStarts}. */
+    long[] lastByIndex(Map<RetainedRuns, Long> firstAddedSince) {
         long[] last = new long[indexes.length()];
         forEach(stream -> {
-            Long first = wentOn.get(stream.runs());
+            Long first = firstAddedSince.get(stream.runs());
             last[stream.index()] = first == null ? stream.last() : Math.min(stream.last(), first - 1);
         });
         return last;
@@ -160,8 +160,8 @@ public final class InboundTable {
     }
 
     /** How many streams were forgotten so far, ever. */
-    public long everForgotten() {
-        return everForgotten;
+    public long everEvicted() {
+        return everEvicted;
     }
 
     public void forEach(Consumer<InboundStream> visitor) {
@@ -199,7 +199,7 @@ public final class InboundTable {
             gone.add(source);
         }
         if (gone.size() > Limits.GONE_SOURCES) {
-            forgetEldest(now, out);
+            evictEldest(now, out);
         }
     }
 
@@ -224,23 +224,23 @@ public final class InboundTable {
     }
 
     /** Lets streams rest that did not go on for long, of publishers with many. */
-    public void rest(long now) {
-        sources.values().forEach(source -> source.rest(now).forEach(this::forget));
+    public void evictIdle(long now) {
+        sources.values().forEach(source -> source.evictIdle(now).forEach(this::forget));
     }
 
     /** Whether a stream rests, and did not go on since. */
-    boolean isResting(StreamState state) {
+    boolean isIdleAt(StreamState state) {
         InboundSource source = source(state.origin());
-        return source != null && state.last() > 0 && source.rested(state.topic()) == state.last();
+        return source != null && state.last() > 0 && source.idleLast(state.topic()) == state.last();
     }
 
     private void forget(InboundStream stream) {
         indexes.clear(stream.index());
         streamCount--;
-        everForgotten++;
+        everEvicted++;
     }
 
-    private void forgetEldest(long now, Effects out) {
+    private void evictEldest(long now, Effects out) {
         Iterator<InboundSource> eldest = gone.iterator();
         InboundSource source = eldest.next();
         eldest.remove();

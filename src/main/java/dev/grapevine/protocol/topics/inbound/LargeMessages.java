@@ -21,7 +21,7 @@ final class LargeMessages {
 
     private final InboundStream stream;
     private final DisseminationSettings settings;
-    private final Pacer pacing;
+    private final Pacer pacer;
     private final ByteBudget budget;
     private final ReorderBuffer held;
     private final Holes holes;
@@ -33,13 +33,13 @@ final class LargeMessages {
     LargeMessages(
             InboundStream stream,
             DisseminationSettings settings,
-            Pacer pacing,
+            Pacer pacer,
             ByteBudget budget,
             ReorderBuffer held,
             Holes holes) {
         this.stream = stream;
         this.settings = settings;
-        this.pacing = pacing;
+        this.pacer = pacer;
         this.budget = budget;
         this.held = held;
         this.holes = holes;
@@ -95,11 +95,11 @@ final class LargeMessages {
             forget(known);
         }
         int overhead = overhead(announcement);
-        boolean hasRoom = budget.take(overhead);
-        if (!hasRoom && !isNext) {
+        boolean hasCapacity = budget.reserve(overhead);
+        if (!hasCapacity && !isNext) {
             return null;
         }
-        Transfer transfer = create(announcement, hasRoom ? overhead : 0, false);
+        Transfer transfer = create(announcement, hasCapacity ? overhead : 0, false);
         if (transfers.isEmpty()) {
             transfers = new TreeMap<>();
         }
@@ -112,38 +112,38 @@ final class LargeMessages {
         return Limits.transferOverhead(isFetched ? announcement.length() : 0);
     }
 
-    private Transfer create(Announcement announcement, int overhead, boolean isAgain) {
+    private Transfer create(Announcement announcement, int overhead, boolean isForReplay) {
         return new Transfer(
                 stream,
                 announcement.sequence(),
                 announcement.length(),
                 announcement.length() > settings.maxPayloadBytes(),
-                pacing.patienceNanos(),
+                pacer.failoverNanos(),
                 overhead,
-                isAgain);
+                isForReplay);
     }
 
     /** A message that is settled is fetched once more, for a replay; false if there is no room to remember a second one. */
-    boolean fetchAgain(Announcement announcement) {
+    boolean fetchForReplay(Announcement announcement) {
         if (again.containsKey(announcement.sequence())) {
             return true;
         }
         int overhead = overhead(announcement);
-        boolean hasRoom = budget.take(overhead);
+        boolean hasCapacity = budget.reserve(overhead);
         if (again.isEmpty()) {
             again = new TreeMap<>();
-        } else if (!hasRoom) {
+        } else if (!hasCapacity) {
             return false;
         }
-        again.put(announcement.sequence(), create(announcement, hasRoom ? overhead : 0, true));
+        again.put(announcement.sequence(), create(announcement, hasCapacity ? overhead : 0, true));
         return true;
     }
 
     /** A message is not needed any more. */
     void forget(Transfer transfer) {
-        (transfer.isAgain() ? again : transfers).remove(transfer.sequence());
+        (transfer.isForReplay() ? again : transfers).remove(transfer.sequence());
         transfer.over();
-        budget.give(transfer.overhead() + transfer.reserved());
+        budget.release(transfer.overhead() + transfer.reserved());
     }
 
     /** All before a sequence is delivered or given up. */

@@ -30,19 +30,19 @@ import java.util.function.Predicate;
  */
 final class NeighbourRepair {
 
-    private final Pacer pacing;
+    private final Pacer pacer;
     private final Neighbours neighbours;
     private final BroadcastTree tree;
     private final RequestBudget allowance;
     private final Predicate<Origin> isPresent;
 
     NeighbourRepair(
-            Pacer pacing,
+            Pacer pacer,
             Neighbours neighbours,
             BroadcastTree tree,
             RequestBudget allowance,
             Predicate<Origin> isPresent) {
-        this.pacing = pacing;
+        this.pacer = pacer;
         this.neighbours = neighbours;
         this.tree = tree;
         this.allowance = allowance;
@@ -52,44 +52,44 @@ final class NeighbourRepair {
     /** Sends the requests that have their turn. */
     void ask(InboundStream stream, long now, Effects out) {
         RepairRound round = stream.requests().round();
-        round.frontIs(stream.next(), now);
-        Neighbour whom = round.whom(neighbours, stream.edges().parent());
-        if (whom != null && stream.requests().ask(whom.origin(), now, allowance, out)) {
-            stream.edges().asked(whom.slot(), now);
+        round.setFront(stream.next(), now);
+        Neighbour target = round.target(neighbours, stream.edges().parent());
+        if (target != null && stream.requests().ask(target.origin(), now, allowance, out)) {
+            stream.edges().asked(target.slot(), now);
             if (stream.isOpen() && stream.lacksTail()) {
-                tree.graft(stream, whom, out);
+                tree.graft(stream, target, out);
             }
         }
     }
 
     void tick(InboundStream stream, long now, Effects out) {
         RepairRound round = stream.requests().round();
-        round.frontIs(stream.next(), now);
-        Neighbour whom = round.whom(neighbours, stream.edges().parent());
-        if (whom == null) {
+        round.setFront(stream.next(), now);
+        Neighbour target = round.target(neighbours, stream.edges().parent());
+        if (target == null) {
             conclude(stream, round, now, out);
-        } else if (stream.requests().isOverdue(now) && round.isStuck(now, pacing.retryNanos())) {
+        } else if (stream.requests().isOverdue(now) && round.isStuck(now, pacer.retryNanos())) {
             if (!pausesAgain(stream, now)) {
-                round.unanswered(whom);
-                next(stream, whom, Long.MAX_VALUE, now, out);
+                round.unanswered(target);
+                next(stream, target, Long.MAX_VALUE, now, out);
             }
         }
         ask(stream, now, out);
     }
 
     /** A neighbour tells of messages that did not come. */
-    void heardOf(InboundStream stream, Neighbour from) {
+    void onAdvertised(InboundStream stream, Neighbour from) {
         if (!stream.requests().isAsking()) {
             stream.requests().round().prefer(from);
         }
     }
 
     /** A neighbour tells that it has what is missing first. */
-    void hasNow(InboundStream stream, Neighbour neighbour, long now) {
+    void onAvailable(InboundStream stream, Neighbour neighbour, long now) {
         RepairRound round = stream.requests().round();
-        round.frontIs(stream.next(), now);
-        if (round.hasNow(neighbour, now)) {
-            stream.requests().askNothingBefore(now);
+        round.setFront(stream.next(), now);
+        if (round.onAvailable(neighbour, now)) {
+            stream.requests().rescheduleAll(now);
         }
     }
 
@@ -102,7 +102,7 @@ final class NeighbourRepair {
         RepairRound round = stream.requests().round();
         boolean isPausing = round.isPausing(now);
         if (isPausing) {
-            stream.requests().askNothingBefore(round.hastensNext(neighbours) ? now : round.pausedUntil());
+            stream.requests().rescheduleAll(round.expediteNext(neighbours) ? now : round.pausedUntil());
         }
         return isPausing;
     }
@@ -110,9 +110,9 @@ final class NeighbourRepair {
     /** A neighbour is behind, or does not retain what is missing up to a sequence. */
     void refused(InboundStream stream, Neighbour by, long goneTo, long now, Effects out) {
         RepairRound round = stream.requests().round();
-        round.frontIs(stream.next(), now);
+        round.setFront(stream.next(), now);
         if (round.isAsked(by) && !pausesAgain(stream, now)) {
-            round.inVain(by, goneTo);
+            round.answeredEmpty(by, goneTo);
             next(stream, by, goneTo == 0 ? Long.MAX_VALUE : goneTo, now, out);
         }
     }
@@ -120,17 +120,17 @@ final class NeighbourRepair {
     /** A neighbour does not go on with a large message that is missing first, or not retain it up to a sequence. */
     void interrupted(InboundStream stream, Neighbour by, long goneTo, long now) {
         RepairRound round = stream.requests().round();
-        round.frontIs(stream.next(), now);
+        round.setFront(stream.next(), now);
         if (!pausesAgain(stream, now)) {
-            round.inVain(by, goneTo);
+            round.answeredEmpty(by, goneTo);
         }
     }
 
     /** What was asked of one neighbour up to a sequence is asked of the next. */
     private void next(InboundStream stream, Neighbour by, long to, long now, Effects out) {
         RepairRound round = stream.requests().round();
-        stream.requests().askAnew(to, now);
-        if (round.whom(neighbours, by.slot()) == null) {
+        stream.requests().reschedule(to, now);
+        if (round.target(neighbours, by.slot()) == null) {
             conclude(stream, round, now, out);
         }
     }
@@ -144,26 +144,26 @@ final class NeighbourRepair {
         // Of a large message a neighbour may have a part, and takes its time to get the rest; it may be one that is
         // only told of,
         // and to wait for that holds up nothing as long as nothing came behind it.
-        boolean worthy =
+        boolean extended =
                 (stream.large().find(stream.next()) != null || stream.lacksTail()) && isPresent.test(stream.origin());
-        if (round.isLast(worthy)) {
+        if (round.isLast(extended)) {
             round.waitedTo(stream.knownLast());
             giveUp(stream, now, out);
         } else {
-            long pause = pacing.patienceNanos() << Math.min(round.rounds() - 1, 10);
-            round.pause(now + Math.min(pause, Limits.MAX_PATIENCE_NANOS));
-            stream.requests().askNothingBefore(round.pausedUntil());
+            long pause = pacer.failoverNanos() << Math.min(round.rounds() - 1, 10);
+            round.pause(now + Math.min(pause, Limits.MAX_BACKOFF_NANOS));
+            stream.requests().rescheduleAll(round.pausedUntil());
         }
     }
 
     private void giveUp(InboundStream stream, long now, Effects out) {
-        boolean isInvented = stream.isOpen()
+        boolean isImplausible = stream.isOpen()
                 && stream.lacksTail()
                 && stream.knownLast() - stream.next() >= Limits.PULL_MESSAGES
                 && isPresent.test(stream.origin());
-        if (isInvented) {
+        if (isImplausible) {
             String range = stream.next() + " to " + stream.knownLast() + " of " + stream.topic();
-            stream.disbelieve(now);
+            stream.discardAdvertised(now);
             out.add(new Effect.Rejected(
                     RejectReason.INVALID_RANGE, null, "Nobody has " + range + ", which somebody told of"));
         } else {
@@ -175,7 +175,7 @@ final class NeighbourRepair {
     void linkDown(InboundStream stream, Neighbour neighbour, long now) {
         RepairRound round = stream.requests().round();
         if (round.isAsked(neighbour)) {
-            stream.requests().askAnew(Long.MAX_VALUE, now);
+            stream.requests().reschedule(Long.MAX_VALUE, now);
         }
         round.forget(neighbour.slot());
     }

@@ -15,24 +15,24 @@ import java.util.Map;
  */
 final class PendingStarts {
 
-    private final int most;
+    private final int max;
     private final Map<Origin, Map<String, StreamState>> states = new LinkedHashMap<>();
     private int size;
 
     /**
      * Nothing was said yet.
      *
-     * @param most of how many streams it is remembered; further ones begin where a later neighbour says
+     * @param max of how many streams it is remembered; further ones begin where a later neighbour says
      */
-    PendingStarts(int most) {
-        this.most = most;
+    PendingStarts(int max) {
+        this.max = max;
     }
 
     /** Somebody said how far a stream is, and where it begins for this member: the earliest word counts. */
     void add(StreamState state) {
         Map<String, StreamState> streams = states.computeIfAbsent(state.origin(), origin -> new HashMap<>());
         StreamState before = streams.get(state.topic());
-        if (before == null ? size < most : state.start() < before.start()) {
+        if (before == null ? size < max : state.start() < before.start()) {
             size += before == null ? 1 : 0;
             streams.put(state.topic(), state);
         }

@@ -48,7 +48,7 @@ final class ReorderBuffer {
      * How many more it is worth asking for. None when more than half is full, so that these are not asked for in crumbs, and
      * none after something did not fit, until something was taken out.
      */
-    int room() {
+    int capacity() {
         return refused || messages > maxMessages / 2 ? 0 : maxMessages - messages;
     }
 
@@ -92,16 +92,16 @@ final class ReorderBuffer {
 
     /** Takes of the budget, and counts, as many as there is room for. */
     private int fitting(List<Bytes> payloads) {
-        if (!budget.take(Limits.RUN_OVERHEAD)) {
+        if (!budget.reserve(Limits.RUN_OVERHEAD)) {
             return 0;
         }
         int taken = 0;
-        while (taken < payloads.size() && messages < maxMessages && budget.take(Limits.cost(payloads.get(taken)))) {
+        while (taken < payloads.size() && messages < maxMessages && budget.reserve(Limits.cost(payloads.get(taken)))) {
             messages++;
             taken++;
         }
         if (taken == 0) {
-            budget.give(Limits.RUN_OVERHEAD);
+            budget.release(Limits.RUN_OVERHEAD);
         }
         return taken;
     }
@@ -167,9 +167,9 @@ final class ReorderBuffer {
         refused = false;
         messages -= held.count();
         if (held instanceof BufferEntry.Run run) {
-            budget.give(Limits.RUN_OVERHEAD);
+            budget.release(Limits.RUN_OVERHEAD);
             for (Bytes payload : run.payloads()) {
-                budget.give(Limits.cost(payload));
+                budget.release(Limits.cost(payload));
             }
         } else if (held instanceof Transfer transfer) {
             transfer.placed(false);

@@ -13,13 +13,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RepairRound {
 
-    private final BitSet vain = new BitSet();
+    private final BitSet exhausted = new BitSet();
 
     /** Who said that it has something by now and was asked for it. */
-    private final BitSet believed = new BitSet();
+    private final BitSet advertisers = new BitSet();
 
     /** Who said so in a pause while another was asked. */
-    private final BitSet willing = new BitSet();
+    private final BitSet queuedAdvertisers = new BitSet();
 
     private @Nullable Neighbour asked;
     private long front = -1;
@@ -32,10 +32,10 @@ public final class RepairRound {
     private long frontSince;
     private boolean isPaused;
     private long pausedUntil;
-    private @Nullable Neighbour hastened;
+    private @Nullable Neighbour expedited;
 
     /** The lowest hole begins here now: if that is further on than before, all of it begins anew. */
-    public void frontIs(long next, long now) {
+    public void setFront(long next, long now) {
         if (next != front) {
             front = next;
             progressed(now);
@@ -49,25 +49,25 @@ public final class RepairRound {
         rounds = 0;
         answeredRounds = 0;
         isPaused = false;
-        hastened = null;
+        expedited = null;
     }
 
     private void begin() {
-        vain.clear();
-        believed.clear();
-        willing.clear();
+        exhausted.clear();
+        advertisers.clear();
+        queuedAdvertisers.clear();
         goneTo = Long.MAX_VALUE;
         allAnswered = true;
         isGoneForSome = false;
     }
 
     /** Whom to ask; null if all were asked in vain. */
-    public @Nullable Neighbour whom(Neighbours neighbours, int preferred) {
+    public @Nullable Neighbour target(Neighbours neighbours, int preferred) {
         Neighbour current = asked;
-        if (current == null || neighbours.at(current.slot()) != current || vain.get(current.slot())) {
+        if (current == null || neighbours.at(current.slot()) != current || exhausted.get(current.slot())) {
             Neighbour first = current == null ? neighbours.at(preferred) : null;
             int behind = current == null ? -1 : current.slot();
-            asked = first != null && !vain.get(preferred) ? first : neighbours.after(behind, vain);
+            asked = first != null && !exhausted.get(preferred) ? first : neighbours.after(behind, exhausted);
         }
         return asked;
     }
@@ -78,7 +78,7 @@ public final class RepairRound {
 
     /** A neighbour tells of what is missing: it is asked first, unless it had nothing in this round. */
     void prefer(Neighbour neighbour) {
-        if (!vain.get(neighbour.slot())) {
+        if (!exhausted.get(neighbour.slot())) {
             asked = neighbour;
         }
     }
@@ -87,7 +87,7 @@ public final class RepairRound {
     void pause(long until) {
         isPaused = true;
         pausedUntil = until;
-        hastened = null;
+        expedited = null;
     }
 
     boolean isPausing(long now) {
@@ -104,38 +104,38 @@ public final class RepairRound {
      *
      * @return whether what is missing is to be asked for now
      */
-    boolean hasNow(Neighbour neighbour, long now) {
+    boolean onAvailable(Neighbour neighbour, long now) {
         int slot = neighbour.slot();
         boolean isPausing = isPausing(now);
-        if (believed.get(slot) || (!isPausing && !vain.get(slot))) {
+        if (advertisers.get(slot) || (!isPausing && !exhausted.get(slot))) {
             return false;
         }
-        if (isPausing && hastened != null && hastened == asked) {
-            willing.set(slot);
+        if (isPausing && expedited != null && expedited == asked) {
+            queuedAdvertisers.set(slot);
             return false;
         }
-        believed.set(slot);
-        vain.clear(slot);
+        advertisers.set(slot);
+        exhausted.clear(slot);
         if (isPausing) {
-            hasten(neighbour);
+            expedite(neighbour);
         }
         return isPausing;
     }
 
-    private void hasten(Neighbour neighbour) {
+    private void expedite(Neighbour neighbour) {
         asked = neighbour;
-        hastened = neighbour;
+        expedited = neighbour;
     }
 
     /** Whoever was asked in a pause has nothing: whether another said meanwhile that it has something, who is asked now. */
-    boolean hastensNext(Neighbours neighbours) {
-        hastened = null;
-        for (int slot = willing.nextSetBit(0); slot >= 0; slot = willing.nextSetBit(slot + 1)) {
-            willing.clear(slot);
+    boolean expediteNext(Neighbours neighbours) {
+        expedited = null;
+        for (int slot = queuedAdvertisers.nextSetBit(0); slot >= 0; slot = queuedAdvertisers.nextSetBit(slot + 1)) {
+            queuedAdvertisers.clear(slot);
             Neighbour next = neighbours.at(slot);
-            if (next != null && !believed.get(slot)) {
-                believed.set(slot);
-                hasten(next);
+            if (next != null && !advertisers.get(slot)) {
+                advertisers.set(slot);
+                expedite(next);
                 return true;
             }
         }
@@ -148,15 +148,15 @@ public final class RepairRound {
     }
 
     /** A neighbour answered that it has nothing: it never will up to a sequence, or only not yet, for 0. */
-    public void inVain(Neighbour neighbour, long gone) {
-        vain.set(neighbour.slot());
+    public void answeredEmpty(Neighbour neighbour, long gone) {
+        exhausted.set(neighbour.slot());
         goneTo = Math.min(goneTo, gone);
         isGoneForSome |= gone > 0;
     }
 
     /** A neighbour did not answer. */
     public void unanswered(Neighbour neighbour) {
-        inVain(neighbour, 0);
+        answeredEmpty(neighbour, 0);
         allAnswered = false;
     }
 
@@ -168,13 +168,13 @@ public final class RepairRound {
     /**
      * A round ended with nothing; the next one begins.
      *
-     * @param worthy whether twice as many are worth it
+     * @param extended whether twice as many are worth it
      * @return whether it was the last that is worth it: there were enough, or this hole has been there for so long already
      */
-    public boolean isLast(boolean worthy) {
+    public boolean isLast(boolean extended) {
         rounds++;
         answeredRounds += !allAnswered ? 0 : isGoneForSome ? 2 : 1;
-        boolean enough = answeredRounds >= (worthy ? 2 : 1) * Limits.REPAIR_ROUNDS
+        boolean enough = answeredRounds >= (extended ? 2 : 1) * Limits.REPAIR_ROUNDS
                 || rounds >= 2 * Limits.REPAIR_ROUNDS
                 || (allAnswered && front <= waitedTo);
         begin();
@@ -192,9 +192,9 @@ public final class RepairRound {
 
     /** The slot belongs to nobody any more. */
     public void forget(int slot) {
-        vain.clear(slot);
-        believed.clear(slot);
-        willing.clear(slot);
-        hastened = hastened != null && hastened.slot() == slot ? null : hastened;
+        exhausted.clear(slot);
+        advertisers.clear(slot);
+        queuedAdvertisers.clear(slot);
+        expedited = expedited != null && expedited.slot() == slot ? null : expedited;
     }
 }

@@ -6,13 +6,13 @@ import dev.grapevine.protocol.topics.stream.Pacer;
 /** When to ask where a stream begins for this member, as long as nobody has told. */
 final class StartQuery {
 
-    private final Pacer pacing;
+    private final Pacer pacer;
     private boolean wasSent;
     private long due;
-    private long patience;
+    private long timeout;
 
-    StartQuery(Pacer pacing, long now) {
-        this.pacing = pacing;
+    StartQuery(Pacer pacer, long now) {
+        this.pacer = pacer;
         renew(now);
     }
 
@@ -28,14 +28,14 @@ final class StartQuery {
     /** It goes out now; the answer may take twice as long as the last time. */
     void sent(long now) {
         wasSent = true;
-        due = now + patience;
-        patience = Math.max(patience, Math.min(2 * patience, Limits.MAX_PATIENCE_NANOS));
+        due = now + timeout;
+        timeout = Math.max(timeout, Math.min(2 * timeout, Limits.MAX_BACKOFF_NANOS));
     }
 
     /** Somebody else is to be asked, at a time. */
     void renew(long at) {
         due = at;
-        patience = pacing.retryNanos();
+        timeout = pacer.retryNanos();
     }
 
     void notBefore(long at) {

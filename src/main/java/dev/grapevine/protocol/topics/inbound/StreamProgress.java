@@ -24,7 +24,7 @@ final class StreamProgress {
     private final long pullDelay;
     private long begin;
     private long next;
-    private long cameAt;
+    private long progressAt;
     private @Nullable RetainedWindow window;
 
     StreamProgress(InboundStream stream, ReorderBuffer held, Holes holes, LargeMessages large, long pullDelay) {
@@ -71,7 +71,7 @@ final class StreamProgress {
     }
 
     /** The stream begins with its first message, if nothing was given yet. */
-    void beginsWithTheFirst(long now) {
+    void beginAtOne(long now) {
         if (begin > 1) {
             goBack(1, now);
         }
@@ -85,19 +85,19 @@ final class StreamProgress {
     }
 
     /** Something of what is next came. */
-    void came(long now) {
-        cameAt = now;
+    void progressed(long now) {
+        progressAt = now;
     }
 
     /** When that was last. */
-    long cameAt() {
-        return cameAt;
+    long progressAt() {
+        return progressAt;
     }
 
     void deliver(long first, List<Bytes> payloads, long now, Effects out) {
         out.add(new Effect.Deliver(stream.topic(), stream.origin(), first, payloads));
         settled(first + payloads.size());
-        cameAt = now;
+        progressAt = now;
         if (window != null) {
             Publications run = new Publications(
                     stream.origin(),

@@ -26,7 +26,7 @@ final class StreamRequests {
     StreamRequests(
             InboundStream stream,
             DisseminationSettings settings,
-            Pacer pacing,
+            Pacer pacer,
             ReorderBuffer held,
             Holes holes,
             long now) {
@@ -34,7 +34,7 @@ final class StreamRequests {
         this.pullDelay = settings.pullDelay().toNanos();
         this.held = held;
         this.holes = holes;
-        this.query = new StartQuery(pacing, now);
+        this.query = new StartQuery(pacer, now);
     }
 
     /** Whom to ask, where several can be; begun anew when there is none. */
@@ -66,7 +66,7 @@ final class StreamRequests {
     }
 
     /** Nobody can be hoped to answer what was asked for up to a sequence: it is asked for anew at a time. */
-    void askAnew(long to, long due) {
+    void reschedule(long to, long due) {
         if (stream.isOpen()) {
             holes.forgetRequests(to, due);
         } else {
@@ -75,7 +75,7 @@ final class StreamRequests {
     }
 
     /** All that is missing has its turn at a time: nobody has it before, or somebody says that it has it then. */
-    void askNothingBefore(long due) {
+    void rescheduleAll(long due) {
         holes.forgetRequests(due);
         query.notBefore(due);
     }
@@ -88,18 +88,18 @@ final class StreamRequests {
     /**
      * Sends the requests that have their turn.
      *
-     * @param whom whom to ask
+     * @param target whom to ask
      * @param now the time
      * @param allowance how many requests may go out
      * @param out where effects go
      * @return whether anything was asked for
      */
-    boolean ask(Origin whom, long now, RequestBudget allowance, Effects out) {
+    boolean ask(Origin target, long now, RequestBudget allowance, Effects out) {
         int before = allowance.left();
         if (stream.isOpen()) {
-            holes.ask(now, held, missing -> pull(whom, missing, allowance, out));
+            holes.ask(now, held, missing -> pull(target, missing, allowance, out));
         } else if (query.isDue(now) && allowance.take()) {
-            out.add(new Effect.Send(whom, Lane.CONTROL, new StreamQuery(stream.origin(), stream.topic())));
+            out.add(new Effect.Send(target, Lane.CONTROL, new StreamQuery(stream.origin(), stream.topic())));
             query.sent(now);
         }
         return allowance.left() < before;
@@ -111,12 +111,12 @@ final class StreamRequests {
         ask(stream.origin(), now, allowance, out);
     }
 
-    private boolean pull(Origin whom, Range missing, RequestBudget allowance, Effects out) {
+    private boolean pull(Origin target, Range missing, RequestBudget allowance, Effects out) {
         if (!allowance.take()) {
             return false;
         }
         Pull pull = new Pull(stream.origin(), stream.topic(), missing.from(), missing.to());
-        out.add(new Effect.Send(whom, Lane.CONTROL, pull));
+        out.add(new Effect.Send(target, Lane.CONTROL, pull));
         out.add(new Effect.Noted(ProtocolEvent.REPAIR_REQUESTED, missing.count()));
         return true;
     }

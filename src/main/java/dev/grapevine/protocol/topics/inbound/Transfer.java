@@ -30,11 +30,11 @@ public final class Transfer implements BufferEntry {
     private final int overhead;
     private final Set<Origin> holders = new LinkedHashSet<>();
     private final Set<Origin> asked = new HashSet<>();
-    private final BitSet underWay = new BitSet();
+    private final BitSet inFlight = new BitSet();
     private @Nullable Bytes[] chunks = NONE;
     private @Nullable Bytes whole;
     private int received;
-    private final boolean isAgain;
+    private final boolean isForReplay;
     private boolean isPlaced;
     private boolean isRunning;
     private boolean hasProgressed;
@@ -44,8 +44,8 @@ public final class Transfer implements BufferEntry {
     private long measuredAt;
     private int receivedThen;
     private int exchanges;
-    private int most;
-    private long patience;
+    private int highWaterMark;
+    private long timeout;
 
     /**
      * A message of which nothing has come.
@@ -54,30 +54,30 @@ public final class Transfer implements BufferEntry {
      * @param sequence its sequence
      * @param length its length in bytes
      * @param isTooLong whether it is longer than this member takes: a gap in its place
-     * @param patience how long nothing of it may come before somebody else is asked, in nanoseconds
+     * @param timeout how long nothing of it may come before somebody else is asked, in nanoseconds
      * @param overhead what remembering it takes of the budget of what is held back, in bytes
-     * @param isAgain whether its stream is further already, and only a replay wants it
+     * @param isForReplay whether its stream is further already, and only a replay wants it
      */
     Transfer(
             InboundStream stream,
             long sequence,
             int length,
             boolean isTooLong,
-            long patience,
+            long timeout,
             int overhead,
-            boolean isAgain) {
+            boolean isForReplay) {
         this.stream = stream;
         this.sequence = sequence;
         this.length = length;
         this.isTooLong = isTooLong;
-        this.patience = patience;
+        this.timeout = timeout;
         this.overhead = overhead;
-        this.isAgain = isAgain;
+        this.isForReplay = isForReplay;
     }
 
     /** Whether its stream is further already, and only a replay wants it. */
-    public boolean isAgain() {
-        return isAgain;
+    public boolean isForReplay() {
+        return isForReplay;
     }
 
     public InboundStream stream() {
@@ -122,7 +122,7 @@ public final class Transfer implements BufferEntry {
 
     /** Whether it is on its way, or waits for its turn to be. */
     boolean isUnfinished() {
-        return (isPlaced || isAgain) && !isOver && !isTooLong && whole == null;
+        return (isPlaced || isForReplay) && !isOver && !isTooLong && whole == null;
     }
 
     /**
@@ -140,7 +140,7 @@ public final class Transfer implements BufferEntry {
 
     /** Whether it is a hole for which a part has come. */
     boolean isSuspended() {
-        return !isOver && !isPlaced && !isAgain;
+        return !isOver && !isPlaced && !isForReplay;
     }
 
     /** Nobody needs it any more: it was delivered or given up. */
@@ -215,27 +215,27 @@ public final class Transfer implements BufferEntry {
     /** What was asked for and has not come is not waited for. */
     void stop() {
         isRunning = false;
-        underWay.clear();
+        inFlight.clear();
     }
 
     /** There is no room for the part that has come. */
-    void beginAnew() {
+    void discardChunks() {
         received = 0;
         chunks = NONE;
     }
 
     /** Nothing came for too long: the next time it may take twice as long. */
     void stalled() {
-        patience = Math.max(patience, Math.min(2 * patience, Limits.MAX_PATIENCE_NANOS));
+        timeout = Math.max(timeout, Math.min(2 * timeout, Limits.MAX_BACKOFF_NANOS));
     }
 
     /** Whether it has stalled so often that nobody need wait any longer. */
-    boolean isHopeless() {
-        return patience >= Limits.MAX_PATIENCE_NANOS;
+    boolean isBackoffExhausted() {
+        return timeout >= Limits.MAX_BACKOFF_NANOS;
     }
 
     boolean isStalled(long now) {
-        return now - progressAt >= patience;
+        return now - progressAt >= timeout;
     }
 
     /**
@@ -271,18 +271,18 @@ public final class Transfer implements BufferEntry {
         holders.add(other);
         holders.addAll(rest);
         holders.add(former);
-        underWay.clear();
+        inFlight.clear();
         measure(now);
     }
 
     /** The next chunk to ask a holder for; null if there is none, or enough are under way. */
     @Nullable ChunkRequest next(Origin holder) {
-        if (underWay.cardinality() >= Limits.CHUNKS_UNDER_WAY) {
+        if (inFlight.cardinality() >= Limits.CHUNKS_IN_FLIGHT) {
             return null;
         }
         for (int index = 0; index < chunks.length; index++) {
-            if (chunks[index] == null && !underWay.get(index)) {
-                underWay.set(index);
+            if (chunks[index] == null && !inFlight.get(index)) {
+                inFlight.set(index);
                 asked.add(holder);
                 int offset = index * CHUNK_BYTES;
                 return new ChunkRequest(stream.origin(), stream.topic(), sequence, offset, lengthAt(offset));
@@ -318,7 +318,7 @@ public final class Transfer implements BufferEntry {
     boolean take(Chunk chunk, long now) {
         int index = chunk.offset() / CHUNK_BYTES;
         chunks[index] = chunk.bytes();
-        underWay.clear(index);
+        inFlight.clear(index);
         received += chunk.bytes().length();
         progressAt = now;
         hasProgressed = true;
@@ -329,8 +329,8 @@ public final class Transfer implements BufferEntry {
             whole = assembled();
             chunks = NONE;
         }
-        boolean isMore = received > most;
-        most = Math.max(most, received);
+        boolean isMore = received > highWaterMark;
+        highWaterMark = Math.max(highWaterMark, received);
         return isMore;
     }
 

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Brings the large messages that were announced here: lazy push (Plumtree's IHAVE; Vyzovitis et al., "GossipSub", 2020,
  * whose IDONTWANT has nothing to suppress here, since a large message is never pushed). Each is asked of one of those who
- * announced it, chunk by chunk with {@link Limits#CHUNKS_UNDER_WAY} under way, and whoever does not go on with it is
+ * announced it, chunk by chunk with {@link Limits#CHUNKS_IN_FLIGHT} under way, and whoever does not go on with it is
  * exchanged for the next one, at the chunk where it stood; so is whoever sends less than {@link Limits#SLOW_BYTES} in
  * {@link Limits#SLOW_NANOS}, if another could go on, or in twice the time once all were exchanged for that. When nobody is left the message is a hole, and all that is true
  * of holes is true of it.
@@ -54,7 +54,7 @@ final class TransferScheduler {
     private final Owner owner;
     private final Set<Transfer> running = new LinkedHashSet<>();
     private final ArrayDeque<InboundStream> waiting = new ArrayDeque<>();
-    private @Nullable Transfer beyondBudget;
+    private @Nullable Transfer overBudget;
 
     TransferScheduler(ByteBudget budget, Owner owner) {
         this.budget = budget;
@@ -91,13 +91,13 @@ final class TransferScheduler {
     /** Lets those begin that may. */
     private void begin(long now, Effects out) {
         running.removeIf(transfer -> !transfer.isRunning());
-        if (beyondBudget != null && beyondBudget.isOver()) {
-            beyondBudget = null;
+        if (overBudget != null && overBudget.isOver()) {
+            overBudget = null;
         }
         if (waiting.isEmpty()) {
             return;
         }
-        int left = Math.min(waiting.size(), Limits.TRANSFER_LOOKS);
+        int left = Math.min(waiting.size(), Limits.TRANSFER_SCAN);
         long places = Limits.TRANSFERS
                 - running.stream().filter(transfer -> !transfer.isSlow(now)).count();
         for (; left > 0 && places > 0; left--) {
@@ -126,19 +126,19 @@ final class TransferScheduler {
     }
 
     private boolean reserve(Transfer transfer) {
-        if (budget.take(transfer.length() - transfer.reserved())) {
+        if (budget.reserve(transfer.length() - transfer.reserved())) {
             transfer.reserved(transfer.length());
             return true;
         }
-        Transfer other = beyondBudget;
+        Transfer other = overBudget;
         boolean isFree = other == null || !other.isRunning();
         if (isFree
-                && (transfer.isAgain()
+                && (transfer.isForReplay()
                         || transfer.sequence() == transfer.stream().next())) {
             if (other != null && other != transfer) {
                 fitIn(other);
             }
-            beyondBudget = transfer;
+            overBudget = transfer;
             return true;
         }
         return false;
@@ -149,12 +149,12 @@ final class TransferScheduler {
         if (!transfer.isUnfinished() && !transfer.isSuspended()) {
             return;
         }
-        if (budget.take(transfer.received() - transfer.reserved())) {
+        if (budget.reserve(transfer.received() - transfer.reserved())) {
             transfer.reserved(transfer.received());
         } else {
-            budget.give(transfer.reserved());
+            budget.release(transfer.reserved());
             transfer.reserved(0);
-            transfer.beginAnew();
+            transfer.discardChunks();
         }
     }
 
@@ -165,8 +165,8 @@ final class TransferScheduler {
     }
 
     /** A message that its stream has behind it is fetched for a replay. */
-    void fetchAgain(Origin from, Announcement announcement, InboundStream stream, long now, Effects out) {
-        if (stream.large().fetchAgain(announcement)) {
+    void fetchForReplay(Origin from, Announcement announcement, InboundStream stream, long now, Effects out) {
+        if (stream.large().fetchForReplay(announcement)) {
             announced(from, announcement, stream, now, out);
         }
     }
@@ -192,7 +192,7 @@ final class TransferScheduler {
 
     /** Who sends a chunk after all goes on with the message, even if it had been given up on. */
     private boolean resumed(Transfer transfer, Origin from, long now) {
-        if (!transfer.isPlaced() && !transfer.isAgain()) {
+        if (!transfer.isPlaced() && !transfer.isForReplay()) {
             if (!transfer.stream().large().place(transfer, now)) {
                 return false;
             }
@@ -208,7 +208,7 @@ final class TransferScheduler {
             return true;
         }
         int length = chunk.bytes().length();
-        if (!budget.take(length)) {
+        if (!budget.reserve(length)) {
             return false;
         }
         transfer.reserved(transfer.reserved() + length);
@@ -224,7 +224,7 @@ final class TransferScheduler {
         if (transfer.isWhole()) {
             transfer.stop();
             out.note(ProtocolEvent.TRANSFER_COMPLETED);
-            if (transfer.isAgain()) {
+            if (transfer.isForReplay()) {
                 stream.large().forget(transfer);
             } else {
                 stream.arrived(now, out);
@@ -269,7 +269,7 @@ final class TransferScheduler {
         transfer.withdrawnBy(by);
         if (transfer.holder() != null) {
             enlist(transfer.stream());
-        } else if (transfer.isAgain()) {
+        } else if (transfer.isForReplay()) {
             transfer.stream().large().forget(transfer);
         } else if (transfer.isUnfinished()) {
             transfer.stream().large().suspend(transfer, now);
@@ -283,22 +283,22 @@ final class TransferScheduler {
         transfer.stop();
         running.remove(transfer);
         if (transfer.reserved() >= transfer.received()) {
-            budget.give(transfer.reserved() - transfer.received());
+            budget.release(transfer.reserved() - transfer.received());
             transfer.reserved(transfer.received());
-        } else if (transfer != beyondBudget) {
+        } else if (transfer != overBudget) {
             fitIn(transfer);
         }
     }
 
     /** Other members may speak for the publishers from now on: all is asked for anew. */
-    void askAnew(InboundStream stream, long now) {
+    void reschedule(InboundStream stream, long now) {
         for (Transfer transfer : stream.large().all()) {
             if (transfer.isUnfinished()) {
                 if (transfer.isRunning()) {
                     stop(transfer);
                 }
                 transfer.forgetHolders();
-                if (transfer.isAgain()) {
+                if (transfer.isForReplay()) {
                     stream.large().forget(transfer);
                     continue;
                 }
@@ -335,7 +335,7 @@ final class TransferScheduler {
 
     private void stalled(Transfer transfer, Origin holder, long now, Effects out) {
         transfer.stalled();
-        if (transfer.isAgain() && !transfer.isHopeless()) {
+        if (transfer.isForReplay() && !transfer.isBackoffExhausted()) {
             stop(transfer);
             enlist(transfer.stream());
             out.note(ProtocolEvent.TRANSFER_INTERRUPTED);

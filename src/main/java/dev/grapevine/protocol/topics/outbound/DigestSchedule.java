@@ -16,32 +16,32 @@ import java.util.List;
  */
 final class DigestSchedule {
 
-    private final Pacer pacing;
+    private final Pacer pacer;
     private final ArrayDeque<LocalStream> active = new ArrayDeque<>();
     private boolean started;
     private long activeDue;
     private long idleDue;
 
-    DigestSchedule(Pacer pacing) {
-        this.pacing = pacing;
+    DigestSchedule(Pacer pacer) {
+        this.pacer = pacer;
     }
 
     void published(LocalStream stream, long now) {
         if (!started) {
             started = true;
-            idleDue = pacing.nextIdle(now);
+            idleDue = pacer.nextIdle(now);
         }
         if (active.isEmpty()) {
-            activeDue = pacing.nextDigests(now);
+            activeDue = pacer.nextDigests(now);
         }
-        enlist(stream, pacing.digestRepeats());
+        enlist(stream, pacer.digestRepeats());
     }
 
     /** A peer asks for the newest message: others may have lost it too, and the digests that told of it. */
     void lost(LocalStream stream, long now) {
-        pacing.lost();
+        pacer.lost();
         if (active.isEmpty()) {
-            activeDue = pacing.nextDigests(now);
+            activeDue = pacer.nextDigests(now);
         }
         enlist(stream, Limits.DIGEST_REPEATS_AFTER_LOSS);
     }
@@ -66,37 +66,37 @@ final class DigestSchedule {
     /** The streams to tell so many peers of now; mostly none. If there are any, {@link #told} follows. */
     Collection<LocalStream> due(Collection<LocalStream> all, int peers, long now) {
         if (started && idleDue - now <= 0) {
-            idleDue = pacing.nextIdle(now);
-            activeDue = pacing.notBeforePaid(now);
+            idleDue = pacer.nextIdle(now);
+            activeDue = pacer.notBeforePaid(now);
             all.forEach(stream -> enlist(stream, 1));
         }
         if (active.isEmpty() || activeDue - now > 0) {
             return List.of();
         }
-        return take(pacing.digestBytes() / Math.max(1, peers));
+        return take(pacer.digestBytes() / Math.max(1, peers));
     }
 
     /** The peers were told of what was due, in so many bytes. */
-    void told(long bytes, long now) {
-        pacing.sent(bytes, now);
-        activeDue = pacing.nextDigests(now);
+    void sent(long bytes, long now) {
+        pacer.sent(bytes, now);
+        activeDue = pacer.nextDigests(now);
     }
 
     /** Those that have waited longest, of which it takes so many bytes to tell a peer, and at least one. */
-    private List<LocalStream> take(long mostBytes) {
-        List<LocalStream> told = new ArrayList<>();
+    private List<LocalStream> take(long maxBytes) {
+        List<LocalStream> sent = new ArrayList<>();
         long bytes = 0;
         do {
             LocalStream next = active.removeFirst();
-            told.add(next);
+            sent.add(next);
             bytes += DigestBatch.bytes(next.topic());
-        } while (!active.isEmpty() && bytes < mostBytes);
-        for (LocalStream stream : told) {
+        } while (!active.isEmpty() && bytes < maxBytes);
+        for (LocalStream stream : sent) {
             stream.digestsLeft(stream.digestsLeft() - 1);
             if (stream.digestsLeft() > 0) {
                 active.addLast(stream);
             }
         }
-        return told;
+        return sent;
     }
 }

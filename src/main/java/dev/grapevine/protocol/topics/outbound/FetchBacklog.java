@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The large messages of this member that one peer was told of and has not fetched, so that their publishers are asked for
  * less before they fall out of the retained window. A peer that fetches nothing for {@link Limits#UNFETCHED_NANOS} lags, and
- * so does one that fetches less than {@link Limits#LEAST_FETCHED_BYTES} in that time while another has fetched all there is:
+ * so does one that fetches less than {@link Limits#MIN_FETCHED_BYTES} in that time while another has fetched all there is:
  * whoever is slower than that holds up nobody. Only what is waited for counts, so nobody gains time by fetching other messages
  * over and over. Of a peer that lags nothing is remembered until it is faster or fetches the newest.
  */
@@ -24,7 +24,7 @@ final class FetchBacklog {
     private boolean isLagging;
 
     /** Whether it had fetched all there was at some time since this was judged last; not so if it was told of nothing. */
-    private boolean hadAll;
+    private boolean wasCaughtUp;
 
     /** The peer is told of a message. */
     void announced(KnownStream stream, long sequence, int length, long now) {
@@ -54,7 +54,7 @@ final class FetchBacklog {
         fetchedBytes += isLagging ? length : done;
         if (done > 0) {
             fetchedAt = now;
-            hadAll |= messages.isEmpty();
+            wasCaughtUp |= messages.isEmpty();
         }
     }
 
@@ -77,7 +77,7 @@ final class FetchBacklog {
     void clear() {
         messages.clear();
         bytes = 0;
-        hadAll = false;
+        wasCaughtUp = false;
     }
 
     /** How many bytes the peer has yet to fetch; 0 if it lags. */
@@ -95,25 +95,25 @@ final class FetchBacklog {
     }
 
     /** Whether it had fetched all there was at some time since this was judged last. */
-    boolean hadAll() {
-        return hadAll;
+    boolean wasCaughtUp() {
+        return wasCaughtUp;
     }
 
     /**
      * Decides whether the peer lags.
      *
      * @param since when this was judged the last time
-     * @param hasAnyHadAll whether a peer had fetched all there was at some time since
+     * @param anyCaughtUp whether a peer had fetched all there was at some time since
      * @param now the time
      */
-    void judge(long since, boolean hasAnyHadAll, long now) {
-        boolean isSlow = fetchedBytes < Limits.LEAST_FETCHED_BYTES;
+    void checkLag(long since, boolean anyCaughtUp, long now) {
+        boolean isSlow = fetchedBytes < Limits.MIN_FETCHED_BYTES;
         boolean isBusyThroughout = busySince - since <= 0;
         fetchedBytes = 0;
-        hadAll &= messages.isEmpty();
+        wasCaughtUp &= messages.isEmpty();
         if (isLagging) {
             isLagging = isSlow;
-        } else if (!messages.isEmpty() && (isStalled(now) || (isSlow && hasAnyHadAll && isBusyThroughout))) {
+        } else if (!messages.isEmpty() && (isStalled(now) || (isSlow && anyCaughtUp && isBusyThroughout))) {
             isLagging = true;
             clear();
         }

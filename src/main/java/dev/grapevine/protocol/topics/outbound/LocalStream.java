@@ -19,12 +19,12 @@ public final class LocalStream extends KnownStream {
     /**
      * A stream to which nothing was published yet, or not since it rested.
      *
-     * @param place its identity
+     * @param id its identity
      * @param edges of this member's tree
      * @param last the sequence after which it begins
      */
-    LocalStream(StreamId place, TreeEdges edges, long last) {
-        super(place, edges);
+    LocalStream(StreamId id, TreeEdges edges, long last) {
+        super(id, edges);
         this.last = last;
         this.begin = last + 1;
         this.start = begin;
@@ -64,7 +64,7 @@ public final class LocalStream extends KnownStream {
     }
 
     /** Whether nobody misses it: all were told how far it is, and no message of others names one of it as its cause. */
-    boolean mayRest(long now) {
+    boolean isEvictable(long now) {
         return isUnused(now) && digestsLeft == 0 && !StreamName.isCausal(topic());
     }
 

@@ -21,11 +21,11 @@ import org.jspecify.annotations.Nullable;
 final class LocalStreamTable {
 
     private final Origin self;
-    private final int most;
+    private final int max;
     private final RetainedWindow window;
     private final TreeEdges edges = new TreeEdges();
-    private final Map<String, LocalStream> awake = new LinkedHashMap<>();
-    private final IdleStreams resting = new IdleStreams(Limits.RESTING_STREAMS);
+    private final Map<String, LocalStream> active = new LinkedHashMap<>();
+    private final IdleStreams idle = new IdleStreams(Limits.IDLE_STREAMS);
     private final BitSet indexes = new BitSet();
     private long begun;
 
@@ -33,12 +33,12 @@ final class LocalStreamTable {
      * No streams yet.
      *
      * @param self who publishes them
-     * @param most how many there may be that do not rest
+     * @param max how many there may be that do not rest
      * @param window where they are retained
      */
-    LocalStreamTable(Origin self, int most, RetainedWindow window) {
+    LocalStreamTable(Origin self, int max, RetainedWindow window) {
         this.self = self;
-        this.most = most;
+        this.max = max;
         this.window = window;
     }
 
@@ -49,40 +49,40 @@ final class LocalStreamTable {
 
     /** Those that do not rest. */
     Collection<LocalStream> all() {
-        return awake.values();
+        return active.values();
     }
 
     @Nullable LocalStream find(String topic) {
-        return awake.get(topic);
+        return active.get(topic);
     }
 
     /** The last sequence published to a stream, or 0 if it is unknown. */
     long last(String topic) {
-        LocalStream stream = awake.get(topic);
-        return stream != null ? stream.last() : resting.last(topic);
+        LocalStream stream = active.get(topic);
+        return stream != null ? stream.last() : idle.last(topic);
     }
 
     /** Whether a stream rests that came at least so far: nothing of it is retained. */
-    boolean hasRested(String topic, long sequence) {
-        return !awake.containsKey(topic) && sequence <= resting.last(topic);
+    boolean hasIdleUpTo(String topic, long sequence) {
+        return !active.containsKey(topic) && sequence <= idle.last(topic);
     }
 
     /** Whether a stream has begun, or there is room for one more. */
     boolean mayPublish(String topic) {
-        return awake.containsKey(topic) || awake.size() < most;
+        return active.containsKey(topic) || active.size() < max;
     }
 
     /** The stream to publish to; null if there is no room for it. */
     @Nullable LocalStream open(String topic) {
-        LocalStream stream = awake.get(topic);
-        if (stream == null && awake.size() < most) {
-            long last = resting.last(topic);
+        LocalStream stream = active.get(topic);
+        if (stream == null && active.size() < max) {
+            long last = idle.last(topic);
             int index = indexes.nextClearBit(0);
             indexes.set(index);
             // Who remembers a stream that is forgotten here would take lower sequences for old messages.
             stream = new LocalStream(
-                    new StreamId(self, topic, index, begun++), edges, last > 0 ? last : resting.forgotten());
-            awake.put(topic, stream);
+                    new StreamId(self, topic, index, begun++), edges, last > 0 ? last : idle.forgotten());
+            active.put(topic, stream);
         }
         return stream;
     }
@@ -90,29 +90,29 @@ final class LocalStreamTable {
     /** Where they begin for a peer that is met now. */
     StreamStarts starts(ToLongFunction<LocalStream> next) {
         long[] numbers = new long[indexes.length()];
-        awake.values().forEach(stream -> numbers[stream.index()] = next.applyAsLong(stream));
+        active.values().forEach(stream -> numbers[stream.index()] = next.applyAsLong(stream));
         return new StreamStarts(numbers, begun);
     }
 
     /** Whether readers may have forgotten a stream that was not used for long, as they do of a publisher with so many. */
     boolean mayBeForgotten(LocalStream stream, long now) {
-        return begun > Limits.AWAKE_STREAMS && stream.isUnused(now);
+        return begun > Limits.ACTIVE_STREAMS && stream.isUnused(now);
     }
 
     /** Of many streams lets those rest that were not used for long; all who read them know how far they are. */
-    void rest(long now) {
-        int excess = awake.size() - Limits.AWAKE_STREAMS;
+    void evictIdle(long now) {
+        int excess = active.size() - Limits.ACTIVE_STREAMS;
         if (excess <= 0) {
             return;
         }
-        List<LocalStream> unused = awake.values().stream()
-                .filter(stream -> stream.mayRest(now))
+        List<LocalStream> unused = active.values().stream()
+                .filter(stream -> stream.isEvictable(now))
                 .limit(excess)
                 .toList();
         for (LocalStream stream : unused) {
-            awake.remove(stream.topic());
+            active.remove(stream.topic());
             indexes.clear(stream.index());
-            resting.add(stream.topic(), stream.last());
+            idle.add(stream.topic(), stream.last());
         }
         window.forget(unused);
     }

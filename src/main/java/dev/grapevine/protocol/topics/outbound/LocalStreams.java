@@ -34,7 +34,7 @@ public final class LocalStreams {
     private final Origin self;
     private final Topology topology;
     private final RetainedWindow window;
-    private final long mostUnfetched;
+    private final long maxUnfetched;
     private final RepairBudget repairs = new RepairBudget();
     private final DigestSchedule schedule;
     private final BroadcastTree tree;
@@ -44,8 +44,8 @@ public final class LocalStreams {
     private final Readers readers;
     private final StartOrderResolver startOrder;
     private long bytesSinceTick;
-    private boolean isJudging;
-    private long judgedAt;
+    private boolean isCheckingLag;
+    private long lagCheckedAt;
 
     /** Every peer may be served as much as it ever may, and none waits for anything: most of the time. */
     private boolean isIdle;
@@ -57,7 +57,7 @@ public final class LocalStreams {
             Origin self,
             DisseminationSettings settings,
             Topology topology,
-            Pacer pacing,
+            Pacer pacer,
             BroadcastTree tree,
             TreeDigestSender digests,
             StartOrderResolver startOrder) {
@@ -66,9 +66,9 @@ public final class LocalStreams {
         this.zones = new ZoneRelays(self);
         this.window = new RetainedWindow(settings.retainedBytes());
         this.streams = new LocalStreamTable(self, settings.maxStreams(), window);
-        this.mostUnfetched =
+        this.maxUnfetched =
                 Math.min(Limits.UNFETCHED_BYTES, Math.max(0, settings.retainedBytes() - settings.longestMessage()));
-        this.schedule = new DigestSchedule(pacing);
+        this.schedule = new DigestSchedule(pacer);
         this.readers = new Readers(topology, streams, window, repairs);
         this.tree = tree;
         this.startOrder = startOrder;
@@ -157,12 +157,12 @@ public final class LocalStreams {
 
     private static int endOfRun(List<Bytes> payloads, int from) {
         int end = from + 1;
-        int most = Math.min(payloads.size(), from + DisseminationFrame.MAX_PAYLOADS);
+        int max = Math.min(payloads.size(), from + DisseminationFrame.MAX_PAYLOADS);
         long bytes = payloads.get(from).length();
         if (Limits.isLarge((int) bytes)) {
             return end;
         }
-        while (end < most
+        while (end < max
                 && (bytes += payloads.get(end).length()) <= DisseminationFrame.RUN_BYTES
                 && !Limits.isLarge(payloads.get(end).length())) {
             end++;
@@ -172,9 +172,9 @@ public final class LocalStreams {
 
     /** A large message is not pushed: whoever lacks it fetches it. */
     private void announce(LocalStream stream, Publications run, long now, Effects out) {
-        if (!isJudging) {
-            isJudging = true;
-            judgedAt = now;
+        if (!isCheckingLag) {
+            isCheckingLag = true;
+            lagCheckedAt = now;
         }
         int length = run.payloads().get(0).length();
         send(stream, new Announcement(self, stream.topic(), run.first(), length, Way.NONE), now, out);
@@ -196,24 +196,24 @@ public final class LocalStreams {
 
     /** A peer has what somebody publishes from others; only large messages of this member's own are waited for. */
     public void pruned(Origin peer, Origin publisher) {
-        RemoteReader view = readers.linked(peer);
-        if (view != null && publisher.equals(self)) {
-            view.unfetched().clear();
+        RemoteReader reader = readers.linked(peer);
+        if (reader != null && publisher.equals(self)) {
+            reader.unfetched().clear();
         }
     }
 
     /** Whether no peer has yet to fetch so much that another large message could push out what it has not. */
     public boolean hasRoomForLarge(long now) {
-        return unfetched(now) <= mostUnfetched;
+        return unfetched(now) <= maxUnfetched;
     }
 
     /** The most bytes of large messages that a peer was told of and has yet to fetch; those that lag do not count. */
     public long unfetched(long now) {
-        long most = 0;
+        long max = 0;
         for (RemoteReader peer : readers.linked()) {
-            most = Math.max(most, peer.unfetched().bytes(now));
+            max = Math.max(max, peer.unfetched().bytes(now));
         }
-        return most;
+        return max;
     }
 
     private void send(LocalStream stream, Pushed run, long now, Effects out) {
@@ -237,22 +237,22 @@ public final class LocalStreams {
         return zones;
     }
 
-    public void linkUp(Origin peer, boolean wasThere, @Nullable Long presentSince, Effects out) {
+    public void linkUp(Origin peer, boolean wasRunningFirst, @Nullable Long presentSince, Effects out) {
         isIdle = false;
-        RemoteReader view = readers.linkUp(peer, wasThere, presentSince);
-        tell(view, streams.all(), out);
+        RemoteReader reader = readers.linkUp(peer, wasRunningFirst, presentSince);
+        sendDigest(reader, streams.all(), out);
     }
 
     /** What is remembered of a peer to which there is a link, and which asks for something. */
-    public @Nullable RemoteReader view(Origin peer) {
+    public @Nullable RemoteReader reader(Origin peer) {
         asked();
         return readers.linked(peer);
     }
 
     /** Where a stream begins for a peer to which there is a link. */
     public long start(LocalStream stream, Origin peer) {
-        RemoteReader view = readers.linked(peer);
-        return view == null ? stream.last() + 1 : view.start(stream);
+        RemoteReader reader = readers.linked(peer);
+        return reader == null ? stream.last() + 1 : reader.start(stream);
     }
 
     public void linkDown(Origin peer) {
@@ -261,9 +261,9 @@ public final class LocalStreams {
     }
 
     /** Users see a member, and may publish for it before there is a link: the streams begin for it here. */
-    public void memberPresent(Origin member, boolean wasThere) {
+    public void memberPresent(Origin member, boolean wasRunningFirst) {
         if (!topology.isPartial()) {
-            readers.memberPresent(member, wasThere);
+            readers.memberPresent(member, wasRunningFirst);
         }
     }
 
@@ -274,19 +274,21 @@ public final class LocalStreams {
     public void pull(Origin from, Pull pull, long now, Effects out) {
         asked();
         zones.missed(from, now);
-        if (readers.linked(from) != null && pull.origin().equals(self) && streams.hasRested(pull.topic(), pull.to())) {
+        if (readers.linked(from) != null
+                && pull.origin().equals(self)
+                && streams.hasIdleUpTo(pull.topic(), pull.to())) {
             Unavailable gone = new Unavailable(self, pull.topic(), pull.from(), pull.to());
             out.add(new Effect.Send(from, KnownStream.repairLane(pull.topic()), gone));
             return;
         }
         LocalStream stream = own(from, pull.origin(), pull.topic(), now, out);
-        RemoteReader view = readers.linked(from);
-        if (stream == null || view == null) {
+        RemoteReader reader = readers.linked(from);
+        if (stream == null || reader == null) {
             return;
         }
         if (!Limits.isRange(pull.from(), pull.to()) || pull.to() > stream.last()) {
             reject(RejectReason.INVALID_RANGE, from, "Pull of " + pull.from() + " to " + pull.to(), out);
-        } else if (!view.pull(stream, pull.from(), pull.to(), out)) {
+        } else if (!reader.pull(stream, pull.from(), pull.to(), out)) {
             reject(RejectReason.TOO_MANY_REQUESTS, from, "Pull while too many wait to be served", out);
         } else if (pull.to() == stream.last()) {
             schedule.lost(stream, now);
@@ -296,22 +298,22 @@ public final class LocalStreams {
     public void query(Origin from, StreamQuery query, long now, Effects out) {
         asked();
         LocalStream stream = own(from, query.origin(), query.topic(), now, out);
-        RemoteReader view = readers.linked(from);
-        if (stream == null || view == null) {
+        RemoteReader reader = readers.linked(from);
+        if (stream == null || reader == null) {
             return;
         }
-        if (!view.charge(query.size())) {
+        if (!reader.charge(query.size())) {
             reject(RejectReason.TOO_MANY_REQUESTS, from, "Query while repairs take all there is", out);
             return;
         }
-        tell(view, List.of(stream), out);
+        sendDigest(reader, List.of(stream), out);
     }
 
     public void chunkRequest(Origin from, ChunkRequest request, long now, Effects out) {
         asked();
         LocalStream stream = own(from, request.origin(), request.topic(), now, out);
-        RemoteReader view = readers.linked(from);
-        if (stream == null || view == null) {
+        RemoteReader reader = readers.linked(from);
+        if (stream == null || reader == null) {
             return;
         }
         int length = stream.largeLength(request.sequence());
@@ -319,7 +321,7 @@ public final class LocalStreams {
             String detail = "Request of " + request.length() + " bytes of " + request.sequence();
             reject(RejectReason.INVALID_RANGE, from, detail, out);
         } else {
-            view.chunk(stream, request, now, out);
+            reader.chunk(stream, request, now, out);
         }
     }
 
@@ -372,9 +374,9 @@ public final class LocalStreams {
     }
 
     /** Lets streams rest that were not used for a while; who is away would not be told of them when it is back. */
-    public void rest(long now) {
+    public void evictIdle(long now) {
         if (readers.areAllLinked()) {
-            streams.rest(now);
+            streams.evictIdle(now);
         }
     }
 
@@ -386,37 +388,37 @@ public final class LocalStreams {
             return;
         }
         isIdle = bytesSinceTick == 0;
-        judge(now);
+        checkLag(now);
         long repairBytes =
                 Math.min(Limits.MAX_REPAIR_BYTES_PER_TICK, Limits.REPAIR_BYTES_PER_TICK + 2 * bytesSinceTick);
         bytesSinceTick = 0;
         repairs.tick(now, out);
         long told = 0;
         for (RemoteReader peer : readers.linked()) {
-            told += due.isEmpty() ? 0 : tell(peer, due, out);
+            told += due.isEmpty() ? 0 : sendDigest(peer, due, out);
             peer.tick(repairBytes, now, out);
             isIdle &= !peer.isWaiting();
         }
         isAsked = false;
         if (!due.isEmpty()) {
-            schedule.told(told, now);
+            schedule.sent(told, now);
         }
     }
 
     /** Who of those that fetch large messages is too slow to be waited for. */
-    private void judge(long now) {
-        if (!isJudging || now - judgedAt < Limits.UNFETCHED_NANOS) {
+    private void checkLag(long now) {
+        if (!isCheckingLag || now - lagCheckedAt < Limits.UNFETCHED_NANOS) {
             return;
         }
-        boolean hasAnyHadAll =
-                readers.linked().stream().anyMatch(peer -> peer.unfetched().hadAll());
+        boolean anyCaughtUp =
+                readers.linked().stream().anyMatch(peer -> peer.unfetched().wasCaughtUp());
         for (RemoteReader peer : readers.linked()) {
-            peer.unfetched().judge(judgedAt, hasAnyHadAll, now);
+            peer.unfetched().checkLag(lagCheckedAt, anyCaughtUp, now);
         }
-        judgedAt = now;
+        lagCheckedAt = now;
     }
 
-    private long tell(RemoteReader peer, Collection<LocalStream> told, Effects out) {
+    private long sendDigest(RemoteReader peer, Collection<LocalStream> told, Effects out) {
         DigestBatch batch = new DigestBatch(peer.origin(), startOrder.uptimeMillisFor(peer.origin()), out);
         told.forEach(stream -> batch.add(stream.lane(), stream.state(peer.start(stream))));
         return batch.end();

@@ -64,7 +64,7 @@ final class PendingChunks {
             Pending next = pending.remove();
             DisseminationFrame answer = cost < allowance ? next.answer() : null;
             if (answer == null) {
-                if (now - next.since < Limits.MAX_PATIENCE_NANOS) {
+                if (now - next.since < Limits.MAX_BACKOFF_NANOS) {
                     pending.add(next);
                 } // else whoever asked has long asked somebody else, or once more
                 continue;

@@ -60,43 +60,43 @@ final class Readers {
      * There is a link to a peer.
      *
      * @param peer who
-     * @param wasThere whether it was there when this member joined, and is owed all that this one said before they met
+     * @param wasRunningFirst whether it was there when this member joined, and is owed all that this one said before they met
      * @param presentSince since when the peer may have been spoken to by way of others; null if it was not lately
      */
-    RemoteReader linkUp(Origin peer, boolean wasThere, @Nullable Long presentSince) {
-        RemoteReader view = unlinked.remove(peer);
-        if (view == null) {
-            view = linked.get(peer);
+    RemoteReader linkUp(Origin peer, boolean wasRunningFirst, @Nullable Long presentSince) {
+        RemoteReader reader = unlinked.remove(peer);
+        if (reader == null) {
+            reader = linked.get(peer);
         }
-        if (view == null) {
+        if (reader == null) {
             // Who came long ago knows by now of all streams but those that began since, or that it was cut off from.
-            boolean isOwedAll = wasThere || (topology.wasEverPartial() && presentSince == null);
-            view = met(peer, isOwedAll || presentSince == null ? starts(isOwedAll) : startsOfNeighbour(presentSince));
+            boolean isOwedAll = wasRunningFirst || (topology.wasEverPartial() && presentSince == null);
+            reader = met(peer, isOwedAll || presentSince == null ? starts(isOwedAll) : startsOfNeighbour(presentSince));
         }
-        linked.put(peer, view);
-        return view;
+        linked.put(peer, reader);
+        return reader;
     }
 
     void linkDown(Origin peer) {
-        RemoteReader view = linked.remove(peer);
-        if (view != null) {
-            view.linkDown();
-            remember(view);
+        RemoteReader reader = linked.remove(peer);
+        if (reader != null) {
+            reader.linkDown();
+            remember(reader);
         }
     }
 
     /** Users see a member, and may publish for it before there is a link: the streams begin for it here. */
-    void memberPresent(Origin member, boolean wasThere) {
+    void memberPresent(Origin member, boolean wasRunningFirst) {
         if (!linked.containsKey(member) && !unlinked.containsKey(member)) {
-            remember(met(member, starts(wasThere)));
+            remember(met(member, starts(wasRunningFirst)));
         }
     }
 
     void memberGone(Origin member) {
         RemoteReader last = linked.remove(member);
-        RemoteReader view = last == null ? unlinked.remove(member) : last;
-        if (view != null && !topology.isPartial() && view.starts().isSmall()) {
-            keep(member, view.starts(), removed, Limits.REMOVED_PEERS);
+        RemoteReader reader = last == null ? unlinked.remove(member) : last;
+        if (reader != null && !topology.isPartial() && reader.starts().isSmall()) {
+            keep(member, reader.starts(), removed, Limits.REMOVED_PEERS);
         }
     }
 
@@ -112,17 +112,17 @@ final class Readers {
 
     /** Beyond a full mesh a new neighbour may have been seen by others a moment before this member saw it. */
     private StreamStarts startsOfNeighbour(long presentSince) {
-        Map<RetainedRuns, Long> wentOn = window.wentOn(presentSince - Limits.FIRST_MOMENTS_NANOS);
-        return streams.starts(stream -> wentOn.getOrDefault(stream.runs(), stream.last() + 1));
+        Map<RetainedRuns, Long> firstAddedSince = window.firstAddedSince(presentSince - Limits.START_LOOKBACK_NANOS);
+        return streams.starts(stream -> firstAddedSince.getOrDefault(stream.runs(), stream.last() + 1));
     }
 
-    private void remember(RemoteReader view) {
-        keep(view.origin(), view, unlinked, Limits.UNLINKED_PEERS);
+    private void remember(RemoteReader reader) {
+        keep(reader.origin(), reader, unlinked, Limits.UNLINKED_PEERS);
     }
 
-    private static <V> void keep(Origin peer, V what, Map<Origin, V> kept, int most) {
+    private static <V> void keep(Origin peer, V what, Map<Origin, V> kept, int max) {
         kept.put(peer, what);
-        if (kept.size() > most) {
+        if (kept.size() > max) {
             Iterator<V> eldest = kept.values().iterator();
             eldest.next();
             eldest.remove();

@@ -140,7 +140,7 @@ public final class RemoteReader {
 
     private void serveChunks(long now, Effects out) {
         if (!chunks.isEmpty()) {
-            allowance -= chunks.serve(allowance - Limits.CHUNKS_LEAVE_BYTES, now, out);
+            allowance -= chunks.serve(allowance - Limits.NON_CHUNK_RESERVE_BYTES, now, out);
         }
     }
 
@@ -172,9 +172,9 @@ public final class RemoteReader {
             if (repair.from > repair.to) {
                 pending.removeFirst();
             } else if (repair.from < available) {
-                sayUnavailable(repair, available, out);
+                sendUnavailable(repair, available, out);
             } else {
-                served += sendAgain(repair, out);
+                served += retransmit(repair, out);
             }
         }
         if (served > 0) {
@@ -185,7 +185,7 @@ public final class RemoteReader {
         }
     }
 
-    private void sayUnavailable(Repair repair, long available, Effects out) {
+    private void sendUnavailable(Repair repair, long available, Effects out) {
         long end = Math.min(repair.to, available - 1);
         Unavailable frame = new Unavailable(repair.stream.origin(), repair.stream.topic(), repair.from, end);
         out.add(new Effect.Send(origin, repair.stream.repairLane(), frame));
@@ -193,7 +193,7 @@ public final class RemoteReader {
         repair.from = end + 1;
     }
 
-    private int sendAgain(Repair repair, Effects out) {
+    private int retransmit(Repair repair, Effects out) {
         KnownStream stream = repair.stream;
         Publications run = stream.runs().repair(repair.from, repair.to);
         Pushed frame = Limits.isLarge(run)

@@ -12,15 +12,15 @@ final class RepairBudget {
 
     private final ArrayDeque<RemoteReader> waiting = new ArrayDeque<>();
     private long bytesPerSecond;
-    private long mostAtOnce;
+    private long burstBytes;
     private long left;
     private long filledAt;
 
     /** So much from now on; 0 for any number. */
-    void limit(long perSecond, long atOnce) {
-        left = bytesPerSecond == 0 ? atOnce : Math.min(left, atOnce);
+    void limit(long perSecond, long burst) {
+        left = bytesPerSecond == 0 ? burst : Math.min(left, burst);
         bytesPerSecond = perSecond;
-        mostAtOnce = atOnce;
+        burstBytes = burst;
     }
 
     /** Whether something may be sent, and nobody waits for that. */
@@ -48,7 +48,7 @@ final class RepairBudget {
     void tick(long now, Effects out) {
         double filled = bytesPerSecond * ((now - filledAt) / 1e9);
         filledAt = now;
-        left = Math.min(mostAtOnce, left + (long) filled);
+        left = Math.min(burstBytes, left + (long) filled);
         for (int turns = waiting.size(); turns > 0 && !isEmpty(); turns--) {
             RemoteReader peer = waiting.removeFirst();
             peer.awaitsBudget = false;

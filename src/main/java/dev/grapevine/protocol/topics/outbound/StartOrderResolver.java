@@ -37,7 +37,7 @@ public final class StartOrderResolver {
 
     /** Registers a member, and returns whether its epoch shows that it was running when this one joined. */
     public boolean meet(Origin member, long now) {
-        if (!neighbours.meetsFirst(now)) {
+        if (!neighbours.isJoining(now)) {
             return false;
         }
         if (member.epoch() < self.epoch()) {

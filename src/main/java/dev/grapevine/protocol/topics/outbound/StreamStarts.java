@@ -25,6 +25,6 @@ final class StreamStarts {
 
     /** Whether it costs little to remember. */
     boolean isSmall() {
-        return next.length <= 2 * Limits.AWAKE_STREAMS;
+        return next.length <= 2 * Limits.ACTIVE_STREAMS;
     }
 }

@@ -33,7 +33,7 @@ final class LiveTail {
         while (!runs.isEmpty() && bytes + cost > Limits.REPLAY_TAIL_BYTES) {
             evictOldest();
         }
-        if (cost <= Limits.REPLAY_TAIL_BYTES && budget.take(cost)) {
+        if (cost <= Limits.REPLAY_TAIL_BYTES && budget.reserve(cost)) {
             bytes += cost;
             runs.append(run);
         }
@@ -54,7 +54,7 @@ final class LiveTail {
     private void evictOldest() {
         long cost = Limits.cost(runs.oldest());
         runs.evictOldest();
-        budget.give(cost);
+        budget.release(cost);
         bytes -= cost;
     }
 }

@@ -81,11 +81,11 @@ final class ReplayCursor {
         }
         long last = stream.last();
         while (next <= last) {
-            if (replay.room() == 0) {
-                replay.waitForRoom(out);
+            if (replay.demand() == 0) {
+                replay.awaitDemand(out);
                 return false;
             }
-            if (!giveNext(stream, Math.min(last, next + replay.room() - 1), now, out)) {
+            if (!deliverNext(stream, Math.min(last, next + replay.demand() - 1), now, out)) {
                 return false;
             }
         }
@@ -101,15 +101,15 @@ final class ReplayCursor {
         return true;
     }
 
-    private boolean giveNext(KnownStream stream, long to, long now, Effects out) {
+    private boolean deliverNext(KnownStream stream, long to, long now, Effects out) {
         long inTail = tail.firstFrom(next);
         long retained = stream.runs().firstFrom(next);
         if (inTail == next) {
-            give(tail.run(next, to), now, out);
+            deliver(tail.run(next, to), now, out);
             return true;
         }
         if (retained == next) {
-            give(stream.runs().repair(next, to), now, out);
+            deliver(stream.runs().repair(next, to), now, out);
             return true;
         }
         Range missing = new Range(next, Math.min(to, Math.min(inTail, retained) - 1));
@@ -121,13 +121,13 @@ final class ReplayCursor {
         return true;
     }
 
-    private void give(Publications run, long now, Effects out) {
-        give(run.first(), run.payloads(), out);
+    private void deliver(Publications run, long now, Effects out) {
+        deliver(run.first(), run.payloads(), out);
         pull.progressed(next, now);
     }
 
-    private void give(long first, List<Bytes> payloads, Effects out) {
-        replay.give(new Effect.Deliver(name, origin, first, payloads), out);
+    private void deliver(long first, List<Bytes> payloads, Effects out) {
+        replay.deliver(new Effect.Deliver(name, origin, first, payloads), out);
         next = first + payloads.size();
         tail.forget(next - 1);
     }
@@ -143,20 +143,20 @@ final class ReplayCursor {
     }
 
     /** Tells so behind what it was given, be it that the publisher was gone before the subscription began. */
-    void tellUnheard(Effects out) {
-        if (isUnheard || (given() > 1 && sources.isUnheard(origin))) {
-            long from = isInVain() ? 1 : next;
+    void reportUnheard(Effects out) {
+        if (isUnheard || (deliveredBefore() > 1 && sources.isUnheard(origin))) {
+            long from = isUnresolved() ? 1 : next;
             replay.giveUp(new Effect.Gap(name, origin, from, from - 1), out);
         }
     }
 
     /** Up to before which sequence it was given the stream; 1 if it was given nothing. */
-    long given() {
+    long deliveredBefore() {
         return next == begin ? 1 : next;
     }
 
     /** Whether it was given nothing, and nobody could say what is retained. */
-    boolean isInVain() {
+    boolean isUnresolved() {
         return next == 0 || (next == begin && !seek.isAnswered() && !sources.isOwn(origin));
     }
 
@@ -170,7 +170,7 @@ final class ReplayCursor {
             return false; // it turned out to begin earlier since: everybody is yet to be given these
         }
         Range part = new Range(next, Math.min(Math.min(run.last(), stream.last()), pull.to()));
-        give(part.from(), part.of(run.payloads(), run.first()), out);
+        deliver(part.from(), part.of(run.payloads(), run.first()), out);
         pull.progressed(next, now);
         return true;
     }
@@ -187,8 +187,8 @@ final class ReplayCursor {
     /** A part of a large message came, or the last one. */
     void fetched(Transfer transfer, long now, Effects out) {
         // Without room, which others may have taken meanwhile, it is fetched once more when there is.
-        if (transfer.sequence() == next && transfer.isWhole() && replay.room() > 0) {
-            give(next, transfer.payloads(), out);
+        if (transfer.sequence() == next && transfer.isWhole() && replay.demand() > 0) {
+            deliver(next, transfer.payloads(), out);
         }
         pull.progressed(next, now);
     }
@@ -199,17 +199,17 @@ final class ReplayCursor {
             return;
         }
         long to = Math.min(answer.to(), pull.to());
-        pull.inVain(by, next, to, now);
+        pull.answeredEmpty(by, next, to, now);
         if (!sources.topology().isPartial()) {
             giveUp(to, out);
         }
     }
 
     /** A neighbour told how far the stream is. */
-    void told(Neighbour by, StreamState state, long now) {
+    void onDigest(Neighbour by, StreamState state, long now) {
         seek.answered(by, state);
         if (pull.isAsked(by) && state.last() < next) {
-            pull.inVain(by, next, 0, now);
+            pull.answeredEmpty(by, next, 0, now);
         }
     }
 
@@ -230,7 +230,7 @@ final class ReplayCursor {
     }
 
     /** It is not its turn any more. */
-    void rest() {
+    void suspend() {
         pull.finish();
         tail.forget(Long.MAX_VALUE - 1);
     }

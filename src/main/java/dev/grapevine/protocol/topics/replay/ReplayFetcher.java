@@ -24,11 +24,11 @@ final class ReplayFetcher {
     private long to;
     private boolean isPausing;
     private long due;
-    private long patience;
+    private long timeout;
 
     ReplayFetcher(ReplaySources sources) {
         this.sources = sources;
-        this.patience = sources.retryNanos();
+        this.timeout = sources.retryNanos();
     }
 
     /** Whether a request is under way to a neighbour. */
@@ -73,28 +73,28 @@ final class ReplayFetcher {
     private void unanswered(long next, long now) {
         Neighbour by = asked;
         finish();
-        patience = Math.min(2 * patience, Limits.MAX_PATIENCE_NANOS);
+        timeout = Math.min(2 * timeout, Limits.MAX_BACKOFF_NANOS);
         if (sources.topology().isPartial() && by != null) {
-            round.frontIs(next, now);
+            round.setFront(next, now);
             round.unanswered(by);
         }
     }
 
     private long askOthers(ReplaySession replay, KnownStream stream, Range missing, long now, Effects out) {
-        round.frontIs(missing.from(), now);
-        Neighbour whom = sources.topology().isPartial()
-                ? round.whom(sources.neighbours(), stream.edges().parent())
+        round.setFront(missing.from(), now);
+        Neighbour target = sources.topology().isPartial()
+                ? round.target(sources.neighbours(), stream.edges().parent())
                 : sources.neighbours().get(stream.origin());
-        if (whom == null) {
+        if (target == null) {
             return sources.topology().isPartial() ? conclude(missing, now) : missing.to();
         }
-        if (sources.takeTurn(replay)) {
-            asked = whom;
+        if (sources.acquirePermit(replay)) {
+            asked = target;
             to = missing.to();
-            due = now + patience;
-            stream.edges().asked(whom.slot(), now);
+            due = now + timeout;
+            stream.edges().asked(target.slot(), now);
             Pull pull = new Pull(stream.origin(), stream.topic(), missing.from(), missing.to());
-            out.add(new Effect.Send(whom.origin(), Lane.CONTROL, pull));
+            out.add(new Effect.Send(target.origin(), Lane.CONTROL, pull));
             out.add(new Effect.Noted(ProtocolEvent.REPAIR_REQUESTED, missing.count()));
         }
         return 0;
@@ -117,23 +117,23 @@ final class ReplayFetcher {
     /** The answer is a large message that has still to be fetched: what is behind it is asked for afterwards. */
     void endAt(long last, long now) {
         to = last;
-        due = now + patience;
+        due = now + timeout;
     }
 
     /** A part of the answer came, up to before a sequence. */
     void progressed(long next, long now) {
-        patience = sources.retryNanos();
-        due = now + patience;
+        timeout = sources.retryNanos();
+        due = now + timeout;
         if (next > to) {
             finish();
         }
     }
 
     /** Who was asked has nothing from a sequence on: not yet, for 0, or up to another one never. */
-    void inVain(Neighbour by, long next, long goneTo, long now) {
+    void answeredEmpty(Neighbour by, long next, long goneTo, long now) {
         finish();
-        round.frontIs(next, now);
-        round.inVain(by, goneTo);
+        round.setFront(next, now);
+        round.answeredEmpty(by, goneTo);
     }
 
     void linkDown(Neighbour neighbour) {
@@ -147,7 +147,7 @@ final class ReplayFetcher {
     void finish() {
         if (asked != null) {
             asked = null;
-            sources.giveTurn();
+            sources.releasePermit();
         }
     }
 }

@@ -48,10 +48,10 @@ public final class ReplayManager {
         }
     }
 
-    public void room(long subscription, int messages) {
+    public void demand(long subscription, int messages) {
         ReplaySession replay = replays.get(subscription);
         if (replay != null) {
-            replay.room(messages);
+            replay.demand(messages);
         }
     }
 
@@ -132,11 +132,11 @@ public final class ReplayManager {
     }
 
     /** A neighbour told how far streams are, and that has been learnt. */
-    public void told(Origin from, StreamDigest digest, long now) {
+    public void onDigest(Origin from, StreamDigest digest, long now) {
         Neighbour by = replays.isEmpty() ? null : sources.neighbours().get(from);
         if (by != null) {
             for (StreamState state : digest.streams()) {
-                of(StreamName.topic(state.topic())).forEach(replay -> replay.told(by, state, now));
+                of(StreamName.topic(state.topic())).forEach(replay -> replay.onDigest(by, state, now));
             }
         }
     }

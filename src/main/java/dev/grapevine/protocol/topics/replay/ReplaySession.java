@@ -42,8 +42,8 @@ final class ReplaySession {
     /** In the order in which it is their turn; the first one is served. */
     private final Map<Stream, ReplayCursor> behind = new LinkedHashMap<>();
 
-    private int room;
-    private boolean waitsForRoom;
+    private int demand;
+    private boolean awaitsDemand;
 
     ReplaySession(long subscription, String topic, ReplaySources sources) {
         this.subscription = subscription;
@@ -65,7 +65,7 @@ final class ReplaySession {
     void delivered(Effect.Deliver messages, Effects out) {
         Stream stream = new Stream(messages.origin(), messages.topic());
         if (isLive(stream, messages.first())) {
-            giveLive(messages, Math.max(messages.first(), givenBefore(stream)), out);
+            deliverLive(messages, Math.max(messages.first(), deliveredBefore(stream)), out);
             return;
         }
         ReplayCursor served = served(stream);
@@ -74,11 +74,11 @@ final class ReplaySession {
         }
     }
 
-    private long givenBefore(Stream stream) {
+    private long deliveredBefore(Stream stream) {
         return live.getOrDefault(stream, 1L);
     }
 
-    private void giveLive(Effect.Deliver messages, long from, Effects out) {
+    private void deliverLive(Effect.Deliver messages, long from, Effects out) {
         long first = messages.first();
         Range rest = new Range(from, first + messages.payloads().size() - 1);
         if (rest.count() > 0) {
@@ -95,7 +95,7 @@ final class ReplaySession {
         if (cursor != null) {
             cursor.unheard();
         } else {
-            long from = live.containsKey(stream) || isFull() ? Math.max(next, givenBefore(stream)) : 1;
+            long from = live.containsKey(stream) || isFull() ? Math.max(next, deliveredBefore(stream)) : 1;
             giveUp(new Effect.Gap(name, publisher, from, from - 1), out);
         }
     }
@@ -104,7 +104,7 @@ final class ReplaySession {
     void lost(Effect.Gap gap, Effects out) {
         Stream stream = new Stream(gap.origin(), gap.topic());
         if (isLive(stream, gap.from())) {
-            long from = Math.max(gap.from(), givenBefore(stream));
+            long from = Math.max(gap.from(), deliveredBefore(stream));
             if (from <= gap.to()) {
                 giveUp(new Effect.Gap(gap.topic(), gap.origin(), from, gap.to()), out);
             }
@@ -145,29 +145,29 @@ final class ReplaySession {
     }
 
     /** How many messages it takes. */
-    int room() {
-        return room;
+    int demand() {
+        return demand;
     }
 
-    void room(int messages) {
-        room = messages;
-        waitsForRoom = false;
+    void demand(int messages) {
+        demand = messages;
+        awaitsDemand = false;
         sources.ready(this);
     }
 
-    void waitForRoom(Effects out) {
-        if (!waitsForRoom) {
-            waitsForRoom = true;
+    void awaitDemand(Effects out) {
+        if (!awaitsDemand) {
+            awaitsDemand = true;
             out.add(new Effect.ReplayWaits(subscription));
         }
     }
 
-    void give(Effect.Deliver messages, Effects out) {
+    void deliver(Effect.Deliver messages, Effects out) {
         // Room is told in messages, large ones take more of it than one: whoever takes them is asked after each.
         boolean isLarge = Limits.isLarge(messages.payloads().get(0).length());
-        room = isLarge
+        demand = isLarge
                 ? 0
-                : Math.max(0, room - messages.payloads().size()); // behind a large one more may be on its way
+                : Math.max(0, demand - messages.payloads().size()); // behind a large one more may be on its way
         out.add(new Effect.Replayed(subscription, messages));
     }
 
@@ -179,7 +179,7 @@ final class ReplaySession {
     void proceed(long now, Effects out) {
         ReplayCursor cursor = first();
         for (int others = behind.size() - 1; others > 0 && cursor != null && cursor.isStuck(now); others--) {
-            cursor.rest(); // holds up no other for longer than that
+            cursor.suspend(); // holds up no other for longer than that
             Stream stream = new Stream(cursor.origin(), cursor.name());
             behind.remove(stream);
             behind.put(stream, cursor);
@@ -187,12 +187,12 @@ final class ReplaySession {
         }
         while (cursor != null && cursor.hasCaughtUp(now, out)) {
             Stream stream = new Stream(cursor.origin(), cursor.name());
-            cursor.rest();
+            cursor.suspend();
             behind.remove(stream);
-            if (!cursor.isInVain()) {
-                live.put(stream, cursor.given());
+            if (!cursor.isUnresolved()) {
+                live.put(stream, cursor.deliveredBefore());
             } // else its publisher is gone, and is asked should it come back
-            cursor.tellUnheard(out);
+            cursor.reportUnheard(out);
             cursor = first();
         }
     }
@@ -241,11 +241,11 @@ final class ReplaySession {
         }
     }
 
-    void told(Neighbour by, StreamState state, long now) {
+    void onDigest(Neighbour by, StreamState state, long now) {
         Stream stream = new Stream(state.origin(), state.topic());
         ReplayCursor cursor = behind.get(stream);
         if (cursor != null) {
-            cursor.told(by, state, now);
+            cursor.onDigest(by, state, now);
             sources.ready(this);
         } else if (!live.containsKey(stream) && !isFull()) {
             KnownStream known = sources.find(stream.origin, stream.name);
@@ -266,7 +266,7 @@ final class ReplaySession {
 
     /** The subscription is over. */
     void end() {
-        behind.values().forEach(ReplayCursor::rest);
+        behind.values().forEach(ReplayCursor::suspend);
         behind.clear();
         sources.forget(this);
     }

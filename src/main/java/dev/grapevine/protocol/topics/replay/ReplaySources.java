@@ -31,19 +31,19 @@ public final class ReplaySources {
     private final InboundStreams inbound;
     private final Topology topology;
     private final Neighbours neighbours;
-    private final Pacer pacing;
+    private final Pacer pacer;
     private final ByteBudget tails = new ByteBudget(Limits.REPLAY_TAILS_BYTES);
     private final Set<ReplaySession> waiting = new LinkedHashSet<>();
     private final Set<ReplaySession> ready = new LinkedHashSet<>();
-    private int underWay;
+    private int inFlight;
 
-    public ReplaySources(Origin self, LocalStreams local, InboundStreams inbound, Topology topology, Pacer pacing) {
+    public ReplaySources(Origin self, LocalStreams local, InboundStreams inbound, Topology topology, Pacer pacer) {
         this.self = self;
         this.local = local;
         this.inbound = inbound;
         this.topology = topology;
         this.neighbours = topology.neighbours();
-        this.pacing = pacing;
+        this.pacer = pacer;
     }
 
     Topology topology() {
@@ -64,7 +64,7 @@ public final class ReplaySources {
     }
 
     long retryNanos() {
-        return pacing.patienceNanos();
+        return pacer.failoverNanos();
     }
 
     /** A stream of which it is known where it begins here, or null. */
@@ -124,17 +124,17 @@ public final class ReplaySources {
     }
 
     /** Whether a replay may ask now; otherwise its turn comes. */
-    boolean takeTurn(ReplaySession replay) {
-        if (underWay >= Limits.REPLAY_REQUESTS) {
+    boolean acquirePermit(ReplaySession replay) {
+        if (inFlight >= Limits.REPLAY_REQUESTS) {
             waiting.add(replay);
             return false;
         }
-        underWay++;
+        inFlight++;
         return true;
     }
 
-    void giveTurn() {
-        underWay--;
+    void releasePermit() {
+        inFlight--;
         if (!waiting.isEmpty()) {
             ReplaySession next = waiting.iterator().next();
             waiting.remove(next);

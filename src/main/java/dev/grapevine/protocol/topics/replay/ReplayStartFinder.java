@@ -27,7 +27,7 @@ final class ReplayStartFinder {
     private boolean isAnswered;
     private int tries;
     private long due;
-    private long patience;
+    private long timeout;
 
     /** Nobody was asked yet about a stream that is as far as this here. */
     ReplayStartFinder(long last) {
@@ -41,13 +41,13 @@ final class ReplayStartFinder {
                 return false;
             }
             unanswered.or(sources.whoMayRetain(stream));
-            patience = sources.retryNanos();
+            timeout = sources.retryNanos();
             askAll();
         } else if (isOverdue(now)) {
             if (tries >= (isAnswered ? 2 : Limits.REPAIR_ROUNDS)) {
                 unanswered.clear();
             } else {
-                patience = Math.min(2 * patience, Limits.MAX_PATIENCE_NANOS);
+                timeout = Math.min(2 * timeout, Limits.MAX_BACKOFF_NANOS);
                 askAll();
             }
         }
@@ -67,7 +67,7 @@ final class ReplayStartFinder {
                 settled(slot);
             } else if (sources.takeRequest()) {
                 toAsk.clear(slot);
-                due = now + patience;
+                due = now + timeout;
                 StreamQuery query = new StreamQuery(stream.origin(), stream.topic());
                 out.add(new Effect.Send(neighbour.origin(), Lane.CONTROL, query));
             } else {

@@ -79,7 +79,7 @@ public final class BroadcastTree {
         if (edges.parent() == slot || edges.wasAsked(slot, now) || stream.isCritical()) {
             return;
         }
-        edges.told(slot, length(run.way()));
+        edges.distance(slot, length(run.way()));
         Way way = run.way().on(sender.micros());
         Neighbour parent = neighbours.at(edges.parent());
         if (parent != null && !edges.wasPruned(slot) && length(way) < length(edges.way())) {
@@ -108,11 +108,11 @@ public final class BroadcastTree {
     }
 
     /** A neighbour that is only told of messages says how far it is from their publisher. */
-    public void offered(KnownStream stream, Neighbour by, Way wayThere, long now, Effects out) {
+    public void offered(KnownStream stream, Neighbour by, Way neighbourWay, long now, Effects out) {
         TreeEdges edges = stream.edges();
-        edges.told(by.slot(), length(wayThere));
+        edges.distance(by.slot(), length(neighbourWay));
         boolean isOpen = edges.parent() >= 0 && edges.parent() != by.slot() && !stream.isCritical();
-        if (isOpen && isWorthIt(wayThere.on(by.micros()), edges.way()) && edges.swap(now)) {
+        if (isOpen && isClearlyShorter(neighbourWay.on(by.micros()), edges.way()) && edges.swap(now)) {
             graft(stream, by, out);
         }
     }
@@ -138,18 +138,18 @@ public final class BroadcastTree {
 
     /** Whether a neighbour seems to get a publisher's messages from here: it takes them, and says nothing of another way. */
     private static boolean isChild(TreeEdges edges, Neighbour neighbour) {
-        return !edges.isLazy(neighbour.slot()) && edges.told(neighbour.slot()) == Long.MAX_VALUE;
+        return !edges.isLazy(neighbour.slot()) && edges.distance(neighbour.slot()) == Long.MAX_VALUE;
     }
 
     private @Nullable Neighbour nearest(TreeEdges edges) {
         Neighbour best = null;
         long least = Long.MAX_VALUE;
         for (Neighbour neighbour : neighbours.all()) {
-            long told = edges.told(neighbour.slot());
-            if (told == Long.MAX_VALUE) {
+            long distance = edges.distance(neighbour.slot());
+            if (distance == Long.MAX_VALUE) {
                 continue;
             }
-            long length = told + neighbour.micros() + (isNearer(edges, neighbour) ? 0 : Way.MAX_MICROS);
+            long length = distance + neighbour.micros() + (isNearer(edges, neighbour) ? 0 : Way.MAX_MICROS);
             if (length < least) {
                 least = length;
                 best = neighbour;
@@ -160,11 +160,11 @@ public final class BroadcastTree {
 
     /** Whether a neighbour was nearer to the publisher than this member, and so cannot have its messages from here. */
     private static boolean isNearer(TreeEdges edges, Neighbour neighbour) {
-        return edges.told(neighbour.slot()) < length(edges.way());
+        return edges.distance(neighbour.slot()) < length(edges.way());
     }
 
     /** By a margin, so that what measurements vary by moves nobody. */
-    private static boolean isWorthIt(Way way, Way present) {
+    private static boolean isClearlyShorter(Way way, Way present) {
         long gain = length(present) - length(way);
         return gain >= Math.max(Limits.SWAP_MICROS, length(present) / Limits.SWAP_SHARE);
     }

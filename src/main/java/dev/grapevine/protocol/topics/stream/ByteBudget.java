@@ -10,7 +10,7 @@ public final class ByteBudget {
         this.limit = limit;
     }
 
-    public boolean take(long bytes) {
+    public boolean reserve(long bytes) {
         if (used + bytes > limit) {
             return false;
         }
@@ -18,7 +18,7 @@ public final class ByteBudget {
         return true;
     }
 
-    public void give(long bytes) {
+    public void release(long bytes) {
         used -= bytes;
     }
 }

@@ -9,18 +9,18 @@ import java.util.Map;
  */
 public final class IdleStreams {
 
-    private final int most;
+    private final int max;
     private Map<String, Long> young = new HashMap<>();
     private Map<String, Long> old = Map.of();
     private long forgotten;
 
-    public IdleStreams(int most) {
-        this.most = most;
+    public IdleStreams(int max) {
+        this.max = max;
     }
 
     /** A stream rests, and this is its last sequence. */
     public void add(String topic, long last) {
-        if (young.size() == most) {
+        if (young.size() == max) {
             old.values().forEach(sequence -> forgotten = Math.max(forgotten, sequence));
             old = young;
             young = new HashMap<>();

@@ -19,7 +19,7 @@ public abstract class KnownStream {
     private final RetainedRuns runs = new RetainedRuns();
 
     /** The neighbours, by their slots, that are not known to know how far it is. */
-    final BitSet untold = new BitSet();
+    final BitSet awaitingDigest = new BitSet();
 
     /** How far it was when it was last to be told of. */
     long announced;
@@ -28,22 +28,22 @@ public abstract class KnownStream {
     long changedAt;
 
     /** How often all are still to be told that it did not go on. */
-    int retellings;
+    int idleRepeatsLeft;
 
     /** Whether it waits to be told of. */
-    boolean isToBeTold;
+    boolean isDigestPending;
 
     /**
      * A stream of which nothing is known.
      *
-     * @param place its identity
+     * @param id its identity
      * @param edges of its publisher's tree
      */
-    protected KnownStream(StreamId place, TreeEdges edges) {
-        this.origin = place.origin();
-        this.topic = place.topic();
-        this.index = place.index();
-        this.number = place.number();
+    protected KnownStream(StreamId id, TreeEdges edges) {
+        this.origin = id.origin();
+        this.topic = id.topic();
+        this.index = id.index();
+        this.number = id.number();
         this.edges = edges;
     }
 
@@ -92,7 +92,7 @@ public abstract class KnownStream {
 
     /** Records that the neighbour in a slot knows the stream's position and needs no digest of it. */
     public final void markUpToDate(int slot) {
-        untold.clear(slot);
+        awaitingDigest.clear(slot);
     }
 
     /** Returns whether the stream has advanced since digests were last scheduled for it. */
@@ -106,7 +106,7 @@ public abstract class KnownStream {
     }
 
     public final boolean hasPendingDigest() {
-        return isToBeTold;
+        return isDigestPending;
     }
 
     /** Length of a large message that is here, or of which parts are coming just now; 0 if neither. */

@@ -36,7 +36,7 @@ public final class Limits {
      * Most chunks of one large message that are under way at a time: enough to keep a link busy for a round trip of 50 ms at
      * 4 MB/s and message, few enough that repairs, which share their lane, do not wait long behind them.
      */
-    public static final int CHUNKS_UNDER_WAY = 4;
+    public static final int CHUNKS_IN_FLIGHT = 4;
 
     /** Most large messages that are on their way here at a time. */
     public static final int TRANSFERS = 8;
@@ -45,7 +45,7 @@ public final class Limits {
     public static final int TRANSFERS_PER_PEER = 2;
 
     /** Most streams with large messages that wait for their turn that are looked at in a step; the next ones in the next. */
-    public static final int TRANSFER_LOOKS = 64;
+    public static final int TRANSFER_SCAN = 64;
 
     /** Of a large message at least so many bytes are to come, */
     public static final int SLOW_BYTES = 256 << 10;
@@ -66,7 +66,7 @@ public final class Limits {
     public static final long UNFETCHED_NANOS = 1_000_000_000L;
 
     /** What a peer fetches in that time at the least, if it is to hold up publishers while another has all there is. */
-    public static final long LEAST_FETCHED_BYTES = 256 << 10;
+    public static final long MIN_FETCHED_BYTES = 256 << 10;
 
     /** Most large messages of which it is remembered that a peer has not fetched them; the oldest is forgotten first. */
     public static final int UNFETCHED_MESSAGES = 64;
@@ -88,7 +88,7 @@ public final class Limits {
     public static final int DIGEST_REPEATS_AFTER_LOSS = 10;
 
     /** Longest pause between two requests for the same thing, in nanoseconds. */
-    public static final long MAX_PATIENCE_NANOS = 8_000_000_000L;
+    public static final long MAX_BACKOFF_NANOS = 8_000_000_000L;
 
     /** How soon a message that alone is missing is asked for again, */
     public static final long LONE_RETRY_NANOS = 100_000_000L;
@@ -106,7 +106,7 @@ public final class Limits {
     public static final int REPAIR_BYTES_PER_TICK = 512 << 10;
 
     /** What chunks of large messages leave of that to what is smaller. */
-    public static final int CHUNKS_LEAVE_BYTES = 64 << 10;
+    public static final int NON_CHUNK_RESERVE_BYTES = 64 << 10;
 
     /** Most bytes of repair that one peer is served between two ticks however much is published: a full outbox loses. */
     public static final int MAX_REPAIR_BYTES_PER_TICK = 4 << 20;
@@ -118,16 +118,16 @@ public final class Limits {
     public static final int STREAMS_SHARE = 3;
 
     /** So many streams of one publisher are known however long they are not used; */
-    public static final int AWAKE_STREAMS = 1024;
+    public static final int ACTIVE_STREAMS = 1024;
 
     /** of others those rest that were not used for so long, and here, where they are read, for twice as long. */
     public static final long UNUSED_NANOS = 5_000_000_000L;
 
     /** How often it is looked whether some may. */
-    public static final long REST_NANOS = 1_000_000_000L;
+    public static final long IDLE_SWEEP_NANOS = 1_000_000_000L;
 
     /** Of at least so many streams that rest a publisher remembers how far they were, and its readers of a quarter. */
-    public static final int RESTING_STREAMS = 32_768;
+    public static final int IDLE_STREAMS = 32_768;
 
     /** How often a digest tells of a publication before only the idle digest does. */
     public static final int DIGEST_REPEATS = 5;
@@ -154,7 +154,7 @@ public final class Limits {
      * What came so shortly before a link counts as published while the new peer was there: its publisher may have seen it by
      * way of others, whom it met first.
      */
-    public static final long FIRST_MOMENTS_NANOS = 500_000_000L;
+    public static final long START_LOOKBACK_NANOS = 500_000_000L;
 
     /** How long a new peer is told where the streams that are forwarded began for it. */
     public static final long STARTS_NANOS = 30_000_000_000L;
@@ -187,7 +187,7 @@ public final class Limits {
     static final int RUNS_PER_DIGEST = 5;
 
     /** How often neighbours are told once more of a stream that does not go on. */
-    static final int RETELLINGS = 2;
+    static final int IDLE_DIGEST_REPEATS = 2;
 
     /** Most requests of replays under way at a time; further ones wait for these. */
     public static final int REPLAY_REQUESTS = 16;
@@ -205,25 +205,25 @@ public final class Limits {
     public static final int CAUSES = 1024;
 
     /** Every so many messages of a causal topic name all that they depend on, for those who lost the ones between. */
-    public static final int WHOLE_CAUSES_EVERY = 64;
+    public static final int FULL_CAUSES_EVERY = 64;
 
     /** How long after it came a message of a causal topic is given without what it depends on. */
     public static final long CAUSE_NANOS = 30_000_000_000L;
 
     /** How long after it came at the latest, as long as what it depends on goes on coming. */
-    public static final long CAUSE_MOST_NANOS = 120_000_000_000L;
+    public static final long MAX_CAUSE_NANOS = 120_000_000_000L;
 
     /** What is waited for may wait for others itself: over so many it is followed to what has still to come. */
     public static final int CAUSE_LINKS = 16;
 
     /** How long it waits, beyond a full mesh, for a publisher of whom nobody here has heard: it may just have joined. */
-    public static final long UNHEARD_NANOS = 5_000_000_000L;
+    public static final long UNKNOWN_PUBLISHER_NANOS = 5_000_000_000L;
 
     /** What holding back one that it depends on costs: the object, its publisher's, its place in a list. */
     public static final int CAUSE_OVERHEAD = 96;
 
     /** Most publishers of which is remembered, for each that depends on them, that they are not waited for. */
-    public static final int DOUBTED_PUBLISHERS = 16;
+    public static final int SKIPPED_PUBLISHERS = 16;
 
     private Limits() {}
 

@@ -12,8 +12,8 @@ public final class Neighbour {
     private final Origin origin;
     private final int slot;
     private final long since;
-    private boolean metFirst;
-    private boolean hasTold;
+    private boolean isInitial;
+    private boolean hasSentDigest;
     private long[] starts = {};
     private long startsBefore;
     private final long[] roundTrips = new long[ROUND_TRIPS];
@@ -24,14 +24,14 @@ public final class Neighbour {
      *
      * @param origin to whom
      * @param slot a small number that no other open link has
-     * @param metFirst whether it is one of the first links of this member's life, so that streams begin with what it tells
+     * @param isInitial whether it is one of the first links of this member's life, so that streams begin with what it tells
      *     as now
      * @param since when it was opened
      */
-    Neighbour(Origin origin, int slot, boolean metFirst, long since) {
+    Neighbour(Origin origin, int slot, boolean isInitial, long since) {
         this.origin = origin;
         this.slot = slot;
-        this.metFirst = metFirst;
+        this.isInitial = isInitial;
         this.since = since;
     }
 
@@ -43,8 +43,8 @@ public final class Neighbour {
         return slot;
     }
 
-    public boolean metFirst() {
-        return metFirst;
+    public boolean isInitial() {
+        return isInitial;
     }
 
     long since() {
@@ -58,9 +58,9 @@ public final class Neighbour {
      *
      * @param isFirst whether whoever is met now is one of the first of this member's life
      */
-    void tells(boolean isFirst) {
-        metFirst &= hasTold || isFirst;
-        hasTold = true;
+    void onDigest(boolean isFirst) {
+        isInitial &= hasSentDigest || isFirst;
+        hasSentDigest = true;
     }
 
     /** A round trip was measured, in nanoseconds. */
@@ -81,14 +81,14 @@ public final class Neighbour {
     }
 
     /** Remembers where the streams that are forwarded are now: there they begin for a peer that is new. */
-    public void startsAre(long[] lastByIndex, long before) {
+    public void setStarts(long[] lastByIndex, long before) {
         starts = lastByIndex;
         startsBefore = before;
     }
 
     /** The peer has been told often enough where they begin for it. */
     void forgetStarts() {
-        startsAre(new long[0], 0);
+        setStarts(new long[0], 0);
     }
 
     /** Sequence with which a stream begins for the peer if it is new: streams that came up later, where they did here. */

@@ -33,7 +33,7 @@ public final class Neighbours {
         }
         Neighbour before = linked.get(peer);
         int slot = before == null ? slots.nextClearBit(0) : before.slot();
-        Neighbour neighbour = new Neighbour(peer, slot, meetsFirst(now), now);
+        Neighbour neighbour = new Neighbour(peer, slot, isJoining(now), now);
         linked.put(peer, neighbour);
         slots.set(slot);
         if (slot >= bySlot.length) {
@@ -44,17 +44,17 @@ public final class Neighbours {
     }
 
     /** Whether whoever is met now is one of the first of this member's life: what it tells is where streams begin. */
-    public boolean meetsFirst(long now) {
+    public boolean isJoining(long now) {
         return !metAnybody || now - firstMet <= Limits.FIRST_LINKS_NANOS;
     }
 
     /** A peer tells how far streams are; null if there is no link to it. */
-    public @Nullable Neighbour tells(Origin peer, long now) {
-        Neighbour teller = linked.get(peer);
-        if (teller != null) {
-            teller.tells(meetsFirst(now));
+    public @Nullable Neighbour onDigest(Origin peer, long now) {
+        Neighbour treeSender = linked.get(peer);
+        if (treeSender != null) {
+            treeSender.onDigest(isJoining(now));
         }
-        return teller;
+        return treeSender;
     }
 
     public @Nullable Neighbour linkDown(Origin peer) {

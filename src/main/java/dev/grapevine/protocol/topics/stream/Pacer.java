@@ -11,15 +11,15 @@ import java.util.random.RandomGenerator;
 public final class Pacer {
 
     private final RandomGenerator random;
-    private final long setInterval;
+    private final long configuredInterval;
     private final long idleInterval;
-    private final long setRetry;
+    private final long configuredRetry;
     private TopicPace pace;
     private long interval;
     private long retry;
 
     /** How many rounds of digests come twice as soon. */
-    private int hurried;
+    private int fastRoundsLeft;
 
     private boolean owes;
     private long paidAt;
@@ -32,12 +32,12 @@ public final class Pacer {
      */
     public Pacer(DisseminationSettings settings, RandomGenerator random) {
         this.random = random;
-        this.setInterval = settings.digestInterval().toNanos();
+        this.configuredInterval = settings.digestInterval().toNanos();
         this.idleInterval = settings.idleDigestInterval().toNanos();
-        this.setRetry = settings.pullRetry().toNanos();
+        this.configuredRetry = settings.pullRetry().toNanos();
         this.pace = configured(settings);
-        this.interval = setInterval;
-        this.retry = setRetry;
+        this.interval = configuredInterval;
+        this.retry = configuredRetry;
     }
 
     /** Returns the rates that the settings define, which apply until others are set. */
@@ -62,8 +62,8 @@ public final class Pacer {
     }
 
     /** As much, but not less than was set: how long to wait until somebody else is tried, or all are asked anew. */
-    public long patienceNanos() {
-        return Math.max(retry, setRetry);
+    public long failoverNanos() {
+        return Math.max(retry, configuredRetry);
     }
 
     /** How long a stream has gone on no more when it rests; so soon it is told of. */
@@ -73,12 +73,12 @@ public final class Pacer {
 
     /** Something was lost, so a peer may not know of the newest message. */
     public void lost() {
-        hurried = Limits.DIGEST_REPEATS_AFTER_LOSS;
+        fastRoundsLeft = Limits.DIGEST_REPEATS_AFTER_LOSS;
     }
 
     /** How often a publication is told of: for as long as was set, however short the intervals are. */
     public int digestRepeats() {
-        return (int) Math.ceil(Limits.DIGEST_REPEATS * Math.max(1, (double) setInterval / interval));
+        return (int) Math.ceil(Limits.DIGEST_REPEATS * Math.max(1, (double) configuredInterval / interval));
     }
 
     /** How many bytes of digests a round may send, unless a single stream takes more. */
@@ -90,11 +90,11 @@ public final class Pacer {
     /** A round of digests sent so many bytes. */
     public void sent(long bytes, long now) {
         double pays = 0;
-        hurried = Math.max(0, hurried - 1);
+        fastRoundsLeft = Math.max(0, fastRoundsLeft - 1);
         if (pace.digestBytesPerSecond() > 0) {
             pays = bytes * 1e9 / pace.digestBytesPerSecond();
-        } else if (hurried > 0 || interval < setInterval) {
-            pays = Math.min((double) setInterval, bytes * 1e9 / Limits.QUICK_DIGEST_BYTES_PER_SECOND);
+        } else if (fastRoundsLeft > 0 || interval < configuredInterval) {
+            pays = Math.min((double) configuredInterval, bytes * 1e9 / Limits.QUICK_DIGEST_BYTES_PER_SECOND);
         }
         owes = pays > 0;
         paidAt = now + (long) pays;
@@ -102,7 +102,7 @@ public final class Pacer {
 
     /** When the next round of digests is due, if there is anything to tell. */
     public long nextDigests(long now) {
-        return notBeforePaid(now + jittered(hurried > 0 ? interval / 2 : interval));
+        return notBeforePaid(now + jittered(fastRoundsLeft > 0 ? interval / 2 : interval));
     }
 
     /** When all streams are told of that were not told of for long. */

@@ -48,7 +48,7 @@ public final class RetainedWindow {
      * @param since only what was added later counts, and of that the newest {@link Limits#PULL_MESSAGES} runs
      * @return the first sequence that was added since, for each stream that went on
      */
-    public Map<RetainedRuns, Long> wentOn(long since) {
+    public Map<RetainedRuns, Long> firstAddedSince(long since) {
         Map<RetainedRuns, Long> firsts = new HashMap<>();
         Map<RetainedRuns, Integer> counts = new HashMap<>();
         Iterator<Entry> newest = order.descendingIterator();

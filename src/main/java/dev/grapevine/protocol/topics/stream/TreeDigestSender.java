@@ -17,20 +17,20 @@ import java.util.function.BiFunction;
  * have it all, since it pushed or told first, need not be told.
  *
  * <p>Over an eager link a neighbour is told once a stream rests, since the last message has none behind it that would show
- * its loss; and all are told {@link Limits#RETELLINGS} times more at long intervals, since digests can be lost too.
+ * its loss; and all are told {@link Limits#IDLE_DIGEST_REPEATS} times more at long intervals, since digests can be lost too.
  */
 public final class TreeDigestSender {
 
-    private final Pacer pacing;
+    private final Pacer pacer;
     private final Neighbours neighbours;
     private final BiFunction<KnownStream, Neighbour, StreamState> states;
     private final ArrayDeque<KnownStream> active = new ArrayDeque<>();
 
     /** In the order in which they came to rest. */
-    private final Set<KnownStream> resting = new LinkedHashSet<>();
+    private final Set<KnownStream> quiet = new LinkedHashSet<>();
 
     /** Of which anybody was told in this round. */
-    private final Set<KnownStream> toldNow = new LinkedHashSet<>();
+    private final Set<KnownStream> digestedThisRound = new LinkedHashSet<>();
 
     /** Of the neighbour that was told last. */
     private int turn = -1;
@@ -47,36 +47,36 @@ public final class TreeDigestSender {
     /**
      * Tells of nothing yet.
      *
-     * @param pacing when to tell, and how much
+     * @param pacer when to tell, and how much
      * @param neighbours whom to tell
      * @param states what a neighbour is told of a stream
      */
     public TreeDigestSender(
-            Pacer pacing, Neighbours neighbours, BiFunction<KnownStream, Neighbour, StreamState> states) {
-        this.pacing = pacing;
+            Pacer pacer, Neighbours neighbours, BiFunction<KnownStream, Neighbour, StreamState> states) {
+        this.pacer = pacer;
         this.neighbours = neighbours;
         this.states = states;
     }
 
     /** A stream went on, as the neighbour in a slot knows who pushed it; -1 if none does. */
     public void changed(KnownStream stream, int slot, long now) {
-        stream.untold.or(neighbours.slots());
+        stream.awaitingDigest.or(neighbours.slots());
         if (slot >= 0) {
-            stream.untold.clear(slot);
+            stream.awaitingDigest.clear(slot);
         }
         runs++;
         stream.announced = stream.last();
         stream.changedAt = now;
-        stream.retellings = Limits.RETELLINGS;
-        resting.remove(stream);
+        stream.idleRepeatsLeft = Limits.IDLE_DIGEST_REPEATS;
+        quiet.remove(stream);
         enlist(stream, now);
     }
 
     private void enlist(KnownStream stream, long now) {
-        if (!stream.isToBeTold) {
-            stream.isToBeTold = true;
+        if (!stream.isDigestPending) {
+            stream.isDigestPending = true;
             if (active.isEmpty()) {
-                due = pacing.nextDigests(now);
+                due = pacer.nextDigests(now);
             }
             active.addLast(stream);
         }
@@ -84,7 +84,7 @@ public final class TreeDigestSender {
 
     /** A neighbour was told of all streams, or is gone. */
     public void forget(int slot) {
-        active.forEach(stream -> stream.untold.clear(slot));
+        active.forEach(stream -> stream.awaitingDigest.clear(slot));
     }
 
     /** Whether nobody is to be told of anything. */
@@ -93,31 +93,31 @@ public final class TreeDigestSender {
     }
 
     public void tick(long now, Effects out) {
-        if (!resting.isEmpty() && idleDue - now <= 0) {
-            idleDue = pacing.nextIdle(now);
-            for (KnownStream stream : resting) {
-                stream.untold.or(neighbours.slots());
+        if (!quiet.isEmpty() && idleDue - now <= 0) {
+            idleDue = pacer.nextIdle(now);
+            for (KnownStream stream : quiet) {
+                stream.awaitingDigest.or(neighbours.slots());
                 enlist(stream, now);
             }
-            resting.clear();
+            quiet.clear();
         }
         if (!active.isEmpty() && due - now <= 0) {
-            tellInTurn(now, out);
-            pacing.sent(sent, now);
-            due = pacing.nextDigests(now);
+            sendRound(now, out);
+            pacer.sent(sent, now);
+            due = pacer.nextDigests(now);
             settle(now);
         }
     }
 
-    private void tellInTurn(long now, Effects out) {
+    private void sendRound(long now, Effects out) {
         int left = Math.max(1, runs / Limits.RUNS_PER_DIGEST);
         runs = 0;
         sent = 0;
         int slot = turn;
-        for (int i = neighbours.slots().cardinality(); i > 0 && sent < pacing.digestBytes(); i--) {
+        for (int i = neighbours.slots().cardinality(); i > 0 && sent < pacer.digestBytes(); i--) {
             Neighbour neighbour = neighbours.behind(slot);
             slot = neighbour.slot();
-            if (tell(neighbour, left > 0, now, out)) {
+            if (sendDigest(neighbour, left > 0, now, out)) {
                 left--;
                 turn = slot;
             }
@@ -125,27 +125,27 @@ public final class TreeDigestSender {
     }
 
     /** Whether it was told of anything as a lazy neighbour, if it has its turn as such. */
-    private boolean tell(Neighbour neighbour, boolean hasTurn, long now, Effects out) {
+    private boolean sendDigest(Neighbour neighbour, boolean mayUseLazyLink, long now, Effects out) {
         int slot = neighbour.slot();
-        boolean wasTold = false;
-        long room = pacing.digestBytes() - sent;
+        boolean sentAsLazy = false;
+        long bytesLeft = pacer.digestBytes() - sent;
         DigestBatch batch = new DigestBatch(neighbour.origin(), out);
         for (KnownStream stream : active) {
             boolean isLazy = stream.edges().isLazy(slot) && !stream.isCritical();
-            if (room > 0 && stream.untold.get(slot) && (isLazy ? hasTurn : rests(stream, now))) {
-                stream.untold.clear(slot);
-                toldNow.add(stream);
+            if (bytesLeft > 0 && stream.awaitingDigest.get(slot) && (isLazy ? mayUseLazyLink : isQuiet(stream, now))) {
+                stream.awaitingDigest.clear(slot);
+                digestedThisRound.add(stream);
                 batch.add(stream.lane(), states.apply(stream, neighbour));
-                room -= DigestBatch.bytes(stream.topic());
-                wasTold |= isLazy;
+                bytesLeft -= DigestBatch.bytes(stream.topic());
+                sentAsLazy |= isLazy;
             }
         }
         sent += batch.end();
-        return wasTold;
+        return sentAsLazy;
     }
 
-    private boolean rests(KnownStream stream, long now) {
-        return now - stream.changedAt >= pacing.digestInterval();
+    private boolean isQuiet(KnownStream stream, long now) {
+        return now - stream.changedAt >= pacer.digestInterval();
     }
 
     /** Those that were told of now come behind the others: within a budget each has its turn. */
@@ -153,35 +153,35 @@ public final class TreeDigestSender {
         List<KnownStream> before = new ArrayList<>(active);
         active.clear();
         for (KnownStream stream : before) {
-            if (!toldNow.contains(stream)) {
+            if (!digestedThisRound.contains(stream)) {
                 settle(stream, now);
             }
         }
-        toldNow.forEach(stream -> settle(stream, now));
-        toldNow.clear();
+        digestedThisRound.forEach(stream -> settle(stream, now));
+        digestedThisRound.clear();
     }
 
     private void settle(KnownStream stream, long now) {
-        if (!rests(stream, now) || !stream.untold.isEmpty()) {
+        if (!isQuiet(stream, now) || !stream.awaitingDigest.isEmpty()) {
             active.addLast(stream);
             return;
         }
-        stream.isToBeTold = false;
-        if (stream.retellings-- > 0) {
-            if (resting.isEmpty()) {
-                idleDue = pacing.nextIdle(now);
+        stream.isDigestPending = false;
+        if (stream.idleRepeatsLeft-- > 0) {
+            if (quiet.isEmpty()) {
+                idleDue = pacer.nextIdle(now);
             }
-            resting.add(stream);
+            quiet.add(stream);
         }
     }
 
     /** There is a full mesh, which has another way. */
     public void clear() {
         active.forEach(stream -> {
-            stream.isToBeTold = false;
-            stream.untold.clear(); // of whoever goes meanwhile nobody would clear it
+            stream.isDigestPending = false;
+            stream.awaitingDigest.clear(); // of whoever goes meanwhile nobody would clear it
         });
         active.clear();
-        resting.clear();
+        quiet.clear();
     }
 }

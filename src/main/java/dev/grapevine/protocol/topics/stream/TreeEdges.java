@@ -19,7 +19,7 @@ public final class TreeEdges {
     private Way way = Way.NONE;
 
     /** How far each neighbour says that it is from the publisher, by its slot, and one more; 0 if it did not say. */
-    private long[] told = {};
+    private long[] distance = {};
 
     private long askedAt;
     private boolean swapped;
@@ -61,30 +61,30 @@ public final class TreeEdges {
         return way;
     }
 
-    void parent(int slot, Way wayHere) {
+    void parent(int slot, Way parentWay) {
         parent = slot;
-        way = wayHere;
+        way = parentWay;
     }
 
     /** A neighbour says, or shows, how long its own way is. */
-    void told(int slot, long length) {
-        if (slot >= told.length) {
-            told = Arrays.copyOf(told, slot + 4);
+    void distance(int slot, long length) {
+        if (slot >= distance.length) {
+            distance = Arrays.copyOf(distance, slot + 4);
         }
-        told[slot] = length + 1;
+        distance[slot] = length + 1;
     }
 
     /** How long a neighbour's way is; {@link Long#MAX_VALUE} if it did not say. */
-    long told(int slot) {
-        return slot < told.length && told[slot] > 0 ? told[slot] - 1 : Long.MAX_VALUE;
+    long distance(int slot) {
+        return slot < distance.length && distance[slot] > 0 ? distance[slot] - 1 : Long.MAX_VALUE;
     }
 
     /** Nobody pushes any more; what the parent said of its way does not hold. The parent's slot; -1 if there was none. */
     int orphaned() {
         int lost = parent;
         parent = NONE;
-        if (lost >= 0 && lost < told.length) {
-            told[lost] = 0;
+        if (lost >= 0 && lost < distance.length) {
+            distance[lost] = 0;
         }
         return lost;
     }
@@ -118,8 +118,8 @@ public final class TreeEdges {
         pruned.clear(slot);
         asked.clear(slot);
         parent = parent == slot ? NONE : parent;
-        if (slot < told.length) {
-            told[slot] = 0;
+        if (slot < distance.length) {
+            distance[slot] = 0;
         }
     }
 
@@ -127,7 +127,7 @@ public final class TreeEdges {
         lazy.clear();
         pruned.clear();
         asked.clear();
-        told = new long[0];
+        distance = new long[0];
         parent = NONE;
     }
 }

@@ -132,7 +132,7 @@ class CausalOrderTest {
     @Test
     void allThatItDependsOnIsNamedNowAndThenAndToWhoBeginsWithIt() {
         receive(ANN, 1, sealed("m1"));
-        node.publish(CHAT, payloads(1, Limits.WHOLE_CAUSES_EVERY));
+        node.publish(CHAT, payloads(1, Limits.FULL_CAUSES_EVERY));
         assertThat(node.publish(CHAT, payloads(65, 66)))
                 .contains(data(
                         ANN, new Publications(SELF, CHAT, 65, List.of(sealed("m65", upTo(ANN, 1)), sealed("m66")))));

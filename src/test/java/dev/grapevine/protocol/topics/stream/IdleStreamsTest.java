@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 /** Of a publisher with many streams those rest that are not used. */
 class IdleStreamsTest {
 
-    private static final int MANY = Limits.AWAKE_STREAMS + 10;
+    private static final int MANY = Limits.ACTIVE_STREAMS + 10;
 
     private final Fixture node = new Fixture();
 

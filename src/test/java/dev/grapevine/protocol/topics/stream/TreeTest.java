@@ -383,7 +383,7 @@ class TreeTest {
         receive(CLE, 1, 3);
         node.receive(BEN, new Prune(ANN));
         Origin eve = Fixture.origin(6);
-        node.after(Duration.ofNanos(Limits.FIRST_MOMENTS_NANOS));
+        node.after(Duration.ofNanos(Limits.START_LOOKBACK_NANOS));
 
         assertThat(node.linkUp(eve))
                 .containsExactly(
@@ -396,7 +396,7 @@ class TreeTest {
         receive(CLE, 1, 3);
         node.publish(1, 2);
         Origin eve = Fixture.origin(6);
-        node.after(Duration.ofNanos(Limits.FIRST_MOMENTS_NANOS));
+        node.after(Duration.ofNanos(Limits.START_LOOKBACK_NANOS));
         node.memberPresent(eve);
         receive(CLE, 4, 5);
         node.publish(3, 3);
@@ -411,7 +411,7 @@ class TreeTest {
     @Test
     void aNewLinkIsToldOfWhatCameAMomentBeforeToo() {
         receive(CLE, 1, 3);
-        node.after(Duration.ofNanos(Limits.FIRST_MOMENTS_NANOS));
+        node.after(Duration.ofNanos(Limits.START_LOOKBACK_NANOS));
         receive(CLE, 4, 5);
         Origin eve = Fixture.origin(6);
 
