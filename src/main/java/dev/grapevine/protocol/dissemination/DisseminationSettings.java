@@ -65,7 +65,7 @@ public record DisseminationSettings(
         atLeast(1, maxPayloadBytes, "maxPayloadBytes");
         if (maxPayloadBytes > LARGEST_PAYLOAD_BYTES) {
             throw new IllegalArgumentException(
-                    "maxPayloadBytes is at most " + LARGEST_PAYLOAD_BYTES + ", not " + maxPayloadBytes);
+                    "maxPayloadBytes must be at most " + LARGEST_PAYLOAD_BYTES + ", but was " + maxPayloadBytes);
         }
         atLeast(0, retainedBytes, "retainedBytes");
         atLeast(1, retainedAge.toNanos(), "retainedAge");
@@ -103,7 +103,7 @@ public record DisseminationSettings(
 
     private static void atLeast(long least, long value, String name) {
         if (value < least) {
-            throw new IllegalArgumentException(name + " is at least " + least + ", not " + value);
+            throw new IllegalArgumentException(name + " must be at least " + least + ", but was " + value);
         }
     }
 

@@ -46,7 +46,7 @@ final class RequestHandler {
         boolean isKnown =
                 stream != null && (request.sequence() <= stream.last() || stream.largeLength(request.sequence()) > 0);
         if (!Limits.isPart(request, stream == null ? 0 : stream.largeLength(request.sequence()))) {
-            reject(RejectReason.INVALID_RANGE, from, "Request of " + request.length() + " bytes", out);
+            reject(RejectReason.INVALID_RANGE, from, "Invalid chunk request for " + request.length() + " bytes", out);
         } else if (stream == null || !isKnown) {
             nothingYet(from, reader, request.origin(), request.topic(), stream, request.size(), out);
         } else {
@@ -66,12 +66,12 @@ final class RequestHandler {
                 : inbound.table().find(pull.origin(), pull.topic());
         long last = stream == null ? 0 : stream.last();
         if (!Limits.isRange(pull.from(), pull.to())) {
-            reject(RejectReason.INVALID_RANGE, from, "Pull of " + pull.from() + " to " + pull.to(), out);
+            reject(RejectReason.INVALID_RANGE, from, "Invalid pull of " + pull.from() + " to " + pull.to(), out);
         } else if (stream != null && pull.from() > last && reader.announce(stream, pull.from(), pull.to(), now, out)) {
             return; // what is on its way here; the rest will be asked for again
         } else if (stream != null && pull.from() <= last) {
             if (!reader.pull(stream, pull.from(), Math.min(pull.to(), last), out)) {
-                reject(RejectReason.TOO_MANY_REQUESTS, from, "Pull while too many wait to be served", out);
+                reject(RejectReason.TOO_MANY_REQUESTS, from, "Pull rejected: too many repairs are pending", out);
             }
         } else {
             nothingYet(from, reader, pull.origin(), pull.topic(), stream, pull.size(), out);
@@ -88,7 +88,7 @@ final class RequestHandler {
             int size,
             Effects out) {
         if (!reader.charge(size)) {
-            reject(RejectReason.TOO_MANY_REQUESTS, from, "Request while repairs take all there is", out);
+            reject(RejectReason.TOO_MANY_REQUESTS, from, "Request rejected: repair allowance is exhausted", out);
             return;
         }
         long last = stream == null ? 0 : stream.last();
@@ -107,7 +107,7 @@ final class RequestHandler {
         InboundStream stream = inbound.table().find(query.origin(), query.topic());
         Neighbour neighbour = topology.treeNeighbour(from);
         if (!reader.charge(query.size())) {
-            reject(RejectReason.TOO_MANY_REQUESTS, from, "Query while repairs take all there is", out);
+            reject(RejectReason.TOO_MANY_REQUESTS, from, "Query rejected: repair allowance is exhausted", out);
         } else if (stream != null && stream.isOpen() && neighbour != null) { // else another neighbour may know
             StreamState state = stream.state(neighbour.start(stream));
             out.add(new Effect.Send(from, stream.lane(), new StreamDigest(List.of(state))));

@@ -62,7 +62,8 @@ final class TreeFrameHandler {
         Neighbour sender = topology.treeNeighbour(from);
         LocalStream stream = local.find(run.topic());
         if (sender == null || stream == null || !isPossible(run) || run.last() > stream.last()) {
-            out.add(new Effect.Rejected(RejectReason.FORGED_ORIGIN, from, "Speaks for this member itself"));
+            out.add(new Effect.Rejected(
+                    RejectReason.FORGED_ORIGIN, from, "Peer may not send on behalf of this member"));
             return;
         }
         out.add(new Effect.Noted(ProtocolEvent.DUPLICATE_MESSAGE, run.last() - run.first() + 1));
@@ -94,7 +95,8 @@ final class TreeFrameHandler {
             return; // nothing of it was heard here, and until then all its links are eager
         }
         if (neighbour == null || edges == null) {
-            out.add(new Effect.Rejected(RejectReason.INVALID_RANGE, from, "No tree of " + publisher));
+            out.add(new Effect.Rejected(
+                    RejectReason.INVALID_RANGE, from, "Cannot graft or prune: no tree link for " + publisher));
         } else if (isLazy) {
             edges.lazy(neighbour.slot());
             local.pruned(from, publisher);

@@ -11,7 +11,8 @@ class DisseminationSettingsTest {
 
     @Test
     void aBoundThatCannotBeIsRefusedByItsName() {
-        assertThatThrownBy(() -> Fixture.bounds(-1, 1, 1, 1)).hasMessage("retainedBytes is at least 0, not -1");
+        assertThatThrownBy(() -> Fixture.bounds(-1, 1, 1, 1))
+                .hasMessage("retainedBytes must be at least 0, but was -1");
         assertThatThrownBy(() -> Fixture.bounds(0, 0, 1, 1)).hasMessageContaining("reorderMessages");
         assertThatThrownBy(() -> Fixture.bounds(0, 1, 0, 1)).hasMessageContaining("reorderBytes");
         assertThatThrownBy(() -> Fixture.bounds(0, 1, 1, 0)).hasMessageContaining("maxStreams");

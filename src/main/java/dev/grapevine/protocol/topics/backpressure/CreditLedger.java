@@ -79,7 +79,7 @@ public final class CreditLedger {
             out.add(new Effect.Rejected(
                     RejectReason.INVALID_RANGE,
                     peer,
-                    "Credit out of bounds, or for messages that were never published"));
+                    "Invalid credit: a field is out of bounds, or it acknowledges unpublished messages"));
             return;
         }
         Account account = accounts.get(stream);
@@ -91,7 +91,8 @@ public final class CreditLedger {
         } else if (grant != null) {
             update(grant, credit, now, out);
         } else if (grantsOf(peer).size() >= MAX_GRANTS_PER_PEER || (account == null && accounts.size() >= maxStreams)) {
-            out.add(new Effect.Rejected(RejectReason.TOO_MANY_STREAMS, peer, "Credit for too many topics"));
+            out.add(new Effect.Rejected(
+                    RejectReason.TOO_MANY_STREAMS, peer, "Cannot accept credit: too many topics have grants"));
         } else {
             update(open(peer, stream), credit, now, out);
         }

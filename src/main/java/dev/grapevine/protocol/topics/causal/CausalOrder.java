@@ -163,7 +163,7 @@ public final class CausalOrder {
             }
             if (opened == null) {
                 out.add(new Effect.Rejected(
-                        RejectReason.UNDECODABLE, messages.origin(), "Message " + sequence + " without its causes"));
+                        RejectReason.UNDECODABLE, messages.origin(), "Malformed causal header in message " + sequence));
                 Part gap = new Part(sequence, sequence, List.of(), List.of(), now);
                 accept(topic, messages.origin(), gap, now, out);
             } else {

@@ -186,7 +186,9 @@ public final class InboundStream extends KnownStream {
         }
         if (refused > 0) {
             out.add(new Effect.Rejected(
-                    RejectReason.REORDER_OVERFLOW, origin(), refused + " messages of " + topic() + " not held back"));
+                    RejectReason.REORDER_OVERFLOW,
+                    origin(),
+                    refused + " messages of " + topic() + " dropped: the reorder buffer is full"));
         }
         if (fresh == 0) {
             return ReceiveResult.DUPLICATE;
@@ -235,7 +237,9 @@ public final class InboundStream extends KnownStream {
             held.refuse();
             refused(at, at, now);
             out.add(new Effect.Rejected(
-                    RejectReason.REORDER_OVERFLOW, origin(), "No room for " + at + " of " + topic()));
+                    RejectReason.REORDER_OVERFLOW,
+                    origin(),
+                    "Large message " + at + " of " + topic() + " dropped: the reorder buffer is full"));
             return ReceiveResult.REFUSED;
         }
         if (!isResumed) {

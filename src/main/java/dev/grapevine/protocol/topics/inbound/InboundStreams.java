@@ -125,11 +125,15 @@ public final class InboundStreams {
 
     public void publications(Origin from, Publications run, long now, Effects out) {
         if (!maySend(from, run.origin())) {
-            reject(RejectReason.FORGED_ORIGIN, from, "Speaks for " + run.origin(), out);
+            reject(RejectReason.FORGED_ORIGIN, from, "Peer may not send on behalf of " + run.origin(), out);
             return;
         }
         if (!Limits.isRun(run)) {
-            reject(RejectReason.INVALID_RANGE, from, "Publications from " + run.first(), out);
+            reject(
+                    RejectReason.INVALID_RANGE,
+                    from,
+                    "Invalid batch of messages starting at sequence " + run.first(),
+                    out);
             return;
         }
         InboundStream stream = table.open(from, run.origin(), run.topic(), now, out);
@@ -158,12 +162,13 @@ public final class InboundStreams {
     /** A large message is announced. The announcement goes on at once, and what comes of the message is served at once. */
     public void announcement(Origin from, Announcement announcement, long now, Effects out) {
         if (!maySend(from, announcement.origin())) {
-            reject(RejectReason.FORGED_ORIGIN, from, "Speaks for " + announcement.origin(), out);
+            reject(RejectReason.FORGED_ORIGIN, from, "Peer may not send on behalf of " + announcement.origin(), out);
             return;
         }
         if (!Limits.isRange(announcement.sequence(), announcement.sequence())
                 || !Limits.isLarge(announcement.length())) {
-            String detail = "Announces " + announcement.length() + " bytes as " + announcement.sequence();
+            String detail = "Invalid announcement of " + announcement.length() + " bytes at sequence "
+                    + announcement.sequence();
             reject(RejectReason.INVALID_RANGE, from, detail, out);
             return;
         }
@@ -172,7 +177,7 @@ public final class InboundStreams {
             long before = stream.knownLast();
             ReceiveResult arrival = stream.announced(announcement, now, out);
             if (announcement.length() > settings.maxPayloadBytes() && arrival != ReceiveResult.DUPLICATE) {
-                reject(RejectReason.OVERSIZED_MESSAGE, from, "A message of " + announcement.length() + " bytes", out);
+                rejectOversized(from, announcement, out);
             }
             transfers.announced(from, announcement, stream, now, out);
             arrived(from, stream, announcement, arrival, before, now, out);
@@ -187,11 +192,15 @@ public final class InboundStreams {
     public boolean fetchForReplay(Origin from, Announcement announcement, long now, Effects out) {
         InboundStream stream = table.find(announcement.origin(), announcement.topic());
         if (stream == null || !Limits.isLarge(announcement.length())) {
-            reject(RejectReason.INVALID_RANGE, from, "Announces " + announcement.length() + " bytes", out);
+            reject(
+                    RejectReason.INVALID_RANGE,
+                    from,
+                    "Invalid announcement of " + announcement.length() + " bytes for a replay",
+                    out);
             return false;
         }
         if (announcement.length() > settings.maxPayloadBytes()) {
-            reject(RejectReason.OVERSIZED_MESSAGE, from, "A message of " + announcement.length() + " bytes", out);
+            rejectOversized(from, announcement, out);
             return false;
         }
         transfers.fetchForReplay(from, announcement, stream, now, out);
@@ -201,7 +210,7 @@ public final class InboundStreams {
     /** A part of a large message came; of which, or null if it was not needed. */
     public @Nullable Transfer chunk(Origin from, Chunk chunk, long now, Effects out) {
         if (!maySend(from, chunk.origin())) {
-            reject(RejectReason.FORGED_ORIGIN, from, "Speaks for " + chunk.origin(), out);
+            reject(RejectReason.FORGED_ORIGIN, from, "Peer may not send on behalf of " + chunk.origin(), out);
             return null;
         }
         return transfers.chunk(from, chunk, table.find(chunk.origin(), chunk.topic()), now, out);
@@ -229,11 +238,9 @@ public final class InboundStreams {
 
     public void digest(Origin from, StreamDigest digest, long now, Effects out) {
         if (digest.streams().size() > DisseminationFrame.MAX_STREAMS) {
-            reject(
-                    RejectReason.INVALID_RANGE,
-                    from,
-                    "Digest of " + digest.streams().size() + " streams",
-                    out);
+            int count = digest.streams().size();
+            String detail = "Digest must list at most " + DisseminationFrame.MAX_STREAMS + " streams, but had " + count;
+            reject(RejectReason.INVALID_RANGE, from, detail, out);
             return;
         }
         Neighbour sender = neighbours.onDigest(from, now);
@@ -254,7 +261,7 @@ public final class InboundStreams {
                 continue;
             }
             if (!Limits.isState(state)) {
-                reject(RejectReason.INVALID_RANGE, from, "State of a stream: " + state, out);
+                reject(RejectReason.INVALID_RANGE, from, "Invalid stream state in digest: " + state, out);
                 return;
             }
             InboundStream stream = table.find(state.origin(), state.topic());
@@ -272,19 +279,20 @@ public final class InboundStreams {
             repairQueue.follow(stream, now, out);
         }
         if (refused != null) {
-            reject(RejectReason.FORGED_ORIGIN, from, "Speaks for " + refused, out);
+            reject(RejectReason.FORGED_ORIGIN, from, "Peer may not send on behalf of " + refused, out);
         }
     }
 
     public void unavailable(Origin from, Unavailable answer, long now, Effects out) {
         if (!topology.isPartial() && !from.equals(answer.origin())) {
-            reject(RejectReason.FORGED_ORIGIN, from, "Speaks for " + answer.origin(), out);
+            reject(RejectReason.FORGED_ORIGIN, from, "Peer may not send on behalf of " + answer.origin(), out);
             return;
         }
         InboundStream stream = table.find(answer.origin(), answer.topic());
         Range gone = new Range(answer.from(), answer.to());
         if (stream == null || !stream.mayLack(gone)) {
-            reject(RejectReason.INVALID_RANGE, from, "Nobody asked for " + answer.from() + " to " + answer.to(), out);
+            String detail = "Unavailable response for unrequested range " + answer.from() + " to " + answer.to();
+            reject(RejectReason.INVALID_RANGE, from, detail, out);
             return;
         }
         Neighbour by = topology.treeNeighbour(from);
@@ -328,6 +336,12 @@ public final class InboundStreams {
                 repairQueue.followInTree(stream, now, out);
             }
         }
+    }
+
+    private void rejectOversized(Origin from, Announcement announcement, Effects out) {
+        String detail =
+                "Message of " + announcement.length() + " bytes exceeds maxPayloadBytes " + settings.maxPayloadBytes();
+        reject(RejectReason.OVERSIZED_MESSAGE, from, detail, out);
     }
 
     private static void reject(RejectReason reason, Origin peer, String detail, Effects out) {

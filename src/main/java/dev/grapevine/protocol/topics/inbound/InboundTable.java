@@ -108,7 +108,7 @@ public final class InboundTable {
     /** A stream that a peer tells of for the first time; null, which is counted, if no topic has that name or there is no room. */
     @Nullable InboundStream begin(Origin from, Origin origin, String topic, long now, Effects out) {
         if (!Limits.isName(topic)) {
-            String detail = "A topic's name of " + topic.length() + " characters";
+            String detail = "Invalid topic name of " + topic.length() + " characters";
             out.add(new Effect.Rejected(RejectReason.INVALID_RANGE, from, detail));
             return null;
         }
@@ -116,7 +116,8 @@ public final class InboundTable {
             evictEldest(now, out);
         }
         if (!hasCapacityFor(origin)) {
-            out.add(new Effect.Rejected(RejectReason.TOO_MANY_STREAMS, from, "Topic " + topic));
+            out.add(new Effect.Rejected(
+                    RejectReason.TOO_MANY_STREAMS, from, "Stream limit reached: cannot track topic " + topic));
             return null;
         }
         InboundSource source = sources.computeIfAbsent(origin, InboundSource::new);

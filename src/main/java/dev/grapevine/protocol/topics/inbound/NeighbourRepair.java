@@ -165,7 +165,7 @@ final class NeighbourRepair {
             String range = stream.next() + " to " + stream.knownLast() + " of " + stream.topic();
             stream.discardAdvertised(now);
             out.add(new Effect.Rejected(
-                    RejectReason.INVALID_RANGE, null, "Nobody has " + range + ", which somebody told of"));
+                    RejectReason.INVALID_RANGE, null, "No neighbour has the advertised range " + range));
         } else {
             stream.giveUp(now, out);
         }

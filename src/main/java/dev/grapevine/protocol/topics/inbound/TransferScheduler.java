@@ -73,7 +73,11 @@ final class TransferScheduler {
             return;
         }
         if (transfer.length() != announcement.length()) {
-            reject(RejectReason.INVALID_RANGE, from, "Another length of a message: " + announcement.length(), out);
+            reject(
+                    RejectReason.INVALID_RANGE,
+                    from,
+                    "Conflicting length announced for a message: " + announcement.length(),
+                    out);
             return;
         }
         transfer.offeredBy(from);
@@ -175,14 +179,15 @@ final class TransferScheduler {
     @Nullable Transfer chunk(Origin from, Chunk chunk, @Nullable InboundStream stream, long now, Effects out) {
         Transfer transfer = stream == null ? null : stream.large().find(chunk.sequence());
         if (stream == null || transfer == null || transfer.isWhole() || !transfer.wasAsked(from)) {
-            reject(RejectReason.UNREQUESTED_CHUNK, from, "Chunk of " + chunk.sequence(), out);
+            reject(RejectReason.UNREQUESTED_CHUNK, from, "Unrequested chunk of message " + chunk.sequence(), out);
         } else if (!transfer.fits(chunk)) {
-            String detail = "Chunk of " + chunk.bytes().length() + " bytes at " + chunk.offset();
+            String detail = "Invalid chunk of " + chunk.bytes().length() + " bytes at offset " + chunk.offset();
             reject(RejectReason.INVALID_RANGE, from, detail, out);
         } else if (transfer.has(chunk)) {
-            reject(RejectReason.UNREQUESTED_CHUNK, from, "Chunk at " + chunk.offset() + " once more", out);
+            reject(RejectReason.UNREQUESTED_CHUNK, from, "Duplicate chunk at offset " + chunk.offset(), out);
         } else if (!resumed(transfer, from, now) || !fitsBudget(transfer, chunk)) {
-            reject(RejectReason.REORDER_OVERFLOW, from, "Chunk of " + chunk.sequence() + " not held back", out);
+            String detail = "Chunk of message " + chunk.sequence() + " dropped: the reorder buffer is full";
+            reject(RejectReason.REORDER_OVERFLOW, from, detail, out);
         } else {
             take(transfer, chunk, now, out);
             return transfer;

@@ -110,7 +110,7 @@ public final class LocalStreams {
         LocalStream stream = streams.open(topic);
         if (stream == null) {
             out.add(new Effect.Rejected(
-                    RejectReason.TOO_MANY_STREAMS, null, "Not published: there is no room for topic " + topic));
+                    RejectReason.TOO_MANY_STREAMS, null, "Cannot publish to " + topic + ": maxStreams is reached"));
             return;
         }
         if (streams.mayBeForgotten(stream, now) && readers.areAllLinked()) {
@@ -287,9 +287,9 @@ public final class LocalStreams {
             return;
         }
         if (!Limits.isRange(pull.from(), pull.to()) || pull.to() > stream.last()) {
-            reject(RejectReason.INVALID_RANGE, from, "Pull of " + pull.from() + " to " + pull.to(), out);
+            reject(RejectReason.INVALID_RANGE, from, "Invalid pull of " + pull.from() + " to " + pull.to(), out);
         } else if (!reader.pull(stream, pull.from(), pull.to(), out)) {
-            reject(RejectReason.TOO_MANY_REQUESTS, from, "Pull while too many wait to be served", out);
+            reject(RejectReason.TOO_MANY_REQUESTS, from, "Pull rejected: too many repairs are pending", out);
         } else if (pull.to() == stream.last()) {
             schedule.lost(stream, now);
         }
@@ -303,7 +303,7 @@ public final class LocalStreams {
             return;
         }
         if (!reader.charge(query.size())) {
-            reject(RejectReason.TOO_MANY_REQUESTS, from, "Query while repairs take all there is", out);
+            reject(RejectReason.TOO_MANY_REQUESTS, from, "Query rejected: repair allowance is exhausted", out);
             return;
         }
         sendDigest(reader, List.of(stream), out);
@@ -318,7 +318,7 @@ public final class LocalStreams {
         }
         int length = stream.largeLength(request.sequence());
         if (!Limits.isPart(request, length) || request.sequence() > stream.last()) {
-            String detail = "Request of " + request.length() + " bytes of " + request.sequence();
+            String detail = "Invalid chunk request for " + request.length() + " bytes of message " + request.sequence();
             reject(RejectReason.INVALID_RANGE, from, detail, out);
         } else {
             reader.chunk(stream, request, now, out);
@@ -328,16 +328,16 @@ public final class LocalStreams {
     /** The stream that a request is about, or a rejection: of another member's streams we keep nothing to answer with. */
     private @Nullable LocalStream own(Origin from, Origin origin, String topic, long now, Effects out) {
         if (readers.linked(from) == null) {
-            reject(RejectReason.NOT_READY, from, "Request without a link", out);
+            reject(RejectReason.NOT_READY, from, "Request from a peer without a link", out);
             return null;
         }
         if (!origin.equals(self)) {
-            reject(RejectReason.FORGED_ORIGIN, from, "Request for a stream of " + origin, out);
+            reject(RejectReason.FORGED_ORIGIN, from, "Cannot serve a stream of another publisher: " + origin, out);
             return null;
         }
         LocalStream stream = streams.find(topic);
         if (stream == null) {
-            reject(RejectReason.INVALID_RANGE, from, "Request for a stream that does not exist", out);
+            reject(RejectReason.INVALID_RANGE, from, "Request for an unknown stream", out);
         } else {
             stream.used(now);
         }

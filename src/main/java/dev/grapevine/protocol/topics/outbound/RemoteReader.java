@@ -85,7 +85,7 @@ public final class RemoteReader {
     /** Serves a part of a large message, now, on later ticks or when it has come here. */
     public void chunk(KnownStream stream, ChunkRequest request, long now, Effects out) {
         if (!chunks.add(stream, request, now)) {
-            String detail = "Request of a chunk while too many wait to be served";
+            String detail = "Chunk request rejected: too many chunks are pending";
             out.add(new Effect.Rejected(RejectReason.TOO_MANY_REQUESTS, origin, detail));
             return;
         }
