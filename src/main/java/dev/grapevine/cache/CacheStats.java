@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Counts what happens to a cache, and logs each kind of failure once. */
+/** Counts the events of a cache, and logs each kind of failure once. */
 final class CacheStats {
 
     private static final Logger LOG = LoggerFactory.getLogger(SharedCache.class);
@@ -38,11 +38,11 @@ final class CacheStats {
         return Objects.requireNonNull(counts.get(event));
     }
 
-    /** What is wrong is one of a few fixed texts. */
+    /** Counts a failure. {@code what} must be a constant, since each distinct text is retained. */
     void failed(String what, Throwable failure) {
         add(Event.FAILED, 1);
         if (logged.add(what)) {
-            LOG.warn("Cache {}: {}. Further ones are counted only", cache, what, failure);
+            LOG.warn("Cache {}: {}. Further failures of this kind are counted but not logged", cache, what, failure);
         }
     }
 }

@@ -13,11 +13,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one instance tells the others about a cache.
+ * The message that an instance publishes about one cache.
  *
- * @param keys what everybody is to evict
+ * @param keys the keys that all instances must evict
  * @param newcomers members that may have missed earlier evictions
- * @param history the sender's earlier evictions, for the newcomers. Version 0.2.0 sends and reads none, so they clear the cache
+ * @param history the sender's earlier evictions, for the newcomers. Version 0.2.0 neither sends nor reads it, so
+ *     newcomers clear the cache
  */
 record Eviction(
         EvictionKeys<Bytes> keys,
@@ -36,7 +37,7 @@ record Eviction(
      */
     record History(Map<Bytes, Long> ages, long otherAge) {
 
-        /** The evictions that are not older than that. */
+        /** Returns the keys that were evicted at most {@code age} ago. */
         EvictionKeys<Bytes> within(long age) {
             EvictionKeys<Bytes> keys = otherAge <= age ? EvictionKeys.all() : new EvictionKeys<>();
             ages.forEach((key, keyAge) -> {
@@ -83,8 +84,8 @@ record Eviction(
     }
 
     /**
-     * Counts and lengths as four bytes each, -1 keys for all of them. The history follows only if there are newcomers. What a later
-     * version appends is ignored.
+     * Encodes counts and lengths as four bytes each; a key count of -1 means all keys. The history is present only if
+     * there are newcomers. Trailing data from later versions is ignored.
      */
     static final Codec<Eviction> CODEC = new Codec<>() {
 

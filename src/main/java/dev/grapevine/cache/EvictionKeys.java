@@ -4,10 +4,10 @@ import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.Set;
 
-/** Keys that are to be evicted, or simply all once there are too many to name. Not for several threads at once. */
+/** A set of keys to evict, which widens to all keys when it grows too large. Not thread-safe. */
 final class EvictionKeys<K> {
 
-    /** Most keys that are named. */
+    /** The maximum number of individual keys. */
     static final int MAX_KEYS = 10_000;
 
     private final Set<K> named = new LinkedHashSet<>();
@@ -54,12 +54,12 @@ final class EvictionKeys<K> {
         return !all && named.isEmpty();
     }
 
-    /** Those that are named: none if it is all. */
+    /** Returns the individual keys, or an empty set if this stands for all keys. */
     Set<K> named() {
         return Collections.unmodifiableSet(named);
     }
 
-    /** How many evictions that makes; clearing is one. */
+    /** Returns the number of evictions; a clear counts as one. */
     int count() {
         return all ? 1 : named.size();
     }

@@ -14,8 +14,8 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * Tells the other instances what to evict: a lone key at once, and what follows within some milliseconds together. What cannot
- * be told is told as all keys a second later.
+ * Publishes evictions to the other instances: the first immediately, and those that follow within 5 ms as a batch. If
+ * publishing fails, a clear is published a second later instead.
  */
 final class EvictionPublisher {
 
@@ -34,7 +34,7 @@ final class EvictionPublisher {
     private Set<Origin> newcomers = new LinkedHashSet<>();
     private boolean waiting;
 
-    /** While the node is stopped nothing is told. It waits for the next start, whose newcomers are told then. */
+    /** Nothing is published while the node is stopped. Pending evictions are sent when members join after a restart. */
     EvictionPublisher(Topic<Eviction> topic, Scheduler scheduler, BooleanSupplier stopped, CacheStats stats) {
         this.topic = topic;
         this.scheduler = scheduler;
@@ -67,7 +67,9 @@ final class EvictionPublisher {
                     .thenReturn(BURST)
                     .onErrorResume(this::failed)
                     .flatMap(pause -> Mono.delay(pause, scheduler))
-                    .subscribe(over -> waited(), ended -> {}); // the scheduler is gone, and the application with it
+                    .subscribe(
+                            over -> waited(),
+                            ended -> {}); // the scheduler is disposed, so the application is shutting down
         }
     }
 
@@ -79,14 +81,14 @@ final class EvictionPublisher {
     }
 
     private Mono<Duration> failed(Throwable failure) {
-        stats.failed("the others could not be told, and will be to clear it", failure);
+        stats.failed("failed to publish evictions, so the other instances will be asked to clear the cache", failure);
         synchronized (this) {
             keys.addAll();
         }
         return Mono.just(RETRY);
     }
 
-    /** Tells at once what waits. Completes when the node has taken it over. */
+    /** Publishes the pending evictions immediately. Completes when the local node has accepted them. */
     Mono<Void> flush() {
         return Mono.defer(() -> {
             Eviction last = take(true);

@@ -5,12 +5,12 @@ import java.util.function.Consumer;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * Evicts from the cache of this instance. If the cache does not report its loads, evictions are repeated a second or two later: a
- * load that began before the change may have put the old value back.
+ * Applies evictions to the local cache. If the cache does not report its loads, evictions are repeated one to two
+ * seconds later, because a load that began before the change may have restored the old value.
  */
 final class LocalEvictor<K> {
 
-    /** What was evicted in one such time is evicted again at the end of the next. */
+    /** Keys evicted during one interval are evicted again at the end of the next. */
     private static final long REPEAT_MILLIS = 1000;
 
     private final Scheduler scheduler;
@@ -28,7 +28,7 @@ final class LocalEvictor<K> {
         this.stats = stats;
     }
 
-    /** Evicts later only. */
+    /** Schedules the delayed eviction, without evicting now. */
     synchronized void repeatLater(EvictionKeys<K> keys) {
         recent.add(keys);
         if (!ticking && !recent.isEmpty()) {
@@ -58,7 +58,7 @@ final class LocalEvictor<K> {
         return due;
     }
 
-    /** May take as long as a load of one of the keys, which a cache may wait for. */
+    /** Evicts immediately. May block while the cache waits for a load of one of the keys. */
     void now(EvictionKeys<K> keys) {
         if (keys.isAll()) {
             attempt(clear);

@@ -25,26 +25,27 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * A shared cache evicts keys on all instances that have registered a cache of the same name.
+ * A handle that evicts keys on all instances that have registered a cache with the same name.
  *
- * <p>It clears itself where it may have missed an eviction: after a gap, when an instance has died, when the next one joins after
- * that, and when a key cannot be read. A {@link Load} keeps a value that was read before an eviction out of the cache.
+ * <p>The local cache is cleared whenever it may have missed an eviction: after a gap, when an instance has died, when
+ * the next instance joins after that, and when a key cannot be decoded. A {@link Load} keeps a value that was read
+ * before an eviction out of the cache.
  *
- * <p>Any thread may use it. No method waits for other instances.
+ * <p>This class is thread-safe. No method waits for other instances.
  *
- * @param <K> type of the keys
+ * @param <K> the type of the keys
  */
 public final class SharedCache<K> {
 
-    /** These events are counted. */
+    /** The events that {@link SharedCache#count} reports. */
     public enum Event {
-        /** An eviction was sent to the others. Clearing the cache is one. */
+        /** An eviction was sent to the other instances. A clear counts as one. */
         SENT,
-        /** An eviction of another instance was made here. */
+        /** An eviction from another instance was applied locally. */
         RECEIVED,
-        /** The whole cache was cleared here, because another instance did so or because an eviction may have been missed. */
+        /** The local cache was cleared, because another instance cleared it or an eviction may have been missed. */
         CLEARED,
-        /** A key could not be written or read, an eviction threw, or a message could not be sent. */
+        /** A key could not be encoded or decoded, an eviction threw, or a message could not be sent. */
         FAILED
     }
 
@@ -99,7 +100,7 @@ public final class SharedCache<K> {
     }
 
     /**
-     * Returns the name by which the instances know the cache.
+     * Returns the cluster-wide name of the cache.
      *
      * @return the name
      */
@@ -108,7 +109,7 @@ public final class SharedCache<K> {
     }
 
     /**
-     * Counts how often an event has happened since the cache was registered.
+     * Returns how often an event has occurred since the cache was registered.
      *
      * @param event the event
      * @return the count
@@ -127,9 +128,9 @@ public final class SharedCache<K> {
     }
 
     /**
-     * A value on its way into the cache, which must not be stored if its key has been evicted since the load began.
+     * A load in flight. Its value must not be stored if the key has been evicted since the load began.
      *
-     * @param <K> type of the keys
+     * @param <K> the type of the keys
      */
     public static final class Load<K> {
 
@@ -142,7 +143,7 @@ public final class SharedCache<K> {
         }
 
         /**
-         * Checks that no instance has evicted a key since this load began, as far as this one knows.
+         * Returns whether no eviction of the key, local or received, has occurred since this load began.
          *
          * @param key the key
          * @return false if the loaded value may be stale, which is also assumed after evictions of 10,000 other keys
@@ -198,7 +199,7 @@ public final class SharedCache<K> {
     }
 
     /**
-     * Evicts a key on all instances, on this one before the call returns.
+     * Evicts a key on all instances. The local eviction completes before this method returns.
      *
      * @param key the key
      */
@@ -207,7 +208,7 @@ public final class SharedCache<K> {
         evict.accept(key);
     }
 
-    /** Clears the cache on all instances, on this one before the call returns. */
+    /** Clears the cache on all instances. The local cache is cleared before this method returns. */
     public void clear() {
         publish(EvictionKeys.all(), EvictionKeys.all());
         clear.run();
@@ -228,9 +229,9 @@ public final class SharedCache<K> {
     }
 
     /**
-     * Evicts a key on the other instances after this one has put a new value into its cache.
+     * Evicts a key on the other instances after a new value was put into the local cache.
      *
-     * <p>It is evicted here too, a second or two later.
+     * <p>The key is also evicted locally, one to two seconds later.
      *
      * @param key the key
      * @deprecated Use {@link Load#replace}, which keeps the new value.
@@ -242,9 +243,9 @@ public final class SharedCache<K> {
     }
 
     /**
-     * Stops hearing the others, so that another cache can be registered by this name.
+     * Stops receiving evictions and releases the name, so that another cache can be registered with it.
      *
-     * <p>Spring calls this for a bean that it destroys, such as one that it makes anew in a refresh scope.
+     * <p>Spring calls this when it destroys the bean, for example to recreate it in a refresh scope.
      */
     public synchronized void close() {
         registered.remove(name, this);
@@ -277,7 +278,9 @@ public final class SharedCache<K> {
     }
 
     private EvictionKeys<Bytes> encoded(K key) {
-        return encoded(key, failure -> stats.failed("a key cannot be written, so the others clear it", failure));
+        return encoded(
+                key,
+                failure -> stats.failed("failed to encode a key, so the other instances clear the cache", failure));
     }
 
     private EvictionKeys<Bytes> encoded(K key, Consumer<Throwable> onFailure) {
@@ -295,7 +298,7 @@ public final class SharedCache<K> {
             try {
                 keys.add(codec.decode(key));
             } catch (RuntimeException | LinkageError failure) {
-                stats.failed("a key cannot be read, so the cache is cleared", failure);
+                stats.failed("failed to decode a key, so the cache is cleared", failure);
                 keys.addAll();
             }
         }
@@ -310,13 +313,13 @@ public final class SharedCache<K> {
         return isMocked() || grapevine.currentState() == JoinState.STOPPED;
     }
 
-    /** A mock, which a test may have in place of the node, has none of the states, and nothing that it gives ever completes. */
+    /** Detects a mocked node, which returns no real state and whose publishers never complete. */
     private boolean isMocked() {
         @Nullable JoinState state = grapevine.currentState();
         return Stream.of(JoinState.values()).noneMatch(known -> known == state);
     }
 
-    /** Follows the others for as long as the node runs, unless it does so already. */
+    /** Subscribes to remote evictions and membership events until the node stops, unless already subscribed. */
     synchronized void follow() {
         if (subscription.isDisposed() && !isMocked()) {
             membership = new MembershipTracker();
@@ -325,7 +328,10 @@ public final class SharedCache<K> {
                                     .deliveries()
                                     .doOnNext(this::received),
                             grapevine.membership().doOnNext(membership::changed))
-                    .subscribe(nothing -> {}, failure -> LOG.error("Cache {} hears the others no more", name, failure));
+                    .subscribe(
+                            nothing -> {},
+                            failure -> LOG.error(
+                                    "Cache {}: stopped receiving evictions from other instances", name, failure));
         }
     }
 
@@ -367,12 +373,12 @@ public final class SharedCache<K> {
         }
     }
 
-    /** Who else is there, as one subscription sees it. */
+    /** Tracks the other members for one subscription, and clears the cache when evictions may have been missed. */
     private final class MembershipTracker {
 
         private final Map<MemberId, Origin> others = new HashMap<>();
 
-        /** Whether a member died since the last one joined: this instance may have been cut off. */
+        /** Whether a member has died since the last one joined, which may indicate a partition. */
         private boolean maybePartitioned;
 
         private boolean joined;
@@ -407,7 +413,7 @@ public final class SharedCache<K> {
                 return;
             }
             joined();
-            if (maybePartitioned || earlier != null) { // an earlier life ended without a word
+            if (maybePartitioned || earlier != null) { // the member's previous epoch ended without a leave
                 maybePartitioned = false;
                 missed();
             }

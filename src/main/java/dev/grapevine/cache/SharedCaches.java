@@ -12,7 +12,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * This registers local caches, so that what one instance evicts is evicted on all.
+ * A registry of local caches whose evictions apply to all instances.
  *
  * <pre>{@code
  * SharedCaches caches = new SharedCaches(grapevine, Schedulers.boundedElastic());
@@ -33,10 +33,11 @@ public final class SharedCaches {
     private final Map<String, SharedCache<?>> caches = new ConcurrentSkipListMap<>();
 
     /**
-     * Creates a registry without caches.
+     * Creates an empty registry.
      *
-     * @param grapevine the node, running or not
-     * @param scheduler provides the clock and the timers. Its threads must be allowed to block, since an eviction may wait for a load
+     * @param grapevine the node, which need not be running
+     * @param scheduler provides the clock and the timers. Its threads must be allowed to block, since an eviction may
+     *     wait for a load
      */
     public SharedCaches(Grapevine grapevine, Scheduler scheduler) {
         this.grapevine = grapevine;
@@ -44,32 +45,32 @@ public final class SharedCaches {
     }
 
     /**
-     * Registers a cache, so that it evicts together with those that other instances register by the same name.
+     * Registers a cache, so that it shares evictions with the caches of the same name on other instances.
      *
      * <p>Call it while the cache is empty, and put values into the cache through {@link SharedCache#beginLoad()}.
      *
      * @param name the name, 1 to 112 characters
-     * @param keys turns keys into bytes that all instances can read
-     * @param evict evicts a key from the cache
-     * @param clear clears the cache
-     * @param <K> type of the keys
-     * @return evicts on all instances
-     * @throws IllegalArgumentException if a cache of the name is registered, or the name is blank or too long
+     * @param keys encodes keys in a form that all instances can decode
+     * @param evict evicts a key from the local cache
+     * @param clear clears the local cache
+     * @param <K> the type of the keys
+     * @return the handle that evicts on all instances
+     * @throws IllegalArgumentException if the name is already registered, blank or too long
      */
     public <K> SharedCache<K> registerTracked(String name, Codec<K> keys, Consumer<? super K> evict, Runnable clear) {
         return add(new SharedCache<>(grapevine, scheduler, name, keys.forKeys(), evict, clear, true, caches));
     }
 
     /**
-     * Registers a cache that does not report its loads. Every eviction is repeated a second or two later.
+     * Registers a cache that does not report its loads. Every eviction is repeated one to two seconds later.
      *
      * @param name the name, 1 to 112 characters
-     * @param keys turns keys into bytes that all instances can read
-     * @param evict evicts a key from the cache
-     * @param clear clears the cache
-     * @param <K> type of the keys
-     * @return evicts on all instances
-     * @throws IllegalArgumentException if a cache of the name is registered, or the name is blank or too long
+     * @param keys encodes keys in a form that all instances can decode
+     * @param evict evicts a key from the local cache
+     * @param clear clears the local cache
+     * @param <K> the type of the keys
+     * @return the handle that evicts on all instances
+     * @throws IllegalArgumentException if the name is already registered, blank or too long
      * @deprecated The repetition costs a second reload and misses loads that take longer. Use {@link #registerTracked}.
      */
     @Deprecated(since = "0.3.0")
@@ -79,7 +80,7 @@ public final class SharedCaches {
 
     private <K> SharedCache<K> add(SharedCache<K> cache) {
         if (caches.putIfAbsent(cache.name(), cache) != null) {
-            throw new IllegalArgumentException("A cache " + cache.name() + " is registered already");
+            throw new IllegalArgumentException("A cache named '" + cache.name() + "' is already registered");
         }
         cache.follow();
         return cache;
@@ -105,15 +106,15 @@ public final class SharedCaches {
     }
 
     /**
-     * Sends evictions of the last milliseconds to the others at once. Wait for it before you stop the node.
+     * Sends the currently batched evictions immediately. Wait for the result before stopping the node.
      *
-     * @return completes when the node has taken it over
+     * @return completes when the local node has accepted the evictions
      */
     public Mono<Void> flush() {
         return Flux.fromIterable(caches.values()).flatMap(SharedCache::flush).then();
     }
 
-    /** Follows the other instances again after the node was stopped and started, as a Spring context does. */
+    /** Resubscribes to remote evictions after the node was restarted, as happens when a Spring context restarts. */
     public void resume() {
         caches.values().forEach(SharedCache::follow);
     }

@@ -1,6 +1,4 @@
-/**
- * Local caches that evict together: what one instance evicts from a registered cache is evicted on all.
- */
+/** Cluster-wide invalidation of local caches: an eviction from a registered cache applies to all instances. */
 @NullMarked
 package dev.grapevine.cache;
 

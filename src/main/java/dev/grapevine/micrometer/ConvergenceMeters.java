@@ -18,10 +18,10 @@ import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Whether the maps of a node are equal with those of its peers, by the latest comparison of each with each. */
+/** Meters of replica convergence, based on the latest anti-entropy comparison of each map with each peer. */
 final class ConvergenceMeters {
 
-    /** Most comparisons that are kept; the eldest gives way. */
+    /** The maximum number of comparisons that are kept; the oldest is evicted. */
     private static final int MAX_COMPARISONS = 4096;
 
     private record Key(String map, Origin peer) {}
@@ -71,18 +71,18 @@ final class ConvergenceMeters {
     void bindTo(MeterRegistry registry, Tags tags) {
         lags.add(Timer.builder("grapevine.maps.lag")
                 .tags(tags)
-                .description("From a write of another member to its being applied here, by the two wall clocks")
+                .description("Time from a remote write until it is applied locally, by the two wall clocks")
                 .register(registry));
         Gauge.builder("grapevine.maps.missing", this, ConvergenceMeters::missing)
                 .tags(tags)
-                .description("Writes that peers had and this member had not when their maps were last compared")
+                .description("Writes that peers had and this member lacked at the last comparison")
                 .register(registry);
         Clock clock = registry.config().clock();
         age("grapevine.maps.difference.age", tags, meters -> meters.age(clock, Comparison::differsSince))
-                .description("For how long a write has been missing here or at a peer; 0 if none is")
+                .description("Time for which a write has been missing locally or at a peer; 0 if none is")
                 .register(registry);
         age("grapevine.maps.compared.age", tags, meters -> meters.age(clock, Comparison::at))
-                .description("How long ago the map and peer were compared that have waited longest for it")
+                .description("Time since the last comparison of the least recently compared map and peer")
                 .register(registry);
     }
 

@@ -10,7 +10,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** One counter for each constant of an enum that is counted at all; the others are ignored. */
+/** One counter for each selected constant of an enum. Other constants are ignored. */
 final class EnumCounters<E extends Enum<E>> {
 
     private final String name;

@@ -13,7 +13,7 @@ import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
-/** The pace of gossip and of what topics do about losses that holds, and what made it so. */
+/** Meters of the current gossip and topic repair rates, and of the reasons why they were adjusted. */
 final class GossipMeters {
 
     private final AtomicLong decisions = new AtomicLong();
@@ -27,11 +27,11 @@ final class GossipMeters {
     void bindTo(MeterRegistry registry, Tags tags) {
         FunctionCounter.builder("grapevine.gossip.decisions", decisions, AtomicLong::get)
                 .tags(tags)
-                .description("How often the pace of gossip changed")
+                .description("Adjustments of the gossip rate")
                 .register(registry);
         Gauge.builder("grapevine.gossip.loss", this, meters -> meters.value(Tuning::loss))
                 .tags(tags)
-                .description("Share of what is sent that is lost, at the last decision")
+                .description("Loss ratio at the last adjustment")
                 .register(registry);
         bind(registry, tags.and("gossip", "membership"), Tuning::membership);
         bind(registry, tags.and("gossip", "writes"), Tuning::writes);
@@ -44,7 +44,7 @@ final class GossipMeters {
                         this,
                         meters -> meters.value(t -> pace.apply(t).fanout()))
                 .tags(tags)
-                .description("Peers that are told in a round")
+                .description("Peers per gossip round")
                 .register(registry);
         bindInterval(registry, tags, tuning -> pace.apply(tuning).interval());
         Gauge.builder(
@@ -53,7 +53,7 @@ final class GossipMeters {
                         meters -> meters.value(t -> pace.apply(t).batchBytes()))
                 .tags(tags)
                 .baseUnit("bytes")
-                .description("Most bytes to a peer in a round")
+                .description("Maximum bytes per peer and round")
                 .register(registry);
         bindReasons(registry, tags, tuning -> pace.apply(tuning).reasons());
     }
@@ -67,7 +67,7 @@ final class GossipMeters {
                         meters -> meters.value(t -> seconds(t.topics().pullRetry())))
                 .tags(tags)
                 .baseUnit("seconds")
-                .description("How long the answer to a request for messages may take")
+                .description("Timeout after which missing messages are requested again")
                 .register(registry);
         Gauge.builder(
                         "grapevine.gossip.repair",
@@ -75,7 +75,7 @@ final class GossipMeters {
                         meters -> meters.value(t -> t.topics().repairBytesPerSecond()))
                 .tags(tags)
                 .baseUnit("bytes")
-                .description("Most bytes a second of messages that are sent again; 0 for any number")
+                .description("Maximum bytes retransmitted per second; 0 if unlimited")
                 .register(registry);
     }
 
@@ -83,7 +83,7 @@ final class GossipMeters {
         Gauge.builder("grapevine.gossip.interval", this, meters -> meters.value(t -> seconds(interval.apply(t))))
                 .tags(tags)
                 .baseUnit("seconds")
-                .description("Length of a round")
+                .description("Interval between gossip rounds")
                 .register(registry);
     }
 
@@ -98,12 +98,12 @@ final class GossipMeters {
                             this,
                             meters -> meters.value(t -> reasons.apply(t).contains(reason) ? 1 : 0))
                     .tags(tags.and("reason", TagValues.of(reason)))
-                    .description("1 while this makes the pace differ from what was set")
+                    .description("1 while this reason makes the gossip rate differ from the configured one")
                     .register(registry);
         }
     }
 
-    /** 0 before the first decision. */
+    /** Returns 0 before the first adjustment. */
     private double value(ToDoubleFunction<Tuning> of) {
         Tuning now = tuning;
         return now == null ? 0 : of.applyAsDouble(now);

@@ -7,7 +7,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import java.util.concurrent.atomic.LongAdder;
 
-/** How far a node has been filled with the maps of its cluster, and what it left behind when it stopped. */
+/** Meters of the initial sync, and of the writes that were not handed over when the node stopped. */
 final class MapMeters {
 
     private final LongAdder leftBehind = new LongAdder();
@@ -24,19 +24,19 @@ final class MapMeters {
     void bindTo(MeterRegistry registry, Tags tags) {
         Gauge.builder("grapevine.maps.ready", this, meters -> meters.filling.isReady() ? 1 : 0)
                 .tags(tags)
-                .description("1 once this member holds what its cluster holds, or has waited long enough for it")
+                .description("1 once the initial sync has completed or timed out")
                 .register(registry);
         Gauge.builder("grapevine.maps.filling.entries", this, meters -> meters.filling.entries())
                 .tags(tags)
-                .description("Entries that have come of the maps that this member is being filled with")
+                .description("Entries received for the maps whose initial sync is in progress")
                 .register(registry);
         Gauge.builder("grapevine.maps.filling.expected", this, meters -> meters.filling.expected())
                 .tags(tags)
-                .description("Entries that these maps have at its peers; 0 if unknown")
+                .description("Entries that peers hold of the maps whose initial sync is in progress; 0 if unknown")
                 .register(registry);
         FunctionCounter.builder("grapevine.maps.left.behind", leftBehind, LongAdder::sum)
                 .tags(tags)
-                .description("Writes and removals that no member that stays was known to have when this one stopped")
+                .description("Writes and removals that no remaining member was known to have when this one stopped")
                 .register(registry);
     }
 }

@@ -32,10 +32,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts what a node does, and shows it in any number of registries.
+ * An observer that exposes a node's activity as meters in any number of registries.
  *
- * <p>It counts from the start, whether or not a registry is bound; a registry that is bound later shows all that was
- * counted before (round-trip times excepted). Counting one message takes one look-up and one addition.
+ * <p>It counts from its creation, so a registry that is bound later includes all earlier counts; timers record only
+ * while bound. Counting a message costs one lookup and one addition.
  *
  * <table>
  *   <caption>Meters</caption>
@@ -44,34 +44,34 @@ import org.jspecify.annotations.Nullable;
  *   <tr><td>{@code grapevine.departures}</td><td>counter</td><td>{@code state}: left, dead</td></tr>
  *   <tr><td>{@code grapevine.links}</td><td>gauge</td><td></td></tr>
  *   <tr><td>{@code grapevine.tls.links.plain}, {@code .certificate.days}</td>
- *     <td>gauges, only of a node with TLS: links without it, and days until its certificate ends</td><td></td></tr>
- *   <tr><td>{@code grapevine.tls.refused}</td><td>counter, only of a node with TLS</td>
+ *     <td>gauges, only with TLS: unencrypted links, and days until the certificate expires</td><td></td></tr>
+ *   <tr><td>{@code grapevine.tls.refused}</td><td>counter, only with TLS</td>
  *     <td>{@code cause}: the values of {@link Distrust}</td></tr>
  *   <tr><td>{@code grapevine.health.score}</td><td>gauge, 0 to 8</td><td></td></tr>
  *   <tr><td>{@code grapevine.gossip.fanout}, {@code .interval}, {@code .batch}</td>
- *     <td>gauges: peers, seconds and bytes of a round</td><td>{@code gossip}: membership, writes; of topics the
- *     interval of digests only</td></tr>
+ *     <td>gauges: peers, seconds and bytes per round</td><td>{@code gossip}: membership, writes; topics (digest
+ *     interval only)</td></tr>
  *   <tr><td>{@code grapevine.gossip.retry}, {@code .repair}</td>
- *     <td>gauges: seconds until messages are asked for again, most bytes a second sent again</td>
+ *     <td>gauges: seconds until messages are requested again, max bytes retransmitted per second</td>
  *     <td>{@code gossip}: topics</td></tr>
- *   <tr><td>{@code grapevine.gossip.reason}</td><td>gauge, 1 while it makes the pace differ from what was set</td>
+ *   <tr><td>{@code grapevine.gossip.reason}</td><td>gauge, 1 while this reason adjusts the gossip rate</td>
  *     <td>{@code gossip}; {@code reason}: size, loss, round_trip, budget</td></tr>
- *   <tr><td>{@code grapevine.gossip.loss}</td><td>gauge, share that is lost</td><td></td></tr>
+ *   <tr><td>{@code grapevine.gossip.loss}</td><td>gauge, loss ratio</td><td></td></tr>
  *   <tr><td>{@code grapevine.gossip.decisions}</td><td>counter</td><td></td></tr>
  *   <tr><td>{@code grapevine.isolated}</td><td>gauge, 0 or 1</td><td></td></tr>
- *   <tr><td>{@code grapevine.flapping}</td><td>gauge, members that flap</td><td></td></tr>
+ *   <tr><td>{@code grapevine.flapping}</td><td>gauge, flapping members</td><td></td></tr>
  *   <tr><td>{@code grapevine.links.flapping}</td><td>gauge, 0 or 1</td><td></td></tr>
- *   <tr><td>{@code grapevine.maps.diverged}</td><td>gauge, maps that differ from a peer's without cause</td><td></td></tr>
- *   <tr><td>{@code grapevine.maps.ready}</td><td>gauge, 1 once the node holds what its cluster holds</td><td></td></tr>
+ *   <tr><td>{@code grapevine.maps.diverged}</td><td>gauge, maps that have diverged from a peer's</td><td></td></tr>
+ *   <tr><td>{@code grapevine.maps.ready}</td><td>gauge, 1 once initial sync has completed or timed out</td><td></td></tr>
  *   <tr><td>{@code grapevine.maps.filling.entries}, {@code .expected}</td>
- *     <td>gauges: entries that have come, and that the peers have</td><td></td></tr>
- *   <tr><td>{@code grapevine.maps.lag}</td><td>timer, from a write to its being applied here</td><td></td></tr>
- *   <tr><td>{@code grapevine.maps.missing}</td><td>gauge, writes known of and not applied</td><td></td></tr>
+ *     <td>gauges: entries received and expected during the initial sync</td><td></td></tr>
+ *   <tr><td>{@code grapevine.maps.lag}</td><td>timer, from a remote write until it is applied</td><td></td></tr>
+ *   <tr><td>{@code grapevine.maps.missing}</td><td>gauge, known writes that are not applied yet</td><td></td></tr>
  *   <tr><td>{@code grapevine.maps.difference.age}, {@code .compared.age}</td>
  *       <td>gauges, seconds since the oldest difference, and since the oldest comparison</td><td></td></tr>
- *   <tr><td>{@code grapevine.maps.left.behind}</td><td>counter, writes that went with the node</td><td></td></tr>
- *   <tr><td>{@code grapevine.join.state}</td><td>gauge, 1 for the state that holds</td>
- *     <td>{@code state}: alone, joining, seeking, joined, isolated, left</td></tr>
+ *   <tr><td>{@code grapevine.maps.left.behind}</td><td>counter, writes not handed over at shutdown</td><td></td></tr>
+ *   <tr><td>{@code grapevine.join.state}</td><td>gauge, 1 for the current state</td>
+ *     <td>{@code state}: alone, joining, seeking, joined, isolated, superseded, left</td></tr>
  *   <tr><td>{@code grapevine.probes}</td><td>counter</td>
  *     <td>{@code outcome}: acked, acked_indirectly, failed</td></tr>
  *   <tr><td>{@code grapevine.probe.rtt}</td><td>timer</td><td></td></tr>
@@ -81,22 +81,22 @@ import org.jspecify.annotations.Nullable;
  *     {@code outcome}: published, delivered, lost, missed</td></tr>
  *   <tr><td>{@code grapevine.dropped}</td><td>counter</td><td>{@code reason}: outbox_full, lagging, no_link;
  *     {@code lane}: control, critical, data, bulk</td></tr>
- *   <tr><td>{@code grapevine.backlog.messages}, {@code .bytes}</td><td>gauges, what subscribers have yet to take</td><td></td></tr>
- *   <tr><td>{@code grapevine.outbox}</td><td>gauge, bytes that wait for peers</td><td>{@code lane}</td></tr>
+ *   <tr><td>{@code grapevine.backlog.messages}, {@code .bytes}</td><td>gauges, messages not consumed yet</td>
+ *     <td></td></tr>
+ *   <tr><td>{@code grapevine.outbox}</td><td>gauge, bytes queued for peers</td><td>{@code lane}</td></tr>
  *   <tr><td>{@code grapevine.rejected}</td><td>counter</td><td>{@code reason}: the values of
  *     {@link RejectReason}</td></tr>
  * </table>
  *
- * <p>Every tag value is registered at zero when a registry is bound. No tag names a member. Topics have names of their
- * own up to a limit, first come, first served; all further ones are counted together as {@code other}, which a topic
- * of that name joins.
+ * <p>Every tag value is registered at zero when a registry is bound. No tag identifies a member. The first topics,
+ * up to a limit, are tagged by name. Further topics are tagged {@code other}, as is a topic of that name.
  *
- * <p>A registry refers to this observer weakly, as Micrometer does; the node keeps it. Two nodes that share a registry
- * need tags that tell them apart. May be used from any thread.
+ * <p>As usual in Micrometer, a registry references this observer weakly; the node keeps it reachable. Nodes that share
+ * a registry need distinguishing tags. This class is thread-safe.
  */
 public final class MicrometerObserver implements GrapevineObserver, MeterBinder {
 
-    /** Default number of topics that are counted under their own names. */
+    /** The default number of topics that are tagged with their own name. */
     public static final int DEFAULT_MAX_TOPICS = 64;
 
     private final Tags tags;
@@ -119,21 +119,21 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
     private volatile long backlogBytes;
     private volatile NodeHealth health = NodeHealth.GOOD;
 
-    /** Counts with no further tags and {@link #DEFAULT_MAX_TOPICS}. */
+    /** Creates an observer with no common tags and {@link #DEFAULT_MAX_TOPICS}. */
     public MicrometerObserver() {
         this(Tags.empty(), DEFAULT_MAX_TOPICS);
     }
 
     /**
-     * Counts with tags on every meter.
+     * Creates an observer that adds common tags to every meter.
      *
-     * @param tags tags of every meter, for instance one that tells this node from another in the same process
-     * @param maxTopics how many topics are counted under their own names, at least 0
-     * @throws IllegalArgumentException if the number of topics is negative
+     * @param tags the common tags, for example one that distinguishes this node from another in the same process
+     * @param maxTopics the number of topics that are tagged with their own name, at least 0
+     * @throws IllegalArgumentException if {@code maxTopics} is negative
      */
     public MicrometerObserver(Iterable<Tag> tags, int maxTopics) {
         if (maxTopics < 0) {
-            throw new IllegalArgumentException("The number of topics is at least 0, not " + maxTopics);
+            throw new IllegalArgumentException("maxTopics must be at least 0, but was " + maxTopics);
         }
         this.tags = Tags.of(tags);
         this.topics = new TopicMeters(this.tags, maxTopics);
@@ -146,7 +146,7 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
                 ProtocolEvent.class,
                 "grapevine.protocol",
                 "event",
-                "What the protocols did or saw",
+                "Protocol events",
                 event -> !ProbeOutcomes.isProbe(event));
         for (Lane lane : Lane.values()) {
             dropped.put(
@@ -155,20 +155,16 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
                             DropReason.class,
                             "grapevine.dropped",
                             "reason",
-                            "Frames for a peer that were dropped",
+                            "Outgoing frames that were dropped",
                             r -> true));
             outboxes.put(lane, new AtomicLong());
         }
         this.rejected = new EnumCounters<>(
-                RejectReason.class,
-                "grapevine.rejected",
-                "reason",
-                "What came from outside and was refused",
-                r -> true);
+                RejectReason.class, "grapevine.rejected", "reason", "Input from peers that was rejected", r -> true);
     }
 
     /**
-     * Shows the meters in a registry, each tag value at once, and those of topics as they are first met.
+     * Registers the meters with all their tag values. The meters of a topic are registered when it is first seen.
      *
      * @param registry the registry
      */
@@ -180,10 +176,10 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
                     .description("Members in the view, this one included")
                     .register(registry);
         }
-        for (JoinState state : EnumSet.range(JoinState.ALONE, JoinState.LEFT)) { // of these observers are told
+        for (JoinState state : EnumSet.range(JoinState.ALONE, JoinState.LEFT)) { // the states that observers receive
             Gauge.builder("grapevine.join.state", this, observer -> observer.joinState == state ? 1 : 0)
                     .tags(tags.and("state", TagValues.of(state)))
-                    .description("1 for the state that holds")
+                    .description("1 for the current join state")
                     .register(registry);
         }
         Gauge.builder("grapevine.links", this, observer -> observer.links)
@@ -204,19 +200,19 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
         topics.bindTo(registry);
         roundTrips.add(Timer.builder("grapevine.probe.rtt")
                 .tags(tags)
-                .description("Round-trip time of answered direct probes")
+                .description("Round-trip time of acknowledged direct probes")
                 .register(registry));
     }
 
     private void bindBacklog(MeterRegistry registry) {
         Gauge.builder("grapevine.backlog.messages", this, observer -> observer.backlogMessages)
                 .tags(tags)
-                .description("Messages that subscribers have yet to take")
+                .description("Messages that subscribers have not consumed yet")
                 .register(registry);
         Gauge.builder("grapevine.backlog.bytes", this, observer -> observer.backlogBytes)
                 .tags(tags)
                 .baseUnit("bytes")
-                .description("Heap taken by the messages that subscribers have yet to take")
+                .description("Heap used by messages that subscribers have not consumed yet")
                 .register(registry);
     }
 
@@ -225,24 +221,24 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
         outboxes.forEach((lane, bytes) -> Gauge.builder("grapevine.outbox", bytes, AtomicLong::get)
                 .tags(tags.and("lane", TagValues.of(lane)))
                 .baseUnit("bytes")
-                .description("Bytes that wait for peers, all links together")
+                .description("Bytes queued for peers, across all links")
                 .register(registry));
     }
 
     private void bindHealth(MeterRegistry registry) {
         Gauge.builder("grapevine.health.score", this, observer -> observer.health.score())
                 .tags(tags)
-                .description("Local health score: 0 when this member is answered in time, up to 8")
+                .description("Local health score: from 0 (probes are answered in time) to 8")
                 .register(registry);
         Gauge.builder("grapevine.isolated", this, observer -> observer.health.isolated() ? 1 : 0)
                 .tags(tags)
-                .description("1 while this member sees nobody although it expects somebody")
+                .description("1 while this member sees no other member although it expects some")
                 .register(registry);
         Gauge.builder("grapevine.flapping", this, observer -> observer.health
                         .flapping()
                         .size())
                 .tags(tags)
-                .description("Members that come and go")
+                .description("Members that repeatedly disappear and return")
                 .register(registry);
         Gauge.builder("grapevine.maps.diverged", this, observer -> observer.health
                         .diverged()
@@ -252,7 +248,7 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
                 .register(registry);
         Gauge.builder("grapevine.links.flapping", this, observer -> observer.health.linksFlapping() ? 1 : 0)
                 .tags(tags)
-                .description("1 while links to at least half of the others are lost over and over")
+                .description("1 while the links to at least half of the peers fail repeatedly")
                 .register(registry);
     }
 

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** How many members stand how; as bounded as the view is, for who left it is forgotten. */
+/** Counts members by status. Departed members are removed, so the size is bounded by the membership view. */
 final class PresentMembers {
 
     /** The states that a member of the view can have. */
@@ -24,7 +24,7 @@ final class PresentMembers {
         @Nullable Present before = present.get(origin.id());
         if (before != null) {
             if (before.epoch() > origin.epoch()) {
-                return; // news of an earlier life
+                return; // a stale update about an earlier epoch
             }
             present.remove(origin.id());
             counts.merge(before.status(), -1, Integer::sum);

@@ -2,7 +2,7 @@ package dev.grapevine.micrometer;
 
 import dev.grapevine.protocol.step.ProtocolEvent;
 
-/** The events that are outcomes of probes: they have a meter of their own. */
+/** Identifies the protocol events that are probe outcomes, which have their own meter. */
 final class ProbeOutcomes {
 
     private ProbeOutcomes() {}

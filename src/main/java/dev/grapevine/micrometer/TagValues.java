@@ -2,7 +2,7 @@ package dev.grapevine.micrometer;
 
 import java.util.Locale;
 
-/** How constants are written as tag values. */
+/** Formats enum constants as tag values. */
 final class TagValues {
 
     private TagValues() {}

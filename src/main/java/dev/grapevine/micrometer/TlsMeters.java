@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** How the links of a node are secured. There are no such meters until a node has TLS. */
+/** Meters of link security. They are registered only once the node reports a TLS status. */
 final class TlsMeters {
 
     private final Tags tags;
@@ -50,7 +50,7 @@ final class TlsMeters {
                         .daysLeft())
                 .tags(tags)
                 .baseUnit("days")
-                .description("Whole days until this member's certificate ends")
+                .description("Whole days until this member's certificate expires")
                 .register(registry);
         for (Distrust cause : Distrust.values()) {
             FunctionCounter.builder("grapevine.tls.refused", this, meters -> meters.latest()

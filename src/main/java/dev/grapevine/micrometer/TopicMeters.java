@@ -11,15 +11,15 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The counters of each topic, up to a limit of topics: names come from the application and from peers, and a registry
- * must not grow with them.
+ * Per-topic counters for a limited number of topics. Names come from the application and from peers, so their
+ * cardinality must be bounded.
  */
 final class TopicMeters {
 
     /** The name under which all topics beyond the limit are counted. */
     static final String OTHER = "other";
 
-    /** What is counted of one topic. */
+    /** The counters of one topic. */
     static final class Counters {
         final LongAdder published = new LongAdder();
         final LongAdder delivered = new LongAdder();
@@ -79,7 +79,7 @@ final class TopicMeters {
     private void register(MeterRegistry registry, LongAdder counter, Tags ofCounter) {
         FunctionCounter.builder("grapevine.messages", counter, LongAdder::sum)
                 .tags(tags.and(ofCounter))
-                .description("Messages of topics, by what became of them at this member")
+                .description("Topic messages, by their outcome at this member")
                 .register(registry);
     }
 }

@@ -1,6 +1,4 @@
-/**
- * Meters of a node in a Micrometer registry.
- */
+/** Micrometer metrics for a node. */
 @NullMarked
 package dev.grapevine.micrometer;
 

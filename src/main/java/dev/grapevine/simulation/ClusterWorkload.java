@@ -17,9 +17,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This workload makes the members of a {@link SimulatedCluster} publish and write at random, and checks all that they receive.
+ * A random workload of publishes and writes on a {@link SimulatedCluster}, which checks everything that the members
+ * receive.
  *
- * <p>It subscribes to everything at every member, also after a restart. The seed decides what happens.
+ * <p>It subscribes to all of its topics and maps on every member, including after restarts. The cluster's seed
+ * determines the operations.
  */
 public final class ClusterWorkload {
 
@@ -32,7 +34,7 @@ public final class ClusterWorkload {
     private @Nullable StateWorkload state;
 
     /**
-     * Subscribes at every member, also after each restart.
+     * Creates a workload that subscribes on every member, and again after each restart.
      *
      * @param cluster the cluster
      */
@@ -43,9 +45,9 @@ public final class ClusterWorkload {
     }
 
     /**
-     * Plans publications, writes and removals at random moments.
+     * Schedules publishes, writes and removals at random times.
      *
-     * @param length how long the workload lasts
+     * @param length the duration of the workload
      * @param meanPause the mean time between two operations
      */
     public void plan(Duration length, Duration meanPause) {
@@ -53,9 +55,9 @@ public final class ClusterWorkload {
     }
 
     /**
-     * Plans operations on sets, counters, flags, presences and entries with a time to live at random moments.
+     * Schedules operations on sets, counters, flags, presences and expiring entries at random times.
      *
-     * @param length how long the workload lasts
+     * @param length the duration of the workload
      * @param meanPause the mean time between two operations
      */
     public void planTypes(Duration length, Duration meanPause) {
@@ -65,15 +67,16 @@ public final class ClusterWorkload {
     }
 
     /**
-     * Plans majority writes, removals and reads, and fills and empties some maps, sets and flags.
+     * Schedules majority writes, removals and reads, and fills and empties some maps, sets and flags.
      *
-     * <p>Each read must reflect the operations that were confirmed before it began. {@link #awaitConvergence} also requires that a
-     * quarter of the majority operations succeeded and, if every member is running, that all succeed again.
+     * <p>Each read must reflect the operations that were confirmed before it began. {@link #awaitConvergence} also
+     * requires that a quarter of the majority operations succeeded and, if every member is running, that all succeed
+     * again.
      *
-     * <p>Set {@link SimulatedClusterBuilder#expectedMembers} to the cluster's size. Members may crash at any time, but one that is
-     * stopped must be able to hand its state over.
+     * <p>Set {@link SimulatedClusterBuilder#expectedMembers} to the cluster's size. Members may crash at any time, but
+     * one that is stopped must be able to hand its state over.
      *
-     * @param length how long the workload lasts
+     * @param length the duration of the workload
      * @param meanPause the mean time between two short sequences of operations on one key
      */
     public void planState(Duration length, Duration meanPause) {
@@ -83,12 +86,13 @@ public final class ClusterWorkload {
     }
 
     /**
-     * Lets time pass until all running members hold the same, and every message has arrived or was announced as missing.
+     * Advances time until all running members have the same state, and every message was delivered or reported as a
+     * gap.
      *
      * <p>Call it after {@link SimulatedCluster#heal()}.
      *
-     * @param deadline how much time may pass
-     * @throws SimulationFailure if that does not happen in time
+     * @param deadline the maximum virtual time to wait
+     * @throws SimulationFailure if the cluster does not converge in time
      */
     public void awaitConvergence(Duration deadline) {
         workload.converge(deadline);
@@ -101,9 +105,9 @@ public final class ClusterWorkload {
     }
 
     /**
-     * Counts what was done so far.
+     * Returns the number of operations so far.
      *
-     * @return publications, writes and removals, and operations on data types
+     * @return the number of publishes, writes, removals and operations on data types
      */
     public int operations() {
         return workload.operations()
@@ -214,7 +218,7 @@ public final class ClusterWorkload {
             return new TreeMap<>(map(node, store).snapshot());
         }
 
-        /** Membership, and that whoever follows the changes of a map has come to what the map shows. */
+        /** Also checks that applying a map's change stream yields the map's snapshot. */
         @Override
         public @Nullable String membershipDifference() {
             String members = cluster.membershipDifference();
@@ -231,7 +235,8 @@ public final class ClusterWorkload {
             SortedMap<String, String> shown = entries(node, store);
             return shown.equals(view)
                     ? null
-                    : life(node) + " was told " + view + " of '" + store + "' and shows " + shown;
+                    : life(node) + " received changes amounting to " + view + " for '" + store
+                            + "', but its snapshot is " + shown;
         }
     }
 }

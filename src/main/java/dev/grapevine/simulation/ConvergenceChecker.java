@@ -5,17 +5,17 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 
-/** This checker compares whether all members hold the same, as they must after a heal. */
+/** Checks that all members have the same state, as they must after faults are healed. */
 public final class ConvergenceChecker {
 
     private ConvergenceChecker() {}
 
     /**
-     * Compares what the members hold.
+     * Compares the state of the members.
      *
-     * @param what names it, for people
-     * @param views what each member holds, compared by {@code equals}
-     * @return empty if all are equal, or the first two that differ, in words
+     * @param what the name of the state, used in the description
+     * @param views each member's state, compared with {@code equals}
+     * @return a description of the first two members that differ, or empty if all are equal
      */
     public static Optional<String> difference(String what, SortedMap<Integer, ?> views) {
         if (views.isEmpty()) {

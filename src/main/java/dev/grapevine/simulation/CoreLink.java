@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** A connection of a core without pipelines: what a step sends goes out as one wire frame a lane. */
+/** A connection of a {@link CoreNode}. The frames that a step sends are batched into wire frames per lane. */
 final class CoreLink implements ConnectionListener {
 
     private static final int OUTBOX_FRAMES = 10_000;
@@ -50,7 +50,7 @@ final class CoreLink implements ConnectionListener {
         return end;
     }
 
-    /** Drops the oldest at the limit, as the outboxes of a whole node do. */
+    /** Drops the oldest frame when the outbox is full, as a full node does. */
     void offer(Lane lane, Frame frame) {
         Deque<Frame> frames = outbox(lane);
         if (frames.size() >= OUTBOX_FRAMES) {

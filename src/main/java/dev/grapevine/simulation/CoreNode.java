@@ -27,7 +27,7 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A member as its core alone, driven as the pipelines of a whole node would. */
+/** A member that runs only its protocol core, driven as the pipelines of a full node would drive it. */
 final class CoreNode extends SimulatedMember implements Acceptor {
 
     private static final long REPLACED_GRACE = TimeUnit.SECONDS.toNanos(1);
@@ -37,7 +37,7 @@ final class CoreNode extends SimulatedMember implements Acceptor {
     private final CoreObserver observer;
     private final TreeMap<Origin, CoreLink> links = new TreeMap<>();
 
-    /** To whom something was said since the last flush. */
+    /** The peers with frames queued since the last flush. */
     private final TreeSet<Origin> unflushed = new TreeSet<>();
 
     private final Deque<Input> inputs = new ArrayDeque<>();
@@ -88,7 +88,7 @@ final class CoreNode extends SimulatedMember implements Acceptor {
         return core;
     }
 
-    /** Takes an input on the node's thread; one that comes up while another is worked on waits for its turn. */
+    /** Processes an input on the node's event loop. An input raised during another step is queued. */
     void step(Input input) {
         inputs.add(input);
         if (stepping) {

@@ -2,7 +2,7 @@ package dev.grapevine.simulation;
 
 import dev.grapevine.protocol.step.Effect;
 
-/** Is told what a core tells. */
+/** Receives the effects that a {@link CoreNode} does not apply itself. */
 @FunctionalInterface
 interface CoreObserver {
 

@@ -22,10 +22,11 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This simulation runs protocol cores without their pipelines, fast enough for thousands of seeds.
+ * A simulation of the protocol cores without their Reactor pipelines, fast enough for thousands of seeds.
  *
- * <p>Its network and its faults are those of {@link SimulatedCluster}, which is slower and closer to production. It runs a random
- * workload under a schedule of faults, checks every promise after each step, heals the cluster, and demands that all members agree.
+ * <p>It has the same network and faults as {@link SimulatedCluster}, which is slower and closer to production. It runs
+ * a random workload under a fault schedule, checks all invariants after each step, heals the cluster, and requires the
+ * members to converge.
  */
 public final class CoreSimulation {
 
@@ -40,12 +41,12 @@ public final class CoreSimulation {
     private final Map<ProtocolEvent, Long> noted = new EnumMap<>(ProtocolEvent.class);
 
     /**
-     * Creates a cluster whose members start at once when time passes.
+     * Creates a cluster whose members all start as soon as time advances.
      *
-     * @param seed decides all chance
-     * @param members how many members there are, at least 1
+     * @param seed determines all randomness
+     * @param members the number of members, at least 1
      * @param settings the settings of every core
-     * @param replay tells people how to see a failure again
+     * @param replay instructions for reproducing the run, included in failure messages
      */
     public CoreSimulation(long seed, int members, NodeSettings settings, String replay) {
         this.context = new SimulationContext(seed, replay, LinkLimits.DEFAULT, FrameCarrier.BY_REFERENCE);
@@ -63,12 +64,12 @@ public final class CoreSimulation {
     }
 
     /**
-     * Runs the workload under the faults, heals, and waits until all members agree.
+     * Runs the workload under the faults, heals the cluster, and waits for convergence.
      *
      * @param schedule the faults
-     * @param length how long the workload lasts
-     * @param deadline how long convergence may take after the heal
-     * @throws SimulationFailure if a promise was broken, or the members do not converge in time
+     * @param length the duration of the workload
+     * @param deadline the maximum time for convergence after the heal
+     * @throws SimulationFailure if an invariant is violated, or the members do not converge in time
      */
     public void run(FaultSchedule schedule, Duration length, Duration deadline) {
         schedule.play(context.scheduler(), faults);
@@ -79,46 +80,46 @@ public final class CoreSimulation {
     }
 
     /**
-     * Returns a hash over every step that could be observed.
+     * Returns a hash of all observable steps.
      *
-     * @return the hash; the same for the same seed in each process and on each JDK
+     * @return the hash, which is the same for the same seed in every process and on every JDK
      */
     public long traceHash() {
         return context.traceHash();
     }
 
     /**
-     * Returns the virtual time since the beginning.
+     * Returns the virtual time since the simulation began.
      *
-     * @return the time
+     * @return the elapsed time
      */
     public Duration time() {
         return Duration.ofNanos(context.scheduler().nanos());
     }
 
     /**
-     * Counts what the workload did.
+     * Returns the number of operations that the workload has performed.
      *
-     * @return publications, writes and removals
+     * @return the number of publishes, writes and removals
      */
     public int operations() {
         return workload.operations();
     }
 
     /**
-     * Counts an event of the protocols over all members, which tells what a run went through.
+     * Returns how often a protocol event has occurred across all members, which shows what a run exercised.
      *
      * @param event the event
-     * @return how often it happened
+     * @return the count
      */
     public long noted(ProtocolEvent event) {
         return noted.getOrDefault(event, 0L);
     }
 
     /**
-     * Counts how often a member declared another dead that was running.
+     * Returns how often a running member was declared dead.
      *
-     * @return the number
+     * @return the count
      */
     public long removedAlive() {
         return context.members().removedAlive();
@@ -129,13 +130,13 @@ public final class CoreSimulation {
         if (effect instanceof Effect.Noted happened) {
             noted.merge(happened.event(), happened.count(), Long::sum);
             if (happened.event() == ProtocolEvent.STATE_DIVERGED) {
-                context.violations().accept(node.life() + " holds other content than a peer after the same writes");
+                context.violations().accept(node.life() + " has diverged from a peer after the same writes");
             }
         }
         if (effect instanceof Effect.Rejected rejected && rejected.reason() == RejectReason.MISBEHAVED) {
             context.violations()
-                    .accept(node.life() + " closes the link of " + rejected.peer() + ", which " + rejected.detail()
-                            + ", and nobody here does wrong");
+                    .accept(node.life() + " closed the link to " + rejected.peer() + " for misbehavior ("
+                            + rejected.detail() + "), but no simulated member misbehaves");
         }
         if (effect instanceof Effect.MemberChanged changed) {
             context.trace(index, "member", changed.member() + " " + changed.status());
@@ -196,7 +197,7 @@ public final class CoreSimulation {
         }
     }
 
-    /** The workload acts on a node's own thread, so that a stalled one acts when it resumes. */
+    /** Runs operations on the node's event loop, so a stalled node performs them when it resumes. */
     private final class Target implements WorkloadTarget {
 
         @Override

@@ -7,10 +7,11 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
- * This checker holds topics to their promises: no message twice, each publisher's in order, each hole announced as a gap, and the same
- * message for all.
+ * Checks the delivery guarantees of topics: no duplicates, per-publisher order, a gap for every missing message, and
+ * the same content for all subscribers.
  *
- * <p>A subscription may begin anywhere in a publisher's stream. One that was there before the stream gets it from its first message.
+ * <p>A subscription may begin anywhere in a publisher's stream. One that predates the stream must receive it from the
+ * first message.
  */
 public final class DeliveryChecker {
 
@@ -22,20 +23,20 @@ public final class DeliveryChecker {
     /**
      * Creates a checker.
      *
-     * @param violations is told what is wrong, in words
+     * @param violations receives a description of each violation
      */
     public DeliveryChecker(Consumer<String> violations) {
         this.violations = violations;
     }
 
     /**
-     * Notes that a publisher is about to publish its first message on a topic.
+     * Records that a publisher is about to publish its first message on a topic.
      *
-     * <p>It owes the stream from the first message on to all who have received something from it on any topic, unless they have {@link
-     * #parted}.
+     * <p>Every subscriber that has received something from this publisher on any topic must then receive the stream
+     * from its first message, unless the two have {@link #parted}.
      *
      * @param topic the topic
-     * @param publisher names one life of the publisher
+     * @param publisher identifies one epoch of the publisher
      */
     public void begins(String topic, String publisher) {
         List<String> known = streams.values().stream()
@@ -53,10 +54,10 @@ public final class DeliveryChecker {
     }
 
     /**
-     * Notes that one of two members has removed the other from its view, so that they begin anew when they meet again.
+     * Records that one of two members has removed the other from its view, so they start afresh when they reconnect.
      *
-     * @param subscriber names one subscription
-     * @param publisher names one life of the publisher
+     * @param subscriber identifies one subscription
+     * @param publisher identifies one epoch of the publisher
      */
     public void parted(String subscriber, String publisher) {
         parted.add(pair(subscriber, publisher));
@@ -75,10 +76,10 @@ public final class DeliveryChecker {
     /**
      * Checks a message that a subscriber received.
      *
-     * @param subscriber names one subscription
+     * @param subscriber identifies one subscription
      * @param topic the topic
-     * @param publisher names one life of the publisher
-     * @param sequence the message's sequence, from 1
+     * @param publisher identifies one epoch of the publisher
+     * @param sequence the sequence number, starting at 1
      * @param value the message's value
      */
     public void message(String subscriber, String topic, String publisher, long sequence, String value) {
@@ -86,45 +87,45 @@ public final class DeliveryChecker {
         if (stream.next != 0 && sequence < stream.next) {
             stream.report(stream.seen.get(Math.toIntExact(sequence)) ? "twice" : "out of order", sequence);
         } else if (stream.next != 0 && sequence > stream.next) {
-            stream.report("after a hole from " + stream.next + " that nobody announced", sequence);
+            stream.report("after a hole from " + stream.next + " that no gap reported", sequence);
         }
         stream.seen.set(Math.toIntExact(sequence));
         stream.next = Math.max(stream.next, sequence + 1);
         String first = values.putIfAbsent(topic + " " + publisher + " " + sequence, value);
         if (first != null && !first.equals(value)) {
-            violations.accept(
-                    stream.name + ": message " + sequence + " says '" + value + "' here and '" + first + "' elsewhere");
+            violations.accept(stream.name + ": message " + sequence + " has the value '" + value + "' here and '"
+                    + first + "' elsewhere");
         }
     }
 
     /**
      * Checks a gap that a subscriber received.
      *
-     * @param subscriber names one subscription
+     * @param subscriber identifies one subscription
      * @param topic the topic
-     * @param publisher names one life of the publisher
-     * @param from first missing sequence
-     * @param to last missing sequence, inclusive; {@code from - 1} if nobody knows how many are
+     * @param publisher identifies one epoch of the publisher
+     * @param from the first missing sequence number
+     * @param to the last missing sequence number, inclusive; {@code from - 1} if the size of the gap is unknown
      */
     public void gap(String subscriber, String topic, String publisher, long from, long to) {
         Stream stream = stream(subscriber, topic, publisher);
         if (from > to + 1 || from < 1) {
             violations.accept(stream.name + ": an empty gap from " + from + " to " + to);
         } else if (stream.next != 0 && from != stream.next) {
-            violations.accept(stream.name + ": a gap from " + from + " where " + stream.next + " was due");
+            violations.accept(stream.name + ": a gap from " + from + " where " + stream.next + " was expected");
         }
-        if (from <= to) { // whoever is told nothing definite may go on anywhere, where it has not begun
+        if (from <= to) { // a gap of unknown size does not fix the position of a stream that has not begun
             stream.next = Math.max(stream.next, to + 1);
         }
     }
 
     /**
-     * Returns how far a subscriber is with a publisher.
+     * Returns a subscriber's position in a publisher's stream.
      *
-     * @param subscriber names one subscription
+     * @param subscriber identifies one subscription
      * @param topic the topic
-     * @param publisher names one life of the publisher
-     * @return the sequence of the last message or gap that it received; 0 if there was none
+     * @param publisher identifies one epoch of the publisher
+     * @return the sequence number of the last message or gap received; 0 if there was none
      */
     public long last(String subscriber, String topic, String publisher) {
         return Math.max(0, stream(subscriber, topic, publisher).next - 1);
@@ -149,7 +150,7 @@ public final class DeliveryChecker {
         }
 
         private void report(String how, long sequence) {
-            violations.accept(name + ": message " + sequence + " came " + how);
+            violations.accept(name + ": message " + sequence + " arrived " + how);
         }
     }
 }

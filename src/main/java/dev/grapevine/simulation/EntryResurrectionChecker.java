@@ -9,10 +9,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This checker finds entries of replicated maps that come back after their removal, or that nobody wrote.
+ * Detects replicated map entries that reappear after their removal, or that were never written.
  *
- * <p>A value that a member has seen and then removed or overwritten must not come back there. It must be nowhere once all members agree.
- * Write each value once only in a run, so that it names its write.
+ * <p>A value that a member has seen and then removed or overwritten must not reappear on that member, and must be
+ * absent everywhere after convergence. Write each value only once per run, so that it identifies its write.
  */
 public final class EntryResurrectionChecker {
 
@@ -23,25 +23,26 @@ public final class EntryResurrectionChecker {
     /**
      * Creates a checker.
      *
-     * @param violations is told what is wrong, in words
+     * @param violations receives a description of each violation
      */
     public EntryResurrectionChecker(Consumer<String> violations) {
         this.violations = violations;
     }
 
     /**
-     * Notes that a member is about to write or remove a key.
+     * Records that a member is about to write or remove a key.
      *
-     * @param writer names one life of the writer
+     * @param writer identifies one epoch of the writer
      * @param store the store
      * @param key the key
      * @param value the new value, or null for a removal
-     * @param visible the value that the writer sees before, or null
-     * @return run it when the write has taken effect at the writer; not if the writer died before
+     * @param visible the value that the writer sees beforehand, or null
+     * @return a callback to run once the writer has applied the write; do not run it if the writer died first
      */
     public Runnable writes(String writer, String store, String key, @Nullable String value, @Nullable String visible) {
         if (value != null && !written.add(name(store, key, value))) {
-            throw new IllegalArgumentException("The value '" + value + "' was written before: it must name its write");
+            throw new IllegalArgumentException(
+                    "The value '" + value + "' was already written: values must be unique within a run");
         }
         if (visible == null) {
             return () -> {};
@@ -53,12 +54,12 @@ public final class EntryResurrectionChecker {
     }
 
     /**
-     * Checks the value that a member sees at a key.
+     * Checks the value that a member reads for a key.
      *
-     * @param observer names one life of the observer
+     * @param observer identifies one epoch of the observer
      * @param store the store
      * @param key the key
-     * @param value what it sees, or null if the key is gone
+     * @param value the value, or null if the key is absent
      */
     public void sees(String observer, String store, String key, @Nullable String value) {
         if (value == null) {
@@ -66,33 +67,33 @@ public final class EntryResurrectionChecker {
         }
         String name = name(store, key, value);
         if (!written.contains(name)) {
-            violations.accept(observer + " sees " + name + ", which nobody wrote");
+            violations.accept(observer + " sees " + name + ", which was never written");
         } else if (supersededAt.getOrDefault(observer, Set.of()).contains(name)) {
             violations.accept(observer + " sees " + name + " again, which it had removed or overwritten itself");
         }
     }
 
     /**
-     * Checks a value that a stream told a member, which may be gone by then.
+     * Checks a value that a change stream emitted to a member. The value may already have been superseded.
      *
-     * @param observer names one life of the observer
+     * @param observer identifies one epoch of the observer
      * @param store the store
      * @param key the key
-     * @param value what it was told, or null if the key was gone
+     * @param value the emitted value, or null for a removal
      */
     public void told(String observer, String store, String key, @Nullable String value) {
         if (value != null && !written.contains(name(store, key, value))) {
-            violations.accept(observer + " was told of " + name(store, key, value) + ", which nobody wrote");
+            violations.accept(observer + " received " + name(store, key, value) + ", which was never written");
         }
     }
 
     /**
-     * Checks the value that all members see at a key once they agree.
+     * Checks the value that all members have for a key after convergence.
      *
      * @param store the store
      * @param key the key
      * @param value the value
-     * @param running the lives of writers that are not over; what another life wrote may have died with it
+     * @param running the writers that are still running; the writes of others may have been lost with them
      */
     public void converged(String store, String key, String value, Collection<String> running) {
         String name = name(store, key, value);

@@ -10,13 +10,13 @@ import java.util.TreeSet;
 import java.util.function.IntPredicate;
 
 /**
- * This log has all faults of a simulated cluster with their times, and tells whether a removal had a cause.
+ * Records the faults injected into a simulated cluster, and determines whether they explain a member's removal.
  *
- * <p>It keeps {@value #MAX_LINES} lines and counts further ones. It keeps all causes.
+ * <p>It keeps {@value #MAX_LINES} lines and only counts further ones. All causes of removals are kept.
  */
 public final class FaultLog {
 
-    /** Most lines that are kept. */
+    /** The maximum number of lines that are kept. */
     public static final int MAX_LINES = 10_000;
 
     private final List<String> lines = new ArrayList<>();
@@ -35,15 +35,15 @@ public final class FaultLog {
         }
     }
 
-    /** Everybody may believe everybody dead from now on: frames are lost. */
+    /** Begins a period of frame loss, which explains any removal. */
     Cause beginEverywhere(long nanos) {
         return begin(new Cause(nanos, Duration.ZERO, (observer, subject) -> true, subject -> true));
     }
 
     /**
-     * Everybody may believe a member dead.
+     * Begins a fault that explains any removal of one member.
      *
-     * @param patience for how long that must have gone on before anybody does
+     * @param minDuration how long the fault must have lasted to explain a removal
      */
     Cause beginOf(long nanos, int node, Duration minDuration) {
         return begin(new Cause(nanos, minDuration, (observer, subject) -> subject == node, subject -> subject == node));
@@ -57,9 +57,9 @@ public final class FaultLog {
     }
 
     /**
-     * Two groups may believe each other's members dead, and none of their own.
+     * Begins a fault that explains removals between two groups, but not within them.
      *
-     * @param patience for how long that must have gone on before anybody does
+     * @param minDuration how long the fault must have lasted to explain a removal
      */
     Cause beginBetween(long nanos, Set<Integer> one, Set<Integer> other, Duration minDuration) {
         TreeSet<Integer> here = new TreeSet<>(one);
@@ -78,15 +78,16 @@ public final class FaultLog {
     }
 
     /**
-     * Tells whether a fault explains why one member believes another dead.
+     * Returns whether a fault explains why one member declared another dead.
      *
-     * @param observer the number of the member that believes it
-     * @param subject the number of the member that it believes dead
-     * @param nanos virtual time of the removal
-     * @param grace how long after its end a fault still counts, since suspicions and rumors take their time. Time in which the
+     * @param observer the index of the member that made the declaration
+     * @param subject the index of the member that was declared dead
+     * @param nanos the virtual time of the removal
+     * @param grace how long a fault still counts after its end, since suspicion and gossip take time. Time in which the
      *     observer was stalled is not counted
-     * @return true if within that time the subject had crashed, had stood still or been cut off from the observer for long enough, or
-     *     frames were being lost. Trouble of others with the subject counts too if the observer has any itself
+     * @return true if, within that time, the subject had crashed, had been stalled or partitioned from the observer for
+     *     long enough, or frames were being lost. A fault between the subject and other members also counts if the
+     *     observer had one with the subject too, however brief
      */
     public boolean explainsRemoval(int observer, int subject, long nanos, Duration grace) {
         long window = extendedByStalls(grace.toNanos(), observer, nanos);
@@ -118,7 +119,7 @@ public final class FaultLog {
     }
 
     /**
-     * Returns the log in words, in the order of time.
+     * Returns the log in chronological order.
      *
      * @return an immutable copy
      */
@@ -130,13 +131,13 @@ public final class FaultLog {
         return List.copyOf(copy);
     }
 
-    /** Who may believe whom dead. */
+    /** Selects the observers and subjects whose removals a fault explains. */
     @FunctionalInterface
     private interface Blame {
         boolean of(int observer, int subject);
     }
 
-    /** A span of time in which some members were in trouble. */
+    /** The period during which a fault affected some members. */
     static final class Cause {
         private final long from;
         private final long minDuration;

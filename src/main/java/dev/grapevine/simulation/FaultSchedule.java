@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * A schedule lets faults happen at their times. You write it by hand, or draw it from a seed.
+ * A timed sequence of faults, either scripted or generated from a seed.
  *
  * <pre>{@code
  * FaultSchedule script = new FaultSchedule()
@@ -28,9 +28,9 @@ public final class FaultSchedule {
     /**
      * Adds a fault.
      *
-     * @param after when it happens, from the moment at which the schedule is played
-     * @param fault the fault
-     * @return this
+     * @param after the delay from the moment at which the schedule is played
+     * @param fault injects the fault
+     * @return this schedule
      */
     public FaultSchedule at(Duration after, Consumer<Faults> fault) {
         steps.add(new Step(after, fault));
@@ -38,11 +38,11 @@ public final class FaultSchedule {
     }
 
     /**
-     * Draws a schedule with one fault of each kind, at random moments, to random members, for random times.
+     * Generates a schedule with one fault of each given kind, with random start times, members and durations.
      *
-     * @param seed the same seed gives the same schedule
-     * @param members how many members there are, at least 2
-     * @param length the time within which everything begins and ends, except for a crash without restart
+     * @param seed the seed, which determines the schedule
+     * @param members the number of members, at least 2
+     * @param length the time within which all faults begin and end, except for a crash without a restart
      * @param kinds the kinds of faults
      * @return the schedule
      */
@@ -90,30 +90,30 @@ public final class FaultSchedule {
         at(end, faults -> made[0].heal());
     }
 
-    /** Gives each step to the scheduler. */
+    /** Submits each step to the scheduler. */
     void play(SimulationScheduler scheduler, Faults faults) {
         for (Step step : steps) {
             scheduler.schedule(() -> step.fault().accept(faults), step.after().toNanos(), TimeUnit.NANOSECONDS);
         }
     }
 
-    /** These are the kinds of faults that a drawn schedule may have. */
+    /** The kinds of faults that a generated schedule can contain. */
     public enum Kind {
-        /** Some frames are lost, 1 to 15 %. */
+        /** Between 1% and 15% of frames are lost. */
         LOSS,
-        /** Some wire frames arrive twice, 1 to 15 %. */
+        /** Between 1% and 15% of wire frames arrive twice. */
         DUPLICATION,
-        /** Some wire frames are overtaken, 1 to 15 %. */
+        /** Between 1% and 15% of wire frames are overtaken by later ones. */
         REORDERING,
-        /** The members fall into two groups that do not hear each other. */
+        /** The members are split into two groups that cannot reach each other. */
         PARTITION,
-        /** A group does not hear the other one, which hears it. */
+        /** Traffic between two groups is blocked in one direction only. */
         ONE_WAY_PARTITION,
-        /** A member's process is stopped and goes on. */
+        /** A member's process is paused and later resumed. */
         STALL,
-        /** A member's process is killed for good. */
+        /** A member's process is killed and not restarted. */
         CRASH,
-        /** A member's process is killed and started anew. */
+        /** A member's process is killed and restarted. */
         RESTART
     }
 

@@ -16,13 +16,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * These methods break a simulated cluster, and heal it.
+ * Injects faults into a simulated cluster, and heals them.
  *
- * <p>Each takes effect at once, in virtual time, and is logged. Members are named by their numbers, from 0.
+ * <p>Each call takes effect at the current virtual time and is logged. Members are identified by zero-based index.
  */
 public final class Faults {
 
-    /** A member that only stands still, or is only cut off, for less than this is removed by nobody. */
+    /** A stall or partition that is shorter than this must not cause a removal. */
     static final Duration MIN_FAULT_DURATION = Duration.ofSeconds(3);
 
     private final SimulatedNetwork network;
@@ -40,10 +40,10 @@ public final class Faults {
     }
 
     /**
-     * Sets how long frames take from one member to another.
+     * Sets the one-way latency between members.
      *
-     * @param base the shortest time; default 500 µs
-     * @param jitter the longest time on top of it, drawn anew for each; default 500 µs
+     * @param base the minimum latency; default 500 µs
+     * @param jitter the maximum additional latency, drawn for each transmission; default 500 µs
      * @return this
      */
     public Faults latency(Duration base, Duration jitter) {
@@ -53,11 +53,11 @@ public final class Faults {
     }
 
     /**
-     * Limits how many bytes a connection carries in each direction, until {@link #heal()}.
+     * Limits the bandwidth of each connection in each direction, until {@link #heal()}.
      *
-     * <p>Bytes leave in the order in which they are sent, whatever their lane, as over TCP.
+     * <p>As over TCP, bytes leave in the order in which they are sent, regardless of their lane.
      *
-     * @param bytesPerSecond at least 1; default unlimited
+     * @param bytesPerSecond at least 1; unlimited by default
      * @return this
      */
     public Faults bandwidth(long bytesPerSecond) {
@@ -67,9 +67,9 @@ public final class Faults {
     }
 
     /**
-     * Loses frames, as a full outbox or a broken connection does. Real links lose none while they are open.
+     * Drops frames, as a full outbox or a broken connection does. Real links lose none while they are open.
      *
-     * @param probability the probability for each frame, 0 to 1
+     * @param probability the probability for each frame, from 0 to 1
      * @return this
      */
     public Faults loss(double probability) {
@@ -107,9 +107,9 @@ public final class Faults {
     }
 
     /**
-     * Lets a member store another value than the next one that another member writes to a map.
+     * Corrupts the value of the next map write that a member receives from another member.
      *
-     * <p>This stands for damage in memory, or a defect: all have applied the same writes and do not hold the same.
+     * <p>This models memory corruption or a bug: all members have applied the same writes, but their state differs.
      *
      * @param node the member
      * @return this
@@ -121,10 +121,10 @@ public final class Faults {
     }
 
     /**
-     * Sets the wall clock of a member, which keeps it over restarts. Time itself goes on as before.
+     * Offsets a member's wall clock. The offset survives restarts and does not affect virtual time.
      *
      * @param node the member
-     * @param ahead how far the clock is ahead of the true time; negative if behind
+     * @param ahead how far the clock is ahead of the true time; negative if it is behind
      * @return this
      */
     public Faults clock(int node, Duration ahead) {
@@ -134,13 +134,13 @@ public final class Faults {
     }
 
     /**
-     * Lets nothing through between two groups, in both directions.
+     * Blocks all traffic between two groups, in both directions.
      *
-     * <p>Links freeze, and end after the silence timeout. Dials time out.
+     * <p>Existing links stall, and close after the silence timeout. Connection attempts time out.
      *
-     * @param one members
-     * @param other members
-     * @return heals it
+     * @param one the first group
+     * @param other the second group
+     * @return a handle that heals the partition
      */
     public Partition partition(Set<Integer> one, Set<Integer> other) {
         note("partition " + new TreeSet<>(one) + " | " + new TreeSet<>(other));
@@ -150,11 +150,11 @@ public final class Faults {
     /**
      * Rejects all connections between two groups, as a firewall does.
      *
-     * <p>Links break at once. Dials are refused, as by a machine on which the process is gone.
+     * <p>Existing links break immediately. Connection attempts are refused, as by a host whose process has exited.
      *
-     * @param one members
-     * @param other members
-     * @return heals it
+     * @param one the first group
+     * @param other the second group
+     * @return a handle that heals the partition
      */
     public Partition reject(Set<Integer> one, Set<Integer> other) {
         note("reject " + new TreeSet<>(one) + " | " + new TreeSet<>(other));
@@ -162,11 +162,11 @@ public final class Faults {
     }
 
     /**
-     * Lets nothing through from one group to another. The other direction works.
+     * Blocks all traffic from one group to another. The opposite direction is unaffected.
      *
-     * @param from members whose frames do not arrive
-     * @param to members that do not hear them
-     * @return heals it
+     * @param from the members whose frames are blocked
+     * @param to the members that do not receive them
+     * @return a handle that heals the partition
      */
     public Partition partitionOneWay(Set<Integer> from, Set<Integer> to) {
         note("partition " + new TreeSet<>(from) + " -> " + new TreeSet<>(to));
@@ -208,10 +208,10 @@ public final class Faults {
     }
 
     /**
-     * Holds up a member's process as {@code SIGSTOP} does, and lets it go on later. Its connections stay open meanwhile.
+     * Pauses a member's process as {@code SIGSTOP} does, and resumes it later. Its connections stay open meanwhile.
      *
      * @param node the member
-     * @param duration how long; a member that is stalled already goes on when its first stall ends
+     * @param duration the length of the pause; a member that is already stalled resumes when its first stall ends
      * @return this
      */
     public Faults stall(int node, Duration duration) {
@@ -247,9 +247,9 @@ public final class Faults {
     }
 
     /**
-     * Ends a member's process as {@code kill -9} does. Its connections break, and dials are refused.
+     * Kills a member's process as {@code kill -9} does. Its connections break, and connection attempts are refused.
      *
-     * @param node the member; nothing happens if it is not running
+     * @param node the member; ignored if it is not running
      * @return this
      */
     public Faults crash(int node) {
@@ -267,9 +267,9 @@ public final class Faults {
     }
 
     /**
-     * Starts a crashed member again, with its id and address, a higher epoch, and without what it knew.
+     * Restarts a crashed member with the same id and address, a higher epoch and no state.
      *
-     * @param node the member; nothing happens if it is running
+     * @param node the member; ignored if it is running
      * @return this
      */
     public Faults restart(int node) {
@@ -285,7 +285,8 @@ public final class Faults {
     }
 
     /**
-     * Ends every partition, stall, loss, duplication and reordering, and lifts the limit of bandwidth. Crashed members stay crashed.
+     * Ends all partitions, stalls, loss, duplication and reordering, and lifts the bandwidth limit. Crashed members are
+     * not restarted.
      *
      * @return this
      */
@@ -305,7 +306,7 @@ public final class Faults {
     /**
      * Returns the log of all faults.
      *
-     * @return the log, which goes on
+     * @return the live log
      */
     public FaultLog log() {
         return log;
@@ -317,7 +318,8 @@ public final class Faults {
 
     private int checked(int node) {
         if (node < 0 || node >= network.hosts().size()) {
-            throw new IllegalArgumentException("There is no member " + node);
+            throw new IllegalArgumentException(
+                    "The member index must be between 0 and " + (network.hosts().size() - 1) + ", but was " + node);
         }
         return node;
     }

@@ -9,14 +9,14 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * This checker finds members that come back from the dead.
+ * Detects members that wrongly reappear in a membership view.
  *
- * <p>A life that was declared dead may come back only by its own refutation, which it wrote after somebody accused it. A life that left, or
- * that a later one has replaced, never comes back.
+ * <p>An epoch that was declared dead may return only through its own refutation, issued after it was suspected or
+ * declared dead. An epoch that has left, or that a later one has superseded, never returns.
  */
 public final class MemberResurrectionChecker {
 
-    /** How long after a life's end its refutations may still travel. */
+    /** The default time for which refutations may still be in transit after their epoch has ended. */
     public static final Duration DEFAULT_TRAVEL = Duration.ofSeconds(60);
 
     private final Map<Origin, Long> ended = new HashMap<>();
@@ -29,8 +29,8 @@ public final class MemberResurrectionChecker {
     /**
      * Creates a checker.
      *
-     * @param travel how long after a life's end its refutations may still arrive
-     * @param violations is told what is wrong, in words
+     * @param travel how long refutations may still arrive after their epoch has ended
+     * @param violations receives a description of each violation
      */
     public MemberResurrectionChecker(Duration travel, Consumer<String> violations) {
         this.travel = travel;
@@ -38,19 +38,19 @@ public final class MemberResurrectionChecker {
     }
 
     /**
-     * Notes that a life is over.
+     * Records that an epoch of a member has ended.
      *
-     * @param nanos virtual time
-     * @param origin the life
+     * @param nanos the virtual time
+     * @param origin the member and its epoch
      */
     public void ended(long nanos, Origin origin) {
         ended.putIfAbsent(origin, nanos);
     }
 
     /**
-     * Forgets what an observer has seen that is gone.
+     * Discards the observations of an observer that has terminated.
      *
-     * @param observer names the observer's life
+     * @param observer identifies one epoch of the observer
      */
     public void forget(String observer) {
         views.remove(observer);
@@ -58,12 +58,12 @@ public final class MemberResurrectionChecker {
     }
 
     /**
-     * Checks the new status of a member in the view of another.
+     * Checks a member's new status in the view of another member.
      *
-     * @param nanos virtual time
-     * @param observer names one life of the observer
+     * @param nanos the virtual time
+     * @param observer identifies one epoch of the observer
      * @param subject the member
-     * @param status its status
+     * @param status the new status
      */
     public void status(long nanos, String observer, Origin subject, MemberStatus status) {
         Map<Origin, MemberStatus> view = views.computeIfAbsent(observer, name -> new HashMap<>());
@@ -78,12 +78,12 @@ public final class MemberResurrectionChecker {
             violations.accept(observer + " sees " + subject + " again, which had left");
         } else if (before == MemberStatus.DEAD && !mayRefute(nanos, subject)) {
             violations.accept(
-                    observer + " sees " + subject + " again, which was over before it could refute its death");
+                    observer + " sees " + subject + " again, which had terminated before it could refute its death");
         }
         long newest = epochs.computeIfAbsent(observer, name -> new HashMap<>())
                 .merge(subject.id(), subject.epoch(), Math::max);
         if (subject.epoch() < newest) {
-            violations.accept(observer + " sees " + subject + " again, whose epoch " + newest + " it has seen");
+            violations.accept(observer + " sees " + subject + " again, after it had seen the later epoch " + newest);
         }
     }
 

@@ -12,7 +12,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Hands what the members see of each other to the checkers of membership. */
+/** Passes the membership changes that members observe to the membership checkers. */
 final class MembershipMonitor {
 
     private final TreeMap<Address, SimulatedMember> byAddress = new TreeMap<>();
@@ -34,12 +34,12 @@ final class MembershipMonitor {
         byAddress.put(member.host().address(), member);
     }
 
-    /** Told who removes whom from its view. */
+    /** Sets the listener that is called when one member removes another from its view. */
     void onRemoval(BiConsumer<SimulatedMember, SimulatedMember> listener) {
         removed = listener;
     }
 
-    /** How often a member declared a running one dead. */
+    /** Returns how often a running member was declared dead. */
     long removedAlive() {
         return removedAlive;
     }
@@ -48,7 +48,7 @@ final class MembershipMonitor {
         resurrections.ended(scheduler.nanos(), life);
     }
 
-    /** A life that is over sees nothing more. */
+    /** Discards the observations of an epoch that has ended. */
     void forget(String observer) {
         resurrections.forget(observer);
     }
@@ -56,7 +56,7 @@ final class MembershipMonitor {
     void changed(SimulatedMember observer, Member member, MemberStatus status) {
         SimulatedMember subject = byAddress.get(member.address());
         if (subject == null) {
-            violations.accept(observer.life() + " sees " + member + ", which was never there");
+            violations.accept(observer.life() + " sees " + member + ", which never existed");
             return;
         }
         resurrections.status(scheduler.nanos(), observer.life(), member.origin(), status);
@@ -71,7 +71,7 @@ final class MembershipMonitor {
         }
     }
 
-    /** The first member whose view is not the running members, in words; null if there is none. */
+    /** Describes the first member whose view differs from the set of running members, or returns null. */
     static <M extends SimulatedMember> @Nullable String difference(
             List<M> members, Function<M, SortedSet<Origin>> view) {
         SortedSet<Origin> expected = new TreeSet<>();

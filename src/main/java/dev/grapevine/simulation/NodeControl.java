@@ -1,6 +1,6 @@
 package dev.grapevine.simulation;
 
-/** Ends and begins the lives of simulated nodes. */
+/** Crashes and restarts simulated nodes. */
 interface NodeControl {
 
     boolean isRunning(int node);

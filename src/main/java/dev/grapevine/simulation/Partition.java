@@ -1,9 +1,9 @@
 package dev.grapevine.simulation;
 
-/** This heals one partition, while other faults last. */
+/** A handle that heals one partition without affecting other faults. */
 @FunctionalInterface
 public interface Partition {
 
-    /** Ends the partition. Healing twice is the same as once. */
+    /** Heals the partition. This method is idempotent. */
     void heal();
 }

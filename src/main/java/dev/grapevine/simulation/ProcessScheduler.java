@@ -5,10 +5,10 @@ import reactor.core.Disposable;
 import reactor.core.Exceptions;
 import reactor.core.scheduler.Scheduler;
 
-/** The view of a {@link SimulationScheduler} that one process has. */
+/** One process's view of a {@link SimulationScheduler}. */
 final class ProcessScheduler implements Scheduler {
 
-    /** Instead of a lane: each worker, and each task given directly, has its own. */
+    /** A lane marker: each worker, and each directly scheduled task, gets its own lane. */
     static final long LANE_PER_WORKER = -1;
 
     private final SimulatedProcess process;

@@ -5,14 +5,14 @@ import java.time.Duration;
 import java.util.function.Consumer;
 
 /**
- * This checker finds members that were declared dead without a cause.
+ * Detects members that were declared dead without cause.
  *
- * <p>By the {@link FaultLog}, a cause is that the member crashed, that it stood still or was cut off from that very observer for 3 s or
- * more, or that frames were being lost.
+ * <p>A cause is an entry in the {@link FaultLog}: the member crashed, it was stalled or partitioned from that observer
+ * for at least 3 s, or frames were being lost.
  */
 public final class RemovalChecker {
 
-    /** How long after its end a fault still counts as the cause of a removal. */
+    /** The default time for which a fault still explains a removal after it has ended. */
     public static final Duration DEFAULT_GRACE = Duration.ofSeconds(30);
 
     private final FaultLog log;
@@ -23,8 +23,8 @@ public final class RemovalChecker {
      * Creates a checker.
      *
      * @param log the faults
-     * @param grace how long after its end a fault still counts
-     * @param violations is told what is wrong, in words
+     * @param grace how long a fault still explains a removal after it has ended
+     * @param violations receives a description of each violation
      */
     public RemovalChecker(FaultLog log, Duration grace, Consumer<String> violations) {
         this.log = log;
@@ -33,17 +33,17 @@ public final class RemovalChecker {
     }
 
     /**
-     * Checks the new status of a member in the view of another.
+     * Checks a member's new status in the view of another member.
      *
-     * @param nanos virtual time
-     * @param observer the number of the member that has the view
-     * @param subject the number of the member, in its present life; nothing is false of an earlier one
-     * @param status its status
+     * @param nanos the virtual time
+     * @param observer the index of the observing member
+     * @param subject the index of the observed member. Report only its current epoch, since any removal of an earlier
+     *     one is justified
+     * @param status the new status
      */
     public void status(long nanos, int observer, int subject, MemberStatus status) {
         if (status == MemberStatus.DEAD && !log.explainsRemoval(observer, subject, nanos, grace)) {
-            violations.accept(
-                    "node " + observer + " declared node " + subject + " dead, and nothing was done that explains it");
+            violations.accept("node " + observer + " declared node " + subject + " dead, but no fault explains it");
         }
     }
 }

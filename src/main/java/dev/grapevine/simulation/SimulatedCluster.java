@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
- * This cluster runs real nodes in one thread and in virtual time, over a network that you can break.
+ * A cluster of real nodes that run on one thread in virtual time, over a simulated network with fault injection.
  *
  * <pre>{@code
  * SimulatedCluster cluster = SimulatedCluster.builder().members(5).seed(42).start();
@@ -25,11 +25,12 @@ import reactor.core.publisher.Mono;
  * assertThat(cluster.node(0).members()).hasSize(4);
  * }</pre>
  *
- * <p>Time passes only in {@link #advance}, {@link #runUntil} and the methods that wait, on the caller's thread. Use the cluster from one
- * thread at a time.
+ * <p>Time advances only in {@link #advance}, {@link #runUntil} and the {@code await} methods, on the caller's thread.
+ * Use the cluster from one thread at a time.
  *
- * <p>Each step is checked: nobody is declared dead without a cause, and nobody rises from the dead. A broken promise fails the call with a
- * {@link SimulationFailure}, which names the seed. The manual has more: {@code docs/testing.md}.
+ * <p>Invariants are checked at each step: no member is declared dead without cause, and no dead member wrongly
+ * reappears. A violation fails the call with a {@link SimulationFailure} that includes the seed. See
+ * {@code docs/testing.md}.
  */
 public final class SimulatedCluster {
 
@@ -59,9 +60,9 @@ public final class SimulatedCluster {
     }
 
     /**
-     * Begins a cluster.
+     * Returns a new builder.
      *
-     * @return a builder for three members with seed 1
+     * @return a builder, preset to three members and seed 1
      */
     public static SimulatedClusterBuilder builder() {
         return new SimulatedClusterBuilder();
@@ -73,7 +74,7 @@ public final class SimulatedCluster {
     }
 
     /**
-     * Returns how many members there are, running or not.
+     * Returns the number of members, running or not.
      *
      * @return the size
      */
@@ -82,9 +83,9 @@ public final class SimulatedCluster {
     }
 
     /**
-     * Returns a member. After a restart it is another object.
+     * Returns a member. A restart replaces it with a new object.
      *
-     * @param index from 0
+     * @param index the zero-based index
      * @return the member
      */
     public Grapevine node(int index) {
@@ -92,19 +93,19 @@ public final class SimulatedCluster {
     }
 
     /**
-     * Tells whether a member runs, which is so until it crashes or stops. A stalled one runs.
+     * Returns whether a member is running, that is, has not crashed or stopped. A stalled member counts as running.
      *
-     * @param index from 0
-     * @return true if it runs
+     * @param index the zero-based index
+     * @return true if it is running
      */
     public boolean isRunning(int index) {
         return nodes.get(index).isRunning();
     }
 
     /**
-     * Returns the present life of a member as its peers know it.
+     * Returns a member's current identity, as its peers know it.
      *
-     * @param index from 0
+     * @param index the zero-based index
      * @return its id and epoch
      */
     public Origin origin(int index) {
@@ -115,7 +116,7 @@ public final class SimulatedCluster {
         return context;
     }
 
-    /** Something that must never happen did: the call that lets time pass fails with it. */
+    /** Records an unexpected error, which fails the call that is advancing time. */
     void broken(Throwable error) {
         context.network().broken(error);
     }
@@ -125,16 +126,16 @@ public final class SimulatedCluster {
     }
 
     /**
-     * Returns the virtual time since the beginning.
+     * Returns the virtual time since the simulation began.
      *
-     * @return the time
+     * @return the elapsed time
      */
     public Duration time() {
         return Duration.ofNanos(context.scheduler().nanos());
     }
 
     /**
-     * Returns the scheduler of the cluster, for timed operators in tests.
+     * Returns the cluster's scheduler, for timed operators in tests.
      *
      * @return the scheduler
      */
@@ -143,54 +144,54 @@ public final class SimulatedCluster {
     }
 
     /**
-     * Lets time pass.
+     * Advances virtual time.
      *
-     * @param duration how much time
-     * @throws SimulationFailure if a promise was broken meanwhile
+     * @param duration the amount of time
+     * @throws SimulationFailure if an invariant is violated meanwhile
      */
     public void advance(Duration duration) {
         runUntil(() -> false, duration);
     }
 
     /**
-     * Lets time pass until a condition holds.
+     * Advances virtual time until a condition holds.
      *
-     * @param condition is asked after each step, and must not change anything
-     * @param deadline how much time may pass
-     * @return whether it held in time
-     * @throws SimulationFailure if a promise was broken meanwhile
+     * @param condition evaluated after each step; must have no side effects
+     * @param deadline the maximum virtual time to wait
+     * @return whether the condition held in time
+     * @throws SimulationFailure if an invariant is violated meanwhile
      */
     public boolean runUntil(BooleanSupplier condition, Duration deadline) {
         return context.runUntil(condition, deadline);
     }
 
     /**
-     * Subscribes and lets time pass until the result is there: {@code block()} in virtual time.
+     * Subscribes to a {@code Mono} and advances time until it terminates, like {@code block()} in virtual time.
      *
-     * @param what gives the result
-     * @param deadline how much time may pass at the most
-     * @param <T> type of the result
-     * @return the result, or null if there is none; an error is thrown as {@code block()} does
-     * @throws SimulationFailure if it is not done in time, or a promise was broken meanwhile
+     * @param what the {@code Mono} to wait for
+     * @param deadline the maximum virtual time to wait
+     * @param <T> the type of the result
+     * @return the result, or null if it is empty; an error is thrown as by {@code block()}
+     * @throws SimulationFailure if it does not terminate in time, or an invariant is violated meanwhile
      */
     public <T> @Nullable T await(Mono<T> what, Duration deadline) {
         CompletableFuture<T> result = what.toFuture();
         if (!runUntil(result::isDone, deadline)) {
             result.cancel(true);
-            throw failure("not done within " + deadline + ": " + what);
+            throw failure("did not complete within " + deadline + ": " + what);
         }
         return Mono.fromFuture(result).block();
     }
 
     /**
-     * Lets time pass until every running member sees exactly the running members.
+     * Advances virtual time until every running member sees exactly the running members.
      *
-     * @param deadline how much time may pass
-     * @throws SimulationFailure if they do not agree in time
+     * @param deadline the maximum virtual time to wait
+     * @throws SimulationFailure if membership does not converge in time
      */
     public void awaitMembership(Duration deadline) {
         if (!runUntil(() -> membershipDifference() == null, deadline)) {
-            throw failure("no agreement within " + deadline + ", " + Objects.requireNonNull(membershipDifference()));
+            throw failure("no convergence within " + deadline + ", " + Objects.requireNonNull(membershipDifference()));
         }
     }
 
@@ -199,42 +200,42 @@ public final class SimulatedCluster {
     }
 
     /**
-     * Counts the bytes that one member has sent to another, arrived or not.
+     * Returns the number of bytes that one member has sent to another, whether or not they arrived.
      *
-     * @param from a member
-     * @param to another member
-     * @return bytes, by the frames' estimated sizes
+     * @param from the sender
+     * @param to the receiver
+     * @return the sum of the frames' estimated sizes
      */
     public long bytesSent(int from, int to) {
         return context.network().conditions().bytesSent(from, to);
     }
 
     /**
-     * Returns the methods that break this cluster.
+     * Returns the fault injector of this cluster.
      *
-     * @return the faults
+     * @return the fault injector
      */
     public Faults faults() {
         return faults;
     }
 
     /**
-     * Lets nothing through between two groups, see {@link Faults#partition}.
+     * Blocks all traffic between two groups; see {@link Faults#partition}.
      *
-     * @param one members
-     * @param other members
-     * @return heals it
+     * @param one the first group
+     * @param other the second group
+     * @return a handle that heals the partition
      */
     public Partition partition(Set<Integer> one, Set<Integer> other) {
         return faults.partition(one, other);
     }
 
     /**
-     * Lets nothing through from one group to another, see {@link Faults#partitionOneWay}.
+     * Blocks all traffic from one group to another; see {@link Faults#partitionOneWay}.
      *
-     * @param from members whose frames do not arrive
-     * @param to members that do not hear them
-     * @return heals it
+     * @param from the members whose frames are blocked
+     * @param to the members that do not receive them
+     * @return a handle that heals the partition
      */
     public Partition partitionOneWay(Set<Integer> from, Set<Integer> to) {
         return faults.partitionOneWay(from, to);
@@ -250,7 +251,7 @@ public final class SimulatedCluster {
     }
 
     /**
-     * Starts a member again that has crashed or stopped, see {@link Faults#restart}.
+     * Restarts a member that has crashed or stopped; see {@link Faults#restart}.
      *
      * @param node the member
      */
@@ -259,10 +260,10 @@ public final class SimulatedCluster {
     }
 
     /**
-     * Holds up a member's process for a time, see {@link Faults#stall}.
+     * Pauses a member's process; see {@link Faults#stall}.
      *
      * @param node the member
-     * @param duration how long
+     * @param duration the length of the pause
      */
     public void stall(int node, Duration duration) {
         faults.stall(node, duration);
@@ -274,9 +275,9 @@ public final class SimulatedCluster {
     }
 
     /**
-     * Stops a member, which tells the others that it leaves. That takes virtual time.
+     * Stops a member gracefully, so that it announces its leave. The shutdown proceeds as virtual time advances.
      *
-     * @param index from 0
+     * @param index the zero-based index
      */
     public void stop(int index) {
         SimulatedNode node = nodes.get(index);
@@ -289,7 +290,7 @@ public final class SimulatedCluster {
     }
 
     /**
-     * Plays a schedule of faults, from this moment on.
+     * Plays a fault schedule, starting at the current virtual time.
      *
      * @param schedule the faults and their times
      */
@@ -298,9 +299,9 @@ public final class SimulatedCluster {
     }
 
     /**
-     * Calls a function for each member that runs, and again for each that starts later, so that it can subscribe there.
+     * Calls a hook for each running member, and for each member that starts later, for example to subscribe on it.
      *
-     * @param hook takes the member's number and the member
+     * @param hook receives the member's index and the member
      */
     public void onStart(BiConsumer<Integer, Grapevine> hook) {
         startHooks.add(hook);
@@ -317,31 +318,31 @@ public final class SimulatedCluster {
     }
 
     /**
-     * Reports a broken promise, so that the call that lets time pass fails after this step.
+     * Reports a violated invariant, so that the call that is advancing time fails after the current step.
      *
-     * <p>Use it in checkers that are called inside pipelines, where an exception would only end a stream.
+     * <p>Use it in checkers that run inside pipelines, where an exception would only terminate a stream.
      *
-     * @param violation what is wrong, in words
+     * @param violation a description of the violation
      */
     public void report(String violation) {
         context.violations().accept(violation);
     }
 
     /**
-     * Adds an entry to the trace, and so to its hash.
+     * Adds an entry to the trace, and thus to its hash.
      *
-     * @param node the member's number, or -1
-     * @param kind a word
-     * @param content must be the same in each process
+     * @param node the member's index, or -1 for the whole cluster
+     * @param kind a one-word category
+     * @param content the details, which must be the same in every process
      */
     public void trace(int node, String kind, String content) {
         context.trace(node, kind, content);
     }
 
     /**
-     * Returns a hash over every step that could be observed.
+     * Returns a hash of all observable steps.
      *
-     * <p>The same seed and the same calls give the same hash, in each process and on each JDK.
+     * <p>The same seed and the same calls yield the same hash, in every process and on every JDK.
      *
      * @return the hash
      */
@@ -350,10 +351,10 @@ public final class SimulatedCluster {
     }
 
     /**
-     * Creates a failure of this run, for you to throw.
+     * Creates a failure of this run, for the caller to throw.
      *
-     * @param problem what is wrong, in words
-     * @return an error that names the seed, the faults and the last steps
+     * @param problem a description of the problem
+     * @return an error that includes the seed, the faults and the last steps
      */
     public SimulationFailure failure(String problem) {
         return context.failure(problem);
@@ -376,7 +377,7 @@ public final class SimulatedCluster {
         @Override
         public void restart(int node) {
             if (!nodes.get(node).host().process().isKilled()) {
-                context.network().crash(nodes.get(node).host()); // it had been stopped, and was perhaps not quite done
+                context.network().crash(nodes.get(node).host()); // it was stopped, and may still be shutting down
             }
             begin(nodes.get(node));
         }

@@ -8,10 +8,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.IntFunction;
 
-/** This builder sets the size, the seed and the settings of a {@link SimulatedCluster}. */
+/** Configures the size, seed and settings of a {@link SimulatedCluster}. */
 public final class SimulatedClusterBuilder {
 
-    /** Most members that a simulated cluster can have. */
+    /** The maximum number of members in a simulated cluster. */
     public static final int MAX_MEMBERS = 4096;
 
     int members = 3;
@@ -31,14 +31,14 @@ public final class SimulatedClusterBuilder {
     SimulatedClusterBuilder() {}
 
     /**
-     * Sets how many members there are.
+     * Sets the number of members.
      *
      * @param count 1 to {@value #MAX_MEMBERS}; default 3
      * @return this
      */
     public SimulatedClusterBuilder members(int count) {
         if (count < 1 || count > MAX_MEMBERS) {
-            throw new IllegalArgumentException("A simulated cluster has 1 to " + MAX_MEMBERS + " members");
+            throw new IllegalArgumentException("members must be between 1 and " + MAX_MEMBERS + ", but was " + count);
         }
         members = count;
         return this;
@@ -56,10 +56,10 @@ public final class SimulatedClusterBuilder {
     }
 
     /**
-     * Sets how long frames take from one member to another.
+     * Sets the one-way latency between members.
      *
-     * @param base the shortest time; default 500 µs
-     * @param spread the longest time on top of it, drawn anew for each; default 500 µs
+     * @param base the minimum latency; default 500 µs
+     * @param spread the maximum additional latency, drawn for each transmission; default 500 µs
      * @return this
      */
     public SimulatedClusterBuilder latency(Duration base, Duration spread) {
@@ -69,21 +69,21 @@ public final class SimulatedClusterBuilder {
     }
 
     /**
-     * Tells the nodes how many members to expect, see {@link dev.grapevine.GrapevineBuilder#expectedMembers}.
+     * Sets the expected cluster size on every node; see {@link dev.grapevine.GrapevineBuilder#expectedMembers}.
      *
      * @param count at least 1
      * @return this
      */
     public SimulatedClusterBuilder expectedMembers(int count) {
         if (count < 1) {
-            throw new IllegalArgumentException("A cluster has at least one member, not " + count);
+            throw new IllegalArgumentException("expectedMembers must be at least 1, but was " + count);
         }
         expectedMembers = count;
         return this;
     }
 
     /**
-     * Puts the members into zones, in turn.
+     * Assigns the members to zones, round-robin.
      *
      * @param names the zones; none by default
      * @return this
@@ -94,14 +94,14 @@ public final class SimulatedClusterBuilder {
     }
 
     /**
-     * Sets how far the members' wall clocks may be apart.
+     * Sets the maximum skew between the members' wall clocks.
      *
-     * @param most each clock is off by a constant from 0 up to this; default 5 ms
+     * @param most each clock gets a constant offset between 0 and this value; default 5 ms
      * @return this
      */
     public SimulatedClusterBuilder clockSkew(Duration most) {
         if (most.isNegative()) {
-            throw new IllegalArgumentException("A clock skew is not negative");
+            throw new IllegalArgumentException("clockSkew must not be negative, but was " + most);
         }
         clockSkew = most;
         return this;
@@ -130,9 +130,9 @@ public final class SimulatedClusterBuilder {
     }
 
     /**
-     * Adds observers of the nodes.
+     * Sets the factory of node observers.
      *
-     * @param byNode takes a node's number and returns an observer, for each start of the node
+     * @param byNode returns an observer for a node's index; called each time the node starts
      * @return this
      */
     public SimulatedClusterBuilder observers(IntFunction<GrapevineObserver> byNode) {
@@ -141,7 +141,7 @@ public final class SimulatedClusterBuilder {
     }
 
     /**
-     * Sets whether frames go through the wire format, as over a real link.
+     * Sets whether frames are encoded to the wire format and decoded again, as over a real link.
      *
      * @param encode default true; false is faster
      * @return this
@@ -163,9 +163,9 @@ public final class SimulatedClusterBuilder {
     }
 
     /**
-     * Sets what a failure tells people about how to see it again.
+     * Sets the instructions for reproducing the run, which failure messages include.
      *
-     * @param command a command line, for instance
+     * @param command for example, a command line
      * @return this
      */
     public SimulatedClusterBuilder replay(String command) {
@@ -174,7 +174,7 @@ public final class SimulatedClusterBuilder {
     }
 
     /**
-     * Builds the cluster and starts all members at once. No time has passed when this returns.
+     * Builds the cluster and starts all members simultaneously. No virtual time has passed when this returns.
      *
      * @return the cluster
      */

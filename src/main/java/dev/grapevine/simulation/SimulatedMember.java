@@ -5,10 +5,10 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.simulation.network.SimulatedHost;
 import java.util.concurrent.TimeUnit;
 
-/** Who a simulated member is over all its lives: the same id, another process and epoch each time. */
+/** A simulated member across restarts: it keeps its id, and gets a new process and epoch for each run ("life"). */
 abstract class SimulatedMember {
 
-    /** 2020-01-01: when every simulation begins. */
+    /** 2020-01-01, the wall time at which every simulation begins. */
     private static final long FIRST_MILLIS = 1_577_836_800_000L;
 
     private final SimulationContext context;
@@ -24,7 +24,7 @@ abstract class SimulatedMember {
         this(context, host, skewMillis, "node " + host.index());
     }
 
-    /** A member of another name has another id, also at a host where somebody else lived before. */
+    /** The id is derived from the name, so a host can be reused by a different member. */
     SimulatedMember(SimulationContext context, SimulatedHost host, long skewMillis, String name) {
         this.context = context;
         this.host = host;
@@ -34,12 +34,12 @@ abstract class SimulatedMember {
         this.skew = random.nextLong(skewMillis + 1);
     }
 
-    /** Its next life will be at another address. */
+    /** Sets the host on which the member starts next. */
     final void moveTo(SimulatedHost other) {
         host = other;
     }
 
-    /** A new process, with a higher epoch. */
+    /** Begins a run with a new process and a higher epoch. */
     final void beginLife() {
         if (host.process().isKilled()) {
             host.restart(context.scheduler().hostProcess(host.index()));
@@ -61,7 +61,7 @@ abstract class SimulatedMember {
         return FIRST_MILLIS + context.scheduler().now(TimeUnit.MILLISECONDS) + skew + host.clockMillis();
     }
 
-    /** Chance of this life alone. */
+    /** Returns a random generator that is specific to the current run. */
     final SimulationRandom random() {
         return SimulationRandom.derive(context.seed(), "chance of " + name + " in life " + lives);
     }
@@ -86,12 +86,12 @@ abstract class SimulatedMember {
         return id;
     }
 
-    /** The present life, or the last one. */
+    /** Returns the id and epoch of the current or last run. */
     final Origin origin() {
         return new Origin(id, epoch);
     }
 
-    /** The life for people, and as a key of checkers. */
+    /** Returns a label for the current run, used in messages and as a key by checkers. */
     final String life() {
         return name + (lives > 1 ? " in life " + lives : "");
     }

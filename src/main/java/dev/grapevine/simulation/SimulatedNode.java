@@ -11,7 +11,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** A member of a simulated cluster as a whole node, pipelines and all. */
+/** A member of a simulated cluster that runs a full node, including its Reactor pipelines. */
 final class SimulatedNode extends SimulatedMember {
 
     private final SimulatedClusterBuilder config;

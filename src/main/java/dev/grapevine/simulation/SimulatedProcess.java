@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * This process has the threads of one simulated node, which can be stalled as by {@code SIGSTOP}, and killed as by {@code kill -9}.
+ * The threads of one simulated node, which can be stalled as by {@code SIGSTOP} and killed as by {@code kill -9}.
  *
- * <p>Use it on the thread that runs the simulation.
+ * <p>Use it only on the thread that runs the simulation.
  */
 public final class SimulatedProcess {
 
@@ -24,7 +24,7 @@ public final class SimulatedProcess {
     }
 
     /**
-     * Returns the name under which failures show it.
+     * Returns the name used in failure messages.
      *
      * @return the name
      */
@@ -33,7 +33,7 @@ public final class SimulatedProcess {
     }
 
     /**
-     * Creates a scheduler with a single thread, which runs all tasks of one instant in the order in which they were given.
+     * Creates a single-threaded scheduler, which runs tasks that are due at the same instant in submission order.
      *
      * @return the scheduler
      */
@@ -42,9 +42,9 @@ public final class SimulatedProcess {
     }
 
     /**
-     * Creates a scheduler with many threads.
+     * Creates a scheduler that models multiple threads.
      *
-     * <p>Each worker keeps its order. The seed decides the order of different workers at the same instant.
+     * <p>Each worker preserves its own order. The seed determines the order of different workers at the same instant.
      *
      * @return the scheduler
      */
@@ -52,14 +52,14 @@ public final class SimulatedProcess {
         return new ProcessScheduler(this, ProcessScheduler.LANE_PER_WORKER);
     }
 
-    /** Holds back every task that comes due, until {@link #resume()}. */
+    /** Holds back every task that becomes due, until {@link #resume()}. */
     public void stall() {
         if (state == State.RUNNING) {
             state = State.STALLED;
         }
     }
 
-    /** Runs the tasks that were held back, in the order in which they came due, and further ones at their time. */
+    /** Runs the held tasks in the order in which they became due, and later tasks on schedule. */
     public void resume() {
         if (state != State.STALLED) {
             return;
@@ -72,7 +72,7 @@ public final class SimulatedProcess {
         }
     }
 
-    /** Drops every task for good. */
+    /** Permanently discards all tasks. */
     public void kill() {
         state = State.KILLED;
         held.forEach(SimulationTask::dispose);
@@ -80,7 +80,7 @@ public final class SimulatedProcess {
     }
 
     /**
-     * Tells whether its tasks are held back.
+     * Returns whether the process is stalled.
      *
      * @return true between {@link #stall()} and {@link #resume()}
      */
@@ -89,7 +89,7 @@ public final class SimulatedProcess {
     }
 
     /**
-     * Tells whether it was killed.
+     * Returns whether the process was killed.
      *
      * @return true after {@link #kill()}
      */
@@ -111,7 +111,7 @@ public final class SimulatedProcess {
         return task;
     }
 
-    /** A task has come due. */
+    /** Runs, holds or discards a task that has become due. */
     void due(SimulationTask task) {
         switch (state) {
             case RUNNING -> task.run();

@@ -9,7 +9,7 @@ import reactor.core.Disposable;
 import reactor.core.Exceptions;
 import reactor.core.scheduler.Scheduler;
 
-/** A worker: its tasks of one instant run in the order in which they were given. */
+/** A worker whose tasks for the same instant run in submission order. */
 final class SimulatedWorker implements Scheduler.Worker {
 
     private final SimulatedProcess process;

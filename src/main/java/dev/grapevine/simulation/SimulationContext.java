@@ -9,7 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 
-/** What every kind of simulation is made of: time, network, faults, trace, and what was found. */
+/** The state that every kind of simulation has: virtual time, network, fault log, trace and violations. */
 final class SimulationContext {
 
     private static final int PORT = 7946;
@@ -76,7 +76,7 @@ final class SimulationContext {
         return held;
     }
 
-    /** Fails if anything was found. */
+    /** Throws if a node has failed or an invariant was violated. */
     void check() {
         Throwable broken = network.broken();
         if (broken != null) {

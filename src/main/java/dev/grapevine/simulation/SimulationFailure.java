@@ -3,15 +3,16 @@ package dev.grapevine.simulation;
 import java.util.List;
 
 /**
- * This error says that a simulated cluster broke a promise, or did not agree in time.
+ * Thrown when a simulated cluster violates an invariant or does not converge in time.
  *
- * <p>Its message has all that is needed to see it again: the seed, the command if one was named, the faults, and the last steps.
+ * <p>The message has what is needed to reproduce the run: the seed, the replay command if one was set, the faults, and
+ * the last steps.
  */
 public final class SimulationFailure extends AssertionError {
 
     private static final long serialVersionUID = 1L;
 
-    /** Replays the run. */
+    /** The seed that reproduces the run. */
     private final long seed;
 
     SimulationFailure(long seed, String replay, List<String> problems, FaultLog log, SimulationTrace trace) {

@@ -3,11 +3,11 @@ package dev.grapevine.simulation;
 import java.util.random.RandomGenerator;
 
 /**
- * This generator gives the same numbers for the same seed on every JDK.
+ * A random generator that yields the same numbers for the same seed on every JDK.
  *
- * <p>It is SplitMix64 (Steele, Lea, Flood, "Fast splittable pseudorandom number generators", 2014).
+ * <p>It implements SplitMix64 (Steele, Lea, Flood, "Fast splittable pseudorandom number generators", 2014).
  *
- * <p>The JDK's own generators derive bounded numbers in ways that may change from release to release.
+ * <p>The JDK's own generators derive bounded numbers in ways that may change between releases.
  */
 public final class SimulationRandom implements RandomGenerator {
 
@@ -25,10 +25,10 @@ public final class SimulationRandom implements RandomGenerator {
     }
 
     /**
-     * Creates a generator for one purpose, whose numbers do not depend on how many others are drawn.
+     * Creates a generator for one purpose, whose numbers do not depend on what other generators draw.
      *
      * @param seed the seed of the run
-     * @param purpose the same purpose gives the same generator
+     * @param purpose a label; the same seed and label yield the same numbers
      * @return the generator
      */
     public static SimulationRandom derive(long seed, String purpose) {
@@ -71,7 +71,7 @@ public final class SimulationRandom implements RandomGenerator {
     @Override
     public long nextLong(long bound) {
         if (bound <= 0) {
-            throw new IllegalArgumentException("A bound is positive, not " + bound);
+            throw new IllegalArgumentException("bound must be positive, but was " + bound);
         }
         return (nextLong() >>> 1) % bound;
     }

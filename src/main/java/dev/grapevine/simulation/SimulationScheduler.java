@@ -10,23 +10,23 @@ import reactor.core.Disposable;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * This Reactor scheduler runs its tasks in virtual time.
+ * A deterministic Reactor scheduler that runs tasks in virtual time.
  *
- * <p>Time passes, and tasks run, only in {@link #advanceBy}, {@link #advanceTo} and {@link #runUntil}, on the thread that calls them. A
- * task from another thread fails meanwhile, since such a run could not be replayed.
+ * <p>Time advances, and tasks run, only in {@link #advanceBy}, {@link #advanceTo} and {@link #runUntil}, on the calling
+ * thread. Submitting a task from another thread meanwhile fails, since such a run could not be replayed.
  *
- * <p>Tasks run in the order of their time. Tasks of one worker at the same instant keep the order in which they were given. The seed
- * shuffles different workers at the same instant, as threads of a real scheduler might be.
+ * <p>Tasks run in order of their due time. Tasks of one worker that are due at the same instant run in submission
+ * order. The seed shuffles different workers at the same instant, to model the threads of a real scheduler.
  *
- * <p>{@value #MAX_TASKS} tasks may wait; further ones fail. After {@value #MAX_TASKS_AN_INSTANT} tasks at one instant the run fails as a
- * livelock.
+ * <p>At most {@value #MAX_TASKS} tasks may be pending; further submissions fail. After {@value #MAX_TASKS_AN_INSTANT}
+ * tasks at one instant, the run fails as a livelock.
  */
 public final class SimulationScheduler implements Scheduler {
 
-    /** Most tasks that wait at a time. */
+    /** The maximum number of pending tasks. */
     public static final int MAX_TASKS = 8_000_000;
 
-    /** Most tasks that run without time moving on. */
+    /** The maximum number of tasks that run without time advancing. */
     public static final int MAX_TASKS_AN_INSTANT = 2_000_000;
 
     private static final int COMPACT_FROM = 1024;
@@ -53,26 +53,26 @@ public final class SimulationScheduler implements Scheduler {
     }
 
     /**
-     * Creates the threads of a further node, which can be stalled and killed.
+     * Creates a simulated process, whose threads can be stalled and killed.
      *
-     * @param name names it in failures
-     * @return the process, running
+     * @param name the name used in failure messages
+     * @return the running process
      */
     public SimulatedProcess process(String name) {
         return new SimulatedProcess(this, name);
     }
 
     /**
-     * Returns the virtual time since the beginning.
+     * Returns the virtual time since the simulation began.
      *
-     * @return nanoseconds
+     * @return the time in nanoseconds
      */
     public long nanos() {
         return now;
     }
 
     /**
-     * Counts the tasks that have run.
+     * Returns the number of tasks that have run.
      *
      * @return the count
      */
@@ -81,7 +81,7 @@ public final class SimulationScheduler implements Scheduler {
     }
 
     /**
-     * Counts the tasks that wait, including cancelled ones that were not dropped yet.
+     * Returns the number of pending tasks, including cancelled ones that have not been purged yet.
      *
      * @return the count
      */
@@ -90,20 +90,20 @@ public final class SimulationScheduler implements Scheduler {
     }
 
     /**
-     * Lets time pass.
+     * Advances virtual time.
      *
-     * @param duration how much time
-     * @throws IllegalStateException if called by a task of the simulation
+     * @param duration the amount of time
+     * @throws IllegalStateException if called from a task of the simulation
      */
     public void advanceBy(Duration duration) {
         advanceTo(Duration.ofNanos(now).plus(duration));
     }
 
     /**
-     * Lets time pass up to an instant, unless that is past.
+     * Advances virtual time to an instant, unless that has already passed.
      *
-     * @param time since the beginning
-     * @throws IllegalStateException if called by a task of the simulation
+     * @param time the instant, relative to the start of the simulation
+     * @throws IllegalStateException if called from a task of the simulation
      */
     public void advanceTo(Duration time) {
         drive(() -> false, time.toNanos());
@@ -111,12 +111,12 @@ public final class SimulationScheduler implements Scheduler {
     }
 
     /**
-     * Lets time pass until a condition holds.
+     * Advances virtual time until a condition holds.
      *
-     * @param condition is asked before the first task and after each
-     * @param deadline how much time may pass
+     * @param condition evaluated before the first task and after each task
+     * @param deadline the maximum virtual time to wait
      * @return whether the condition held in time
-     * @throws IllegalStateException if called by a task of the simulation
+     * @throws IllegalStateException if called from a task of the simulation
      */
     public boolean runUntil(BooleanSupplier condition, Duration deadline) {
         long end = Math.addExact(now, deadline.toNanos());
@@ -129,7 +129,8 @@ public final class SimulationScheduler implements Scheduler {
 
     private boolean drive(BooleanSupplier condition, long end) {
         if (runner != null) {
-            throw new IllegalStateException("Time is let pass from outside the simulation, not by one of its tasks");
+            throw new IllegalStateException(
+                    "Virtual time must be advanced from outside the simulation, not by one of its tasks");
         }
         runner = Thread.currentThread();
         try {
@@ -158,7 +159,7 @@ public final class SimulationScheduler implements Scheduler {
             if (thisInstant > MAX_TASKS_AN_INSTANT) {
                 throw new IllegalStateException(
                         "Livelock: " + MAX_TASKS_AN_INSTANT + " tasks at virtual time " + Duration.ofNanos(now)
-                                + ", the last of " + task.process().name());
+                                + ", the last from " + task.process().name());
             }
             now = Math.max(now, task.due());
             return task;
@@ -177,11 +178,12 @@ public final class SimulationScheduler implements Scheduler {
     void enqueue(SimulationTask task, long due) {
         Thread driver = runner;
         if (driver != null && driver != Thread.currentThread()) {
-            throw new IllegalStateException("The simulation runs on " + driver.getName() + " and was given a task by "
-                    + Thread.currentThread().getName() + ": such a run could not be replayed");
+            throw new IllegalStateException(
+                    "The simulation runs on " + driver.getName() + ", but a task was submitted by "
+                            + Thread.currentThread().getName() + ": such a run could not be replayed");
         }
         if (heap.size() >= MAX_TASKS) {
-            throw new IllegalStateException("More than " + MAX_TASKS + " tasks wait in the simulation");
+            throw new IllegalStateException("More than " + MAX_TASKS + " tasks are pending in the simulation");
         }
         task.position(due, tie(task.lane(), due), sequence++);
         task.queued(true);

@@ -4,8 +4,8 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.Disposable;
 
 /**
- * A task in the heap of a {@link SimulationScheduler}. Cancelling only marks it; the heap drops it when its time comes
- * or when half of the heap is cancelled.
+ * A task in the heap of a {@link SimulationScheduler}. Cancelling only marks it; it is purged when it becomes due or
+ * when half of the heap is cancelled.
  */
 final class SimulationTask implements Disposable, Comparable<SimulationTask> {
 
@@ -61,7 +61,7 @@ final class SimulationTask implements Disposable, Comparable<SimulationTask> {
         queued = inHeap;
     }
 
-    /** Runs it once; a periodic one goes back into the heap. Fixed rate: what a stall held up is caught up with. */
+    /** Runs the task, and requeues it if it is periodic. The rate is fixed, so runs missed in a stall are caught up. */
     void run() {
         Runnable now = action;
         if (now == null) {

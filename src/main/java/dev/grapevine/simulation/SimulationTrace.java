@@ -8,9 +8,9 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * A hash over everything that could be observed in a run, in order, and the last of it in words. Equal hashes mean that
- * two runs took the same steps. Nothing goes in whose value differs from process to process, such as identity hash codes
- * or the hash codes of enums.
+ * An order-sensitive hash of all observable steps of a run, plus the most recent steps as text. Equal hashes mean that
+ * two runs took the same steps. Values that differ between processes, such as identity and enum hash codes, must not be
+ * added.
  */
 final class SimulationTrace {
 
@@ -20,7 +20,7 @@ final class SimulationTrace {
     private long hash = 1;
     private long steps;
 
-    /** Something happened at a node; -1 for the cluster as a whole. */
+    /** Records a step at a node, or at -1 for the whole cluster. */
     void step(long nanos, int node, String kind, String content) {
         steps++;
         mix(nanos);
@@ -65,7 +65,7 @@ final class SimulationTrace {
         return steps;
     }
 
-    /** The last steps in words, without what was sent. */
+    /** Returns the most recent steps as text, excluding sent frames. */
     List<String> tail() {
         return tail.stream()
                 .map(step -> line(step.nanos(), step.node(), step.kind() + " " + step.content()))

@@ -9,12 +9,13 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the data types must show once the cluster has converged: each addition to a counter, the elements of a set that nobody has
- * removed, and of presences those of the members that run, and no others. Of what a life did that is over, some may be lost with it.
+ * Checks replicated data types after convergence: a counter must include every addition, a set every element that was
+ * not removed, and a presence exactly the entries of running members. Operations of an epoch that has ended may be
+ * lost.
  */
 final class TypeChecker {
 
-    /** What each life has added to the counter: all that it was asked to, and what has taken effect. */
+    /** The requested and the applied sum of each epoch's additions to the counter. */
     private final Map<String, long[]> counted = new TreeMap<>();
 
     private final Set<String> added = new HashSet<>();
@@ -23,26 +24,26 @@ final class TypeChecker {
     private final Map<String, Set<String>> removedBy = new TreeMap<>();
     private final Map<String, TreeMap<String, String>> entered = new TreeMap<>();
 
-    /** A life adds to the counter; to be run when that has taken effect. */
+    /** Records an addition to the counter, and returns the callback to run once it is applied. */
     Runnable counts(String life, long number) {
         long[] sums = counted.computeIfAbsent(life, name -> new long[2]);
         sums[0] += number;
         return () -> sums[1] += number;
     }
 
-    /** A life adds an element that nobody has added before. */
+    /** Records the addition of a unique element, and returns the callback to run once it is applied. */
     Runnable adds(String life, String element) {
         added.add(element);
         return () -> addedBy.computeIfAbsent(life, name -> new HashSet<>()).add(element);
     }
 
-    /** A life removes an element that it sees. */
+    /** Records the removal of a visible element, and returns the callback to run once it is applied. */
     Runnable removes(String life, String element) {
         removals.add(element);
         return () -> removedBy.computeIfAbsent(life, name -> new HashSet<>()).add(element);
     }
 
-    /** A life enters a presence, or takes it away if the value is null. */
+    /** Records that a member enters a presence, or leaves it if the value is null. */
     void enters(String life, String key, @Nullable String value) {
         TreeMap<String, String> own = entered.computeIfAbsent(life, name -> new TreeMap<>());
         if (value == null) {
@@ -52,7 +53,7 @@ final class TypeChecker {
         }
     }
 
-    /** What is wrong with a counter, or null. */
+    /** Describes what is wrong with a counter, or returns null. */
     @Nullable String counter(long value, Collection<String> running) {
         long least = 0;
         long most = 0;
@@ -62,15 +63,15 @@ final class TypeChecker {
         }
         return value >= least && value <= most
                 ? null
-                : "the counter shows " + value + ", and members have added " + least + " to " + most;
+                : "the counter shows " + value + ", but members have added " + least + " to " + most;
     }
 
-    /** What is wrong with a set, or null. */
+    /** Describes what is wrong with a set, or returns null. */
     @Nullable String set(Set<String> shown, Collection<String> running) {
         Set<String> wrong = new TreeSet<>(shown);
         wrong.removeAll(added);
         if (!wrong.isEmpty()) {
-            return "the set shows " + wrong + ", which nobody has added";
+            return "the set shows " + wrong + ", which was never added";
         }
         for (String life : running) {
             Set<String> risen = new TreeSet<>(removedBy.getOrDefault(life, Set.of()));
@@ -86,12 +87,12 @@ final class TypeChecker {
         return null;
     }
 
-    /** What is wrong with presences, given as "life key" with their values, or null. */
+    /** Describes what is wrong with a presence, or returns null. Its keys have the form "member key". */
     @Nullable String presences(Map<String, String> shown, Collection<String> running) {
         Map<String, String> expected = new TreeMap<>();
         for (String life : running) {
             entered.getOrDefault(life, new TreeMap<>()).forEach((key, value) -> expected.put(life + " " + key, value));
         }
-        return expected.equals(shown) ? null : "presences show " + shown + ", and should " + expected;
+        return expected.equals(shown) ? null : "presences show " + shown + ", but should show " + expected;
     }
 }

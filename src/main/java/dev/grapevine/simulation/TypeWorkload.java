@@ -18,7 +18,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
-/** What users might do with sets, counters, flags, presences and entries with a time to live, drawn from the seed, and checked. */
+/** A seeded, checked workload on sets, counters, flags, presences and expiring entries. */
 final class TypeWorkload {
 
     private static final Duration SLICE = Duration.ofMillis(250);
@@ -45,7 +45,7 @@ final class TypeWorkload {
         return node.counter("total");
     }
 
-    /** Is set back to 0 now and then. */
+    /** Returns the counter that is reset occasionally. */
     private static ReplicatedCounter laps(Grapevine node) {
         return node.counter("laps");
     }
@@ -58,7 +58,7 @@ final class TypeWorkload {
         return node.map("leases", Codecs.utf8(), Codecs.utf8(), EXPIRING);
     }
 
-    /** A number to which all only add never falls. */
+    /** Checks that the increment-only counter never decreases. */
     private void follow(int node, Grapevine grapevine) {
         String life = cluster.life(node);
         long[] last = {0};
@@ -68,8 +68,8 @@ final class TypeWorkload {
                         value -> {
                             cluster.trace(node, "total", Long.toString(value));
                             if (value < last[0]) {
-                                cluster.report(life + " was told of " + value + " after " + last[0]
-                                        + ", and all have only added");
+                                cluster.report(life + " received the counter value " + value + " after " + last[0]
+                                        + ", although it is only incremented");
                             }
                             last[0] = value;
                         },
@@ -131,7 +131,7 @@ final class TypeWorkload {
         call(value == null ? here(member).leave(key) : here(member).enter(key, value), () -> {});
     }
 
-    /** Lets time pass until all running members show the same, and what they should. */
+    /** Advances time until all running members have the same, expected state. */
     void converge(Duration deadline) {
         long end = cluster.scheduler().nanos() + deadline.toNanos();
         for (String found = difference(); found != null; found = difference()) {
@@ -149,8 +149,8 @@ final class TypeWorkload {
                 .toList();
         SortedMap<Integer, List<?>> views = new TreeMap<>();
         running.forEach(node -> views.put(node, shown(cluster.node(node))));
-        String found =
-                ConvergenceChecker.difference("what data types show", views).orElse(null);
+        String found = ConvergenceChecker.difference("the state of the data types", views)
+                .orElse(null);
         if (found != null || running.isEmpty()) {
             return found;
         }

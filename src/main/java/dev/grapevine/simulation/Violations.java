@@ -4,7 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Collects what checkers find: they are called inside pipelines, where an exception would end a stream instead. */
+/**
+ * Collects the violations that checkers find. They run inside pipelines, where an exception would only end a stream.
+ */
 final class Violations implements Consumer<String> {
 
     private static final int KEPT = 20;

@@ -12,15 +12,14 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What users of a cluster might do, drawn from the seed: publish on topics, put and remove entries, everywhere, while
- * all that anybody is given is checked. After the faults are healed it demands that all members hold the same, and that
- * every message has arrived or was announced as missing.
+ * A seeded workload that publishes, puts and removes on all members, and checks everything that they receive. After the
+ * faults are healed, it requires that all members converge and that every message was delivered or reported as a gap.
  */
 final class Workload {
 
     static final List<String> TOPICS = List.of("chat", "prices");
 
-    /** What is published: the normal messages of both topics, and critical ones of one. */
+    /** The published streams: normal messages on both topics, and critical messages on one. */
     private static final List<String> STREAMS = List.of("chat", "prices", StreamName.critical("prices"));
 
     static final List<String> STORES = List.of("flags", "sessions");
@@ -65,7 +64,7 @@ final class Workload {
         return operations;
     }
 
-    /** Plans operations at random moments within a time from now. */
+    /** Schedules operations at random times within the given period from now. */
     void plan(Duration length, Duration meanPause) {
         long at = 0;
         while (at < length.toNanos()) {
@@ -114,10 +113,11 @@ final class Workload {
     }
 
     /**
-     * After the heal: publishes once more everywhere, and lets time pass until all members hold the same. A member is
-     * given what is published after the two met, so to whoever was given nothing yet it is said again.
+     * Publishes once more on every member after the heal, and advances time until all members converge. A member only
+     * receives messages that were published after it met the publisher, so streams are republished until every
+     * subscriber has received something.
      *
-     * @throws SimulationFailure if they do not in time
+     * @throws SimulationFailure if the members do not converge in time
      */
     void converge(Duration deadline) {
         long end = context.scheduler().nanos() + deadline.toNanos();
@@ -196,7 +196,7 @@ final class Workload {
             republishAt = context.scheduler().nanos() + REPUBLISH_INTERVAL.toNanos();
             publish(from, stream, 1);
         }
-        return target.life(to) + " got " + got + " of the " + last + " messages of " + target.life(from) + " on '"
+        return target.life(to) + " received " + got + " of the " + last + " messages of " + target.life(from) + " on '"
                 + stream + "'";
     }
 

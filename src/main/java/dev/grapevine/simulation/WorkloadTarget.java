@@ -4,7 +4,7 @@ import dev.grapevine.membership.Origin;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
-/** What a {@link Workload} drives: whole nodes or cores alone. */
+/** The cluster that a {@link Workload} drives: either full nodes or bare protocol cores. */
 interface WorkloadTarget {
 
     SimulationContext context();
@@ -13,7 +13,7 @@ interface WorkloadTarget {
 
     boolean isRunning(int node);
 
-    /** Names the present life of a member. */
+    /** Returns the label of a member's current run. */
     String life(int node);
 
     Origin origin(int node);
@@ -21,13 +21,13 @@ interface WorkloadTarget {
     /** Publishes on a stream, by its name. */
     void publish(int node, String stream, String value);
 
-    /** Writes, or removes if the value is null; runs the callback once that has taken effect at the node. */
+    /** Writes a value, or removes the key if it is null, and runs the callback once the node has applied that. */
     void write(int node, String store, String key, @Nullable String value, Runnable applied);
 
     @Nullable String read(int node, String store, String key);
 
     SortedMap<String, String> entries(int node, String store);
 
-    /** The first member whose view is not the running members, in words; null if there is none. */
+    /** Describes the first member whose view differs from the set of running members, or returns null. */
     @Nullable String membershipDifference();
 }

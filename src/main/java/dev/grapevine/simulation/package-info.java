@@ -1,8 +1,8 @@
 /**
- * A whole cluster in one thread and in virtual time: the production pipelines over a seeded network with faults, and
- * checkers of what they promise. For this library's own tests and for its users'.
+ * Deterministic simulation of a cluster on one thread in virtual time: the production pipelines over a seeded network
+ * with fault injection, and invariant checkers. It serves both this library's tests and those of applications.
  *
- * <p>Begin with {@link dev.grapevine.simulation.SimulatedCluster}. The same seed gives the same run, step by step, in
+ * <p>Start with {@link dev.grapevine.simulation.SimulatedCluster}. The same seed yields the same run, step by step, in
  * every process and on every JDK.
  */
 @NullMarked

@@ -7,8 +7,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Finds addresses that could be read, as something that nobody means: a port alone as a host of this name, and {@code ::1:7946} as a
- * longer IPv6 address.
+ * Rejects addresses that would parse, but not as intended: a bare port would be read as a host name, and
+ * {@code ::1:7946} as a longer IPv6 address.
  */
 final class AddressValidator {
 
@@ -21,9 +21,10 @@ final class AddressValidator {
     private AddressValidator() {}
 
     /**
-     * Checks the seeds and names the one that is wrong.
+     * Validates the seeds.
      *
-     * @throws org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException if one cannot be used
+     * @throws org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException if a seed
+     *     is invalid; the message names it
      */
     static void checkSeeds(List<String> seeds) {
         for (String seed : seeds) {
@@ -36,22 +37,23 @@ final class AddressValidator {
     }
 
     /**
-     * Refuses what is meant in another way than it would be read.
+     * Rejects a bare port or an ambiguous IPv6 address.
      *
-     * @param host what a port without a host would get
-     * @throws IllegalArgumentException if it is not clear what is meant; the message says what to write
+     * @param host the host to suggest for a bare port
+     * @throws IllegalArgumentException if the address is ambiguous; the message suggests a correction
      */
     static void check(String address, String host) {
         Matcher port = PORT_ALONE.matcher(address);
         if (port.matches()) {
             throw new IllegalArgumentException(
-                    "That is a port without a host. Write " + host + ":" + port.group(1) + ".");
+                    "The address must include a host, not only a port. Write " + host + ":" + port.group(1) + ".");
         }
         Matcher bare = IPV6_AND_PORT.matcher(address);
         if (bare.matches() && (address.contains("::") || address.split(":", -1).length > GROUPS)) {
-            throw new IllegalArgumentException("It is not clear whether " + bare.group(2) + " is the port. Write "
-                    + new Address(bare.group(1), Integer.parseInt(bare.group(2))) + ", or [" + address
-                    + "] if it belongs to the address.");
+            throw new IllegalArgumentException(
+                    "The IPv6 address is ambiguous: " + bare.group(2) + " may be a port. Write "
+                            + new Address(bare.group(1), Integer.parseInt(bare.group(2))) + ", or [" + address
+                            + "] if it is part of the address.");
         }
     }
 }

@@ -20,10 +20,10 @@ import org.springframework.boot.ssl.SslBundles;
 import org.springframework.boot.ssl.pem.PemSslStoreBundle;
 import org.springframework.util.StringUtils;
 
-/** Takes the node's key and certificates out of a bundle of {@code spring.ssl.bundle}. */
+/** Extracts the node's key and certificates from a {@code spring.ssl.bundle} bundle. */
 final class BundleMaterial {
 
-    /** A key without its BEGIN line is taken for the name of a file, and messages would show it. */
+    /** Matches a key without its BEGIN line. Spring treats one as a file name and would reveal it in messages. */
     private static final Pattern BARE_KEY = Pattern.compile("[A-Za-z0-9+/=]{50,}[A-Za-z0-9+/=\\s]*");
 
     private final String name;
@@ -36,17 +36,17 @@ final class BundleMaterial {
         this.isPem = bundle.getStores() instanceof PemSslStoreBundle;
     }
 
-    /** What was taken out of two stores. */
+    /** The material extracted from a key store and a trust store. */
     private record Taken(KeyStore keys, KeyStore trusted, TlsMaterial material) {}
 
     /**
-     * What a bundle has at the time of asking. To open a key costs milliseconds, and the node asks every few seconds, so the
-     * same stores are read once.
+     * Returns a supplier of the bundle's current material. The result is cached while the stores are unchanged, because
+     * decrypting a key takes milliseconds and the node polls every few seconds.
      *
-     * @param name name of the bundle
-     * @param bundles all bundles of the application
-     * @return gives key, chain and trusted authorities; throws {@link IllegalArgumentException} if something is missing or wrong,
-     *     with the bundle, the cause and the property
+     * @param name the bundle's name
+     * @param bundles the application's bundles
+     * @return a supplier of the key, chain and trusted CAs. If one is missing or invalid, it throws an
+     *     {@link IllegalArgumentException} that names the bundle, the cause and the property
      */
     static Supplier<TlsMaterial> of(String name, SslBundles bundles) {
         AtomicReference<@Nullable Taken> last = new AtomicReference<>();
@@ -59,9 +59,9 @@ final class BundleMaterial {
             return bundles.getBundle(name);
         } catch (NoSuchSslBundleException e) {
             throw new IllegalArgumentException(
-                    "TLS: there is no SSL bundle '" + name + "', only " + bundles.getBundleNames()
-                            + "; define it under 'spring.ssl.bundle.pem." + name + "' or 'spring.ssl.bundle.jks." + name
-                            + "'",
+                    "TLS: the SSL bundle '" + name + "' does not exist (available: " + bundles.getBundleNames()
+                            + "); define it under 'spring.ssl.bundle.pem." + name + "' or 'spring.ssl.bundle.jks."
+                            + name + "'",
                     e);
         }
     }
@@ -76,7 +76,7 @@ final class BundleMaterial {
             String alias = alias(keys);
             return new Taken(keys, trusted, fitting(key(keys, alias), chain(keys, alias), authorities(trusted)));
         } catch (KeyStoreException e) {
-            throw new IllegalStateException(e); // only of stores that were never loaded
+            throw new IllegalStateException(e); // thrown only by stores that were never loaded
         }
     }
 
@@ -84,7 +84,7 @@ final class BundleMaterial {
         try {
             return new TlsMaterial(key, chain, authorities);
         } catch (IllegalArgumentException e) {
-            throw problem("has a key and certificates that do not fit: " + e.getMessage(), "keystore.*");
+            throw problem("has a key and certificates that do not match: " + e.getMessage(), "keystore.*");
         }
     }
 
@@ -101,7 +101,7 @@ final class BundleMaterial {
         return store;
     }
 
-    /** What Spring Boot says, and the first cause that says more. */
+    /** Returns Spring Boot's message and the first cause that adds to it, with keys redacted. */
     private static String text(Throwable failure) {
         String text = String.valueOf(failure.getMessage());
         Throwable cause = failure.getCause();
@@ -112,7 +112,7 @@ final class BundleMaterial {
         return BARE_KEY.matcher(all).replaceAll("…");
     }
 
-    /** The key that the bundle names, or else the only one. */
+    /** Returns the alias that the bundle specifies, or else that of the only key. */
     private String alias(KeyStore keys) throws KeyStoreException {
         String wanted = bundle.getKey().getAlias();
         boolean isNamed = StringUtils.hasLength(wanted);
@@ -129,7 +129,10 @@ final class BundleMaterial {
         if (all.isEmpty()) {
             throw problem("has no private key", isPem ? "keystore.private-key" : "keystore.location");
         } else if (fitting.size() != 1) {
-            throw problem("has the keys " + all + (isNamed ? ", not '" + wanted + "'" : ""), "key.alias");
+            throw problem(
+                    "has the keys " + all
+                            + (isNamed ? ", but none with the alias '" + wanted + "'" : ", but selects none"),
+                    "key.alias");
         }
         return fitting.get(0);
     }
@@ -142,9 +145,10 @@ final class BundleMaterial {
                 return key;
             }
         } catch (GeneralSecurityException e) {
-            throw problem("has a key '" + alias + "' that its password does not open", "key.password");
+            throw problem(
+                    "has a key '" + alias + "' that cannot be decrypted with the configured password", "key.password");
         }
-        throw problem("has a key '" + alias + "' that is not a private one", "key.alias");
+        throw problem("has a key '" + alias + "' that is not a private key", "key.alias");
     }
 
     private static List<X509Certificate> chain(KeyStore keys, String alias) throws KeyStoreException {
@@ -166,7 +170,7 @@ final class BundleMaterial {
         return authorities;
     }
 
-    /** Without a cause, whose own message might show a key. */
+    /** Creates the exception without a cause, whose message might reveal a key. */
     private IllegalArgumentException problem(String what, String property) {
         return new IllegalArgumentException("TLS: the SSL bundle '" + name + "' " + what + "; set 'spring.ssl.bundle."
                 + (isPem ? "pem." : "jks.") + name + "." + property + "'");

@@ -4,20 +4,20 @@ import dev.grapevine.membership.Member;
 import java.util.Set;
 
 /**
- * A bean of this type decides which instances with a trusted certificate are let in.
+ * An admission rule for peers that present a trusted certificate.
  *
- * <p>It is asked where {@code grapevine.tls.bundle} is set. An instance needs the consent of all such beans. Instances without TLS,
- * which only the mode {@code optional} allows, are let in without a question.
+ * <p>Beans of this type apply when {@code grapevine.tls.bundle} is set. A peer must be admitted by all of them. Peers
+ * without TLS, which only the {@code optional} mode allows, bypass these rules.
  */
 @FunctionalInterface
 public interface GrapevineAdmission {
 
     /**
-     * Decides whether an instance is let in. It is called on the node's thread, so it must not block.
+     * Returns whether to admit a peer. Called on the node's event loop, so it must not block.
      *
-     * @param names the DNS names and URIs of its trusted certificate, in lower case
-     * @param peer the instance as it describes itself, with its labels
-     * @return false to refuse it
+     * @param names the DNS names and URIs in the peer's trusted certificate, in lower case
+     * @param peer the peer's self-reported description, including its metadata
+     * @return false to refuse the peer
      */
     boolean admits(Set<String> names, Member peer);
 }

@@ -20,10 +20,10 @@ import org.springframework.context.annotation.Conditional;
 import org.springframework.core.env.Environment;
 
 /**
- * This configuration gives an application a {@link Grapevine} bean, which starts and stops with it.
+ * Auto-configures a {@link Grapevine} bean that starts and stops with the application.
  *
- * <p>The {@code grapevine.*} properties configure it. A {@code Grapevine} bean of the application takes its place, and is started and
- * stopped in the same way. A child context uses the node of its parent, and neither starts nor stops it.
+ * <p>The {@code grapevine.*} properties configure the node. A user-defined {@code Grapevine} bean replaces it, and is
+ * started and stopped in the same way. A child context uses its parent's node, and neither starts nor stops it.
  */
 @AutoConfiguration
 @Conditional(OnEnabled.class)
@@ -31,41 +31,21 @@ import org.springframework.core.env.Environment;
 public class GrapevineAutoConfiguration {
 
     /**
-     * Names the bean that replaces the threads and the clock of application events, Spring Cloud Bus and caches: a {@code Scheduler} of
-     * the application.
+     * The name of an optional {@code Scheduler} bean that replaces the threads and the clock used for application
+     * events, Spring Cloud Bus and caches.
      */
     public static final String SCHEDULER = "grapevineScheduler";
 
     /** Creates the configuration; Spring calls this. */
     public GrapevineAutoConfiguration() {}
 
-    /**
-     * Reads the seeds from the properties.
-     *
-     * @param properties the properties
-     * @return the seeds
-     */
     @Bean
     @ConditionalOnMissingBean
     GrapevineConnectionDetails grapevineConnectionDetails(GrapevineProperties properties) {
         return properties::seeds;
     }
 
-    /**
-     * Builds the node.
-     *
-     * @param properties the properties
-     * @param environment has the application's name and its web port
-     * @param connection names the seeds
-     * @param seedProvider names further seeds, if the application has one
-     * @param observers all observers of the application; each is told
-     * @param customizers change the builder
-     * @param tls the properties of TLS
-     * @param bundles have the key and certificates of TLS
-     * @param rules decide who is let in
-     * @param registry finds the services among the seeds
-     * @return the node, neither bound nor joined
-     */
+    /** Builds the node, without binding or joining it. */
     @Bean
     @ConditionalOnMissingBean
     Grapevine grapevine(
@@ -89,44 +69,27 @@ public class GrapevineAutoConfiguration {
                 customizers.orderedStream().toList()));
     }
 
-    /**
-     * Binds the node early and stops it late.
-     *
-     * @param grapevine the node
-     * @param tls the properties of TLS
-     * @param context has the other properties
-     * @return the lifecycle
-     */
+    /** Binds the node early in startup and stops it late in shutdown. */
     @Bean
     @ConditionalOnBean(value = Grapevine.class, search = SearchStrategy.CURRENT)
     GrapevineLifecycle grapevineTransportLifecycle(
             Grapevine grapevine, GrapevineTlsProperties tls, ApplicationContext context) {
         return GrapevineLifecycle.transport(grapevine).checking(() -> {
-            // The stand-ins of tests open no port.
+            // Mocks and simulated nodes open no port.
             if (!Mocks.isMock(grapevine) && !context.containsBean("grapevineSimulatedNode")) {
                 TlsRequirement.check(grapevine, tls, context.getEnvironment());
             }
         });
     }
 
-    /**
-     * Joins the node late and lets it leave early.
-     *
-     * @param grapevine the node
-     * @return the lifecycle
-     */
+    /** Joins the cluster late in startup and leaves it early in shutdown. */
     @Bean
     @ConditionalOnBean(value = Grapevine.class, search = SearchStrategy.CURRENT)
     GrapevineLifecycle grapevineMembershipLifecycle(Grapevine grapevine) {
         return GrapevineLifecycle.membership(grapevine);
     }
 
-    /**
-     * Lets the application accept traffic when the node holds what its cluster holds.
-     *
-     * @param grapevine the node
-     * @return the part of the start that waits for it
-     */
+    /** Delays the application's readiness until the node has completed its initial sync. */
     @Bean
     GrapevineReadiness grapevineReadiness(Grapevine grapevine, ConfigurableApplicationContext context) {
         return new GrapevineReadiness(grapevine, context);

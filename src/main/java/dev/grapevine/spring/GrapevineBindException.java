@@ -1,12 +1,12 @@
 package dev.grapevine.spring;
 
-/** This error ends the start of an application whose node cannot bind its port. */
+/** Thrown during application startup if the node cannot bind its port. */
 public final class GrapevineBindException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
 
     /**
-     * Wraps the node's error.
+     * Creates an exception that wraps the node's error.
      *
      * @param cause the error, whose message names the address
      */

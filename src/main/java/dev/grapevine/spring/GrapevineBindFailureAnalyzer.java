@@ -4,7 +4,7 @@ import java.net.BindException;
 import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 
-/** Tells people what to do about a port that could not be bound. */
+/** Suggests a remedy for a {@link GrapevineBindException}. */
 final class GrapevineBindFailureAnalyzer extends AbstractFailureAnalyzer<GrapevineBindException> {
 
     @Override
@@ -15,10 +15,10 @@ final class GrapevineBindFailureAnalyzer extends AbstractFailureAnalyzer<Grapevi
 
     private String action(String message, GrapevineBindException cause) {
         if (findCause(cause, BindException.class) != null) {
-            return "Stop what listens on that port, or set 'grapevine.bind' to another address; "
-                    + "with port 0 any free port is taken.";
+            return "Stop the process that is listening on that port, or set 'grapevine.bind' to another address; "
+                    + "port 0 selects a free port.";
         } else if (message.contains("TLS: ")) {
-            return "Mend the key or certificate that is named there.";
+            return "Correct the key or certificate named in the description.";
         }
         return "Set 'grapevine.bind' to an address of this machine as host:port, such as 0.0.0.0:7946.";
     }

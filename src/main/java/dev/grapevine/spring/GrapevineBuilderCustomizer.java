@@ -2,14 +2,17 @@ package dev.grapevine.spring;
 
 import dev.grapevine.GrapevineBuilder;
 
-/** A bean of this type changes the node's builder after the properties were applied. Several are called in bean order. */
+/**
+ * A callback that customizes the node's builder after the properties have been applied. Beans of this type are called
+ * in bean order.
+ */
 @FunctionalInterface
 public interface GrapevineBuilderCustomizer {
 
     /**
-     * Changes the builder.
+     * Customizes the builder.
      *
-     * @param builder the builder with all properties applied
+     * @param builder the builder, with all properties applied
      */
     void customize(GrapevineBuilder builder);
 }

@@ -4,15 +4,16 @@ import java.util.List;
 import org.springframework.boot.autoconfigure.service.connection.ConnectionDetails;
 
 /**
- * A bean of this type names the seeds in place of {@code grapevine.seeds}, for tests or a platform.
+ * Supplies the seeds in place of {@code grapevine.seeds}. Define a bean of this type in tests or platform integrations.
  */
 @FunctionalInterface
 public interface GrapevineConnectionDetails extends ConnectionDetails {
 
     /**
-     * Returns the seeds. It is called once, when the node is built; a {@code SeedProvider} bean names seeds that change.
+     * Returns the seeds. Called once, when the node is built; use a {@code SeedProvider} bean for seeds that change.
      *
-     * @return seeds as {@code host}, {@code host:port} or {@code srv:name}. Without any the node is alone until others find it
+     * @return seeds as {@code host}, {@code host:port} or {@code srv:name}. Without seeds, the node runs alone until
+     *     another node connects to it
      */
     List<String> getSeeds();
 }

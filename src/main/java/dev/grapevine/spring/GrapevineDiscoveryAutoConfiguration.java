@@ -20,13 +20,13 @@ import org.springframework.core.env.Environment;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** This configuration finds the services that {@code grapevine.seeds} names by Spring Cloud's discovery. */
+/** Auto-configures Spring Cloud service discovery for the {@code service:} entries of {@code grapevine.seeds}. */
 @AutoConfiguration(before = GrapevineAutoConfiguration.class)
 @Conditional(OnEnabled.class)
 @ConditionalOnClass(name = "org.springframework.cloud.client.discovery.ReactiveDiscoveryClient")
 public class GrapevineDiscoveryAutoConfiguration {
 
-    /** In an instance's metadata: at which port its node listens, if it is not the usual one. */
+    /** The instance metadata key for the node's port, if it differs from the default. */
     static final String PORT = "grapevine-port";
 
     /** Creates the configuration; Spring calls this. */
@@ -66,7 +66,7 @@ public class GrapevineDiscoveryAutoConfiguration {
                 .onErrorComplete());
     }
 
-    /** Fails if the port is none; such an instance is left out. */
+    /** Throws if the port is invalid, in which case the instance is skipped. */
     private static String address(ServiceInstance instance) {
         Map<String, String> metadata = Objects.requireNonNullElse(instance.getMetadata(), Map.of());
         String port = metadata.getOrDefault(PORT, Integer.toString(GrapevineBuilder.DEFAULT_PORT));

@@ -17,14 +17,14 @@ import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
 import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 import org.springframework.boot.actuate.endpoint.annotation.Selector;
 
-/** The actuator endpoint {@code grapevine} shows the cluster as this instance sees it. It only reads. */
+/** The read-only {@code grapevine} actuator endpoint, which exposes this instance's view of the cluster. */
 @Endpoint(id = "grapevine", defaultAccess = Access.READ_ONLY)
 public final class GrapevineEndpoint {
 
     private final Grapevine grapevine;
 
     /**
-     * Creates the endpoint of a node.
+     * Creates an endpoint for a node.
      *
      * @param grapevine the node
      */
@@ -33,12 +33,12 @@ public final class GrapevineEndpoint {
     }
 
     /**
-     * Shows the cluster as this instance sees it.
+     * Returns this instance's view of the cluster.
      *
-     * @return the view, without members before the node is bound
+     * @return the view, which has no members until the node is bound
      */
     @ReadOperation
-    @SuppressWarnings("deprecation") // the view has had both short forms since 0.1.0
+    @SuppressWarnings("deprecation") // the view exposes both deprecated accessors for compatibility
     public View view() {
         NodeState state = grapevine.state();
         if (state == NodeState.NEW) {
@@ -60,10 +60,10 @@ public final class GrapevineEndpoint {
     }
 
     /**
-     * Shows one member.
+     * Returns one member.
      *
-     * @param member its id, or its name if only one member has that
-     * @return the member, or nothing if there is none or several
+     * @param member the member's id, or its name if that is unique
+     * @return the member, or null if none or several match
      */
     @ReadOperation
     public @Nullable MemberView member(@Selector String member) {
@@ -85,16 +85,16 @@ public final class GrapevineEndpoint {
     }
 
     /**
-     * This view shows the cluster as an instance sees it.
+     * An instance's view of the cluster.
      *
-     * @param cluster the cluster's name
-     * @param state how far the node has come, from its start to its stop
-     * @param joinState whether it has found others; null where the node does not tell
-     * @param health how healthy it is; null where the node does not tell
-     * @param self this instance; null before the node is bound
-     * @param members the members, this one included
-     * @param filling how far it has been filled with what the cluster holds; null before the node is bound
-     * @param comparisons what was found when its maps were last compared with those of the others
+     * @param cluster the cluster name
+     * @param state the node's lifecycle state
+     * @param joinState the node's join state; null if unavailable
+     * @param health the node's health; null if unavailable
+     * @param self this instance; null until the node is bound
+     * @param members the members, including this one
+     * @param filling the progress of the initial sync; null until the node is bound
+     * @param comparisons the latest anti-entropy comparisons of this node's maps with its peers'
      */
     public record View(
             String cluster,
@@ -107,7 +107,7 @@ public final class GrapevineEndpoint {
             List<ComparisonView> comparisons) {
 
         /**
-         * Creates a view without the progress of filling.
+         * Creates a view without initial sync progress or comparisons.
          *
          * @param cluster see {@link #cluster()}
          * @param state see {@link #state()}
@@ -128,14 +128,14 @@ public final class GrapevineEndpoint {
     }
 
     /**
-     * This view shows how healthy an instance is.
+     * An instance's health.
      *
-     * @param score 0 when it is answered in time, up to 8
-     * @param isolated whether it sees nobody although it expects somebody
-     * @param flapping members that come and go; they need not be present now
-     * @param linksFlapping whether links to at least half of the others are lost over and over
+     * @param score the Lifeguard local health score, from 0 (probes are answered in time) to 8
+     * @param isolated whether the instance sees no other member although it expects some
+     * @param flapping members that repeatedly disappear and return; they may be absent now
+     * @param linksFlapping whether the links to at least half of the peers fail repeatedly
      * @param diverged maps whose content differs from a peer's although both have applied the same writes
-     * @param relayed members to whom there is no link, and whom topics reach by way of others
+     * @param relayed members without a direct link, to which topic messages are relayed through other members
      * @param clocksAhead members whose wall clocks are more than a minute ahead of this instance's
      */
     public record HealthView(
@@ -148,7 +148,7 @@ public final class GrapevineEndpoint {
             List<MemberView> clocksAhead) {
 
         /**
-         * Creates the health of an instance whose maps do not differ from its peers', and that reaches everybody itself.
+         * Creates a view with no diverged maps, relayed members or clocks that are ahead.
          *
          * @param score see {@link #score()}
          * @param isolated see {@link #isolated()}
@@ -172,7 +172,7 @@ public final class GrapevineEndpoint {
     }
 
     /**
-     * This view shows how much this instance and a peer lacked of a map when they last compared it.
+     * The result of the latest anti-entropy comparison of a map between this instance and a peer.
      *
      * @param map see {@link Comparison#map()}
      * @param peer the peer's id, as in {@link MemberView#id()}
@@ -204,15 +204,15 @@ public final class GrapevineEndpoint {
     }
 
     /**
-     * This view shows a member.
+     * A member of the cluster.
      *
-     * @param id 32 hexadecimal digits
-     * @param epoch which life of the member this is
-     * @param name its name for people
-     * @param address where its peers dial it
-     * @param zone its failure domain; empty when unknown
-     * @param metadata its labels
-     * @param certificateNames the names in its certificate; none without TLS, or without a link to it
+     * @param id the member id, as 32 hexadecimal digits
+     * @param epoch the epoch, which distinguishes restarts of the same member
+     * @param name the display name
+     * @param address the address that peers connect to
+     * @param zone the failure domain; empty if unknown
+     * @param metadata the member's metadata
+     * @param certificateNames the names in the member's certificate; empty without TLS or without a link to the member
      */
     public record MemberView(
             String id,
@@ -224,7 +224,7 @@ public final class GrapevineEndpoint {
             Set<String> certificateNames) {
 
         /**
-         * Creates a member of whose certificate nothing is known.
+         * Creates a view without certificate names.
          *
          * @param id see {@link #id()}
          * @param epoch see {@link #epoch()}

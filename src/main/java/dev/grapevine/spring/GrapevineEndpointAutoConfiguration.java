@@ -8,7 +8,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
 
-/** This configuration adds the actuator endpoint of the node, where the application has the actuator and exposes it. */
+/** Auto-configures the {@link GrapevineEndpoint} if the actuator is present and the endpoint is exposed. */
 @AutoConfiguration(after = GrapevineAutoConfiguration.class)
 @ConditionalOnClass(
         name = {
@@ -20,12 +20,6 @@ public class GrapevineEndpointAutoConfiguration {
     /** Creates the configuration; Spring calls this. */
     public GrapevineEndpointAutoConfiguration() {}
 
-    /**
-     * Creates the endpoint.
-     *
-     * @param grapevine the node
-     * @return the endpoint
-     */
     @Bean
     @ConditionalOnBean(Grapevine.class)
     @ConditionalOnAvailableEndpoint

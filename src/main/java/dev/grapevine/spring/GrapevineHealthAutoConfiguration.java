@@ -8,7 +8,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
 import org.springframework.context.annotation.Bean;
 
-/** This configuration adds the node's health as {@code grapevine}, where the application has Spring Boot's health. */
+/** Auto-configures the {@code grapevine} health indicator if Spring Boot's health support is present. */
 @AutoConfiguration(after = GrapevineAutoConfiguration.class)
 @ConditionalOnClass(
         name = {
@@ -20,12 +20,6 @@ public class GrapevineHealthAutoConfiguration {
     /** Creates the configuration; Spring calls this. */
     public GrapevineHealthAutoConfiguration() {}
 
-    /**
-     * Creates the node's health indicator.
-     *
-     * @param grapevine the node
-     * @return the indicator
-     */
     @Bean
     @ConditionalOnBean(Grapevine.class)
     @ConditionalOnEnabledHealthIndicator("grapevine")

@@ -12,14 +12,15 @@ import org.springframework.boot.health.contributor.Status;
 import reactor.core.publisher.Mono;
 
 /**
- * This indicator tells whether an instance takes part in its cluster.
+ * Reports whether an instance participates in its cluster.
  *
- * <p>Put it into the readiness group, never into liveness: an instance that is cut off from the others must not be restarted for it.
+ * <p>Add it to the readiness group, never to the liveness group: a partitioned instance must not be restarted.
  *
  * <ul>
- *   <li>{@code UP}: it has joined and holds what its cluster holds, be it alone or cut off, which the details tell.
- *   <li>{@code OUT_OF_SERVICE}: it is not there yet, is refused by its cluster, or leaves.
- *   <li>{@code DOWN}: its node has stopped although the application runs, or another member has taken its place.
+ *   <li>{@code UP}: the node has joined and completed its initial sync. It may be alone or partitioned, as the details
+ *       show.
+ *   <li>{@code OUT_OF_SERVICE}: the node is not ready yet, is refused by its cluster, or is leaving.
+ *   <li>{@code DOWN}: the node has stopped while the application is running, or another member has superseded it.
  * </ul>
  */
 public final class GrapevineHealthIndicator extends AbstractReactiveHealthIndicator {
@@ -27,17 +28,17 @@ public final class GrapevineHealthIndicator extends AbstractReactiveHealthIndica
     private final Grapevine grapevine;
 
     /**
-     * Creates the indicator of a node.
+     * Creates an indicator for a node.
      *
      * @param grapevine the node
      */
     public GrapevineHealthIndicator(Grapevine grapevine) {
-        super("Grapevine's health could not be told");
+        super("Grapevine health check failed");
         this.grapevine = grapevine;
     }
 
     @Override
-    @SuppressWarnings("deprecation") // the details have had both short forms since 0.1.0
+    @SuppressWarnings("deprecation") // the details expose the deprecated state for compatibility
     protected Mono<Health> doHealthCheck(Health.Builder builder) {
         NodeState state = grapevine.state();
         builder.withDetail("cluster", grapevine.cluster()).withDetail("state", state);

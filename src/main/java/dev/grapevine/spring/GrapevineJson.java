@@ -10,19 +10,19 @@ import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * This factory creates codecs that write and read JSON as the application's own mapper does.
+ * A factory for JSON codecs that use the configuration of the application's mapper.
  *
  * <pre>{@code
  * Topic<Price> prices = grapevine.topic("prices", json.codec(Price.class));
  * }</pre>
  *
- * <p>The codecs accept unknown and missing properties even if that mapper rejects them, because two versions of a type coexist during
- * a rolling deployment. The mapper itself is not changed.
+ * <p>The codecs accept unknown and missing properties even if that mapper rejects them, because two versions of a type
+ * coexist during a rolling deployment. The mapper itself is not changed.
  */
 public final class GrapevineJson {
 
-    /** Spring's events with type parameters tell their type, which is none of what they say. */
-    @SuppressWarnings("UnusedMethod") // Jackson looks at it
+    /** A mix-in that keeps the type descriptor of generic Spring events out of their JSON. */
+    @SuppressWarnings("UnusedMethod") // read by Jackson
     private interface IgnoreResolvableType {
         @JsonIgnore
         ResolvableType getResolvableType();
@@ -31,9 +31,9 @@ public final class GrapevineJson {
     private final JsonMapper mapper;
 
     /**
-     * Creates a factory for a mapper.
+     * Creates a factory based on a mapper.
      *
-     * @param mapper the mapper. It reads what other instances send, so it should not have default typing activated
+     * @param mapper the mapper. It reads input from other instances, so it should not have default typing activated
      */
     public GrapevineJson(JsonMapper mapper) {
         this.mapper = mapper.rebuild()
@@ -47,10 +47,10 @@ public final class GrapevineJson {
     }
 
     /**
-     * Creates a codec of a type.
+     * Returns a codec for a class.
      *
-     * @param type type of the values
-     * @param <T> type of the values
+     * @param type the class of the values
+     * @param <T> the type of the values
      * @return the codec
      */
     public <T> Codec<T> codec(Class<T> type) {
@@ -58,10 +58,10 @@ public final class GrapevineJson {
     }
 
     /**
-     * Creates a codec of a type with parameters, such as {@code List<Price>}.
+     * Returns a codec for a generic type, such as {@code List<Price>}.
      *
      * @param type the full type
-     * @param <T> type of the values
+     * @param <T> the type of the values
      * @return the codec
      */
     public <T> Codec<T> codec(ParameterizedTypeReference<T> type) {

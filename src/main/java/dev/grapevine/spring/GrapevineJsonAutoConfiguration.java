@@ -9,7 +9,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import tools.jackson.databind.json.JsonMapper;
 
-/** This configuration adds JSON codecs with the application's own mapper, where it has Jackson 3. */
+/** Auto-configures {@link GrapevineJson} with the application's mapper if Jackson 3 is present. */
 @AutoConfiguration(
         after = GrapevineAutoConfiguration.class,
         afterName = "org.springframework.boot.jackson.autoconfigure.JacksonAutoConfiguration")
@@ -20,12 +20,7 @@ public class GrapevineJsonAutoConfiguration {
     /** Creates the configuration; Spring calls this. */
     public GrapevineJsonAutoConfiguration() {}
 
-    /**
-     * Creates the factory of JSON codecs.
-     *
-     * @param mapper the application's mapper; Jackson's defaults if it has none
-     * @return the factory
-     */
+    /** Uses Jackson's defaults if the application has no mapper. */
     @Bean
     @ConditionalOnMissingBean
     GrapevineJson grapevineJson(ObjectProvider<JsonMapper> mapper) {

@@ -13,33 +13,33 @@ import reactor.core.Exceptions;
 import reactor.core.publisher.Mono;
 
 /**
- * This lifecycle starts and stops one half of a node's work with the application.
+ * Ties the node's transport, or its membership, to the application's lifecycle.
  *
- * <p>There are two halves, because a node must carry messages for longer than it is a member:
+ * <p>The two have separate phases because a node must carry messages for longer than it is a member:
  *
  * <ol>
- *   <li>At start the node binds its port, then the web server starts, then the node joins.
- *   <li>At shutdown the node leaves, then the web server completes its requests, which can still publish and write, then the node
- *       stops.
+ *   <li>On startup the node binds its port, the web server starts, and then the node joins.
+ *   <li>On shutdown the node leaves, the web server completes its requests, which can still publish and write, and then
+ *       the node stops.
  * </ol>
  */
 public final class GrapevineLifecycle implements SmartLifecycle {
 
     /**
-     * In this phase the node binds, before the web server ({@code DEFAULT_PHASE - 2048}) and consumers of messages start, and stops, after
-     * both have stopped.
+     * The phase in which the node binds and stops. It starts before the web server ({@code DEFAULT_PHASE - 2048}) and
+     * message consumers, and stops after them.
      */
     public static final int TRANSPORT_PHASE = DEFAULT_PHASE - 4096;
 
     /**
-     * In this phase the node joins, when the web server can serve, and leaves, before the graceful shutdown of that ({@code DEFAULT_PHASE -
-     * 1024}).
+     * The phase in which the node joins and leaves. It joins once the web server is serving, and leaves before the
+     * server's graceful shutdown ({@code DEFAULT_PHASE - 1024}).
      */
     public static final int MEMBERSHIP_PHASE = DEFAULT_PHASE - 512;
 
     private static final Logger LOG = LoggerFactory.getLogger(GrapevineLifecycle.class);
 
-    /** For the start only, and generous: neither binding nor joining waits for anybody else. */
+    /** The startup timeout. It is generous, since neither binding nor joining waits for a peer. */
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
     private final String name;
@@ -56,7 +56,7 @@ public final class GrapevineLifecycle implements SmartLifecycle {
     }
 
     /**
-     * Creates the half that binds and stops the node.
+     * Creates the lifecycle that binds and stops the node.
      *
      * @param grapevine the node
      * @return the lifecycle
@@ -73,7 +73,7 @@ public final class GrapevineLifecycle implements SmartLifecycle {
     }
 
     /**
-     * Creates the half that joins the cluster and leaves it.
+     * Creates the lifecycle that joins and leaves the cluster.
      *
      * @param grapevine the node
      * @return the lifecycle
@@ -83,7 +83,7 @@ public final class GrapevineLifecycle implements SmartLifecycle {
                 "membership", MEMBERSHIP_PHASE, step(grapevine, grapevine::join), step(grapevine, grapevine::leave));
     }
 
-    /** Adds a check after the start. If it throws, this half stops and the start fails. */
+    /** Adds a check that runs after the start. If it throws, this lifecycle stops and startup fails. */
     GrapevineLifecycle checking(Runnable check) {
         Mono<Void> checked = Mono.<Void>fromRunnable(check).onErrorResume(error -> stopping.then(Mono.error(error)));
         return new GrapevineLifecycle(name, phase, starting.then(checked), stopping);
@@ -94,13 +94,13 @@ public final class GrapevineLifecycle implements SmartLifecycle {
     }
 
     /**
-     * Creates a lifecycle for something that works as long as the node can carry messages.
+     * Creates a lifecycle for a component that runs while the node can carry messages.
      *
-     * <p>It starts right after the port is bound, and stops right before the node does.
+     * <p>It starts immediately after the port is bound, and stops immediately before the node does.
      *
-     * @param name names it in the log
-     * @param starting starts it
-     * @param stopping stops it
+     * @param name the name used in log messages
+     * @param starting starts the component
+     * @param stopping stops the component
      * @return the lifecycle
      */
     public static GrapevineLifecycle companion(String name, Mono<Void> starting, Mono<Void> stopping) {
@@ -108,12 +108,12 @@ public final class GrapevineLifecycle implements SmartLifecycle {
     }
 
     /**
-     * Changes how the application waits for the node.
+     * Returns a copy whose start and stop steps are decorated.
      *
-     * <p>On a simulated node nothing is ever done while a thread waits: time has to be let pass.
+     * <p>A simulated node needs this: it makes no progress while a thread blocks, unless virtual time is advanced.
      *
-     * @param passing turns a step into one that lets time pass until it is done
-     * @return a lifecycle of the same phase
+     * @param passing turns a step into one that advances time until the step completes
+     * @return a lifecycle with the same phase
      */
     public GrapevineLifecycle waiting(UnaryOperator<Mono<Void>> passing) {
         return new GrapevineLifecycle(name, phase, passing.apply(starting), passing.apply(stopping));
@@ -130,7 +130,7 @@ public final class GrapevineLifecycle implements SmartLifecycle {
     }
 
     /**
-     * Keeps the node running in a context that is only paused, since a node that has left cannot be started again.
+     * Returns false, so the node keeps running in a paused context. A node that has left cannot be started again.
      *
      * @return false
      */
@@ -139,14 +139,14 @@ public final class GrapevineLifecycle implements SmartLifecycle {
         return false;
     }
 
-    /** Binds or joins, and waits until that is done. */
+    /** Binds or joins, and blocks until that completes. */
     @Override
     public void start() {
         starting.block(LIMIT);
         running = true;
     }
 
-    /** Leaves or stops, and waits until that is done; the node's own limits end it. */
+    /** Leaves or stops, and blocks until that completes. The node's own timeouts bound the wait. */
     @Override
     public void stop() {
         if (running) {
@@ -158,7 +158,7 @@ public final class GrapevineLifecycle implements SmartLifecycle {
     /**
      * Leaves or stops without blocking.
      *
-     * @param callback is called when it is done, or has failed, which is logged
+     * @param callback called on completion or failure; a failure is logged
      */
     @Override
     public void stop(Runnable callback) {
@@ -168,8 +168,7 @@ public final class GrapevineLifecycle implements SmartLifecycle {
         }
         running = false;
         stopping.doFinally(signal -> callback.run())
-                .subscribe(
-                        nothing -> {}, failure -> LOG.warn("Grapevine's {} did not stop in good order", name, failure));
+                .subscribe(nothing -> {}, failure -> LOG.warn("Failed to stop Grapevine's {} cleanly", name, failure));
     }
 
     @Override

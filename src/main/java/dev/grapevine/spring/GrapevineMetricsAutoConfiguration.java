@@ -10,10 +10,10 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 
 /**
- * This configuration adds the meters of the node, where the application has Micrometer.
+ * Auto-configures the node's meters if Micrometer is present.
  *
- * <p>The observer is a passive binder and asks for no registry: a condition on a registry would depend on the order of
- * configurations, and the meters would silently vanish.
+ * <p>The observer is a passive binder and does not depend on a registry. A condition on a registry bean would depend on
+ * the order of auto-configurations, and could silently drop the meters.
  */
 @AutoConfiguration(before = GrapevineAutoConfiguration.class)
 @ConditionalOnClass(name = "io.micrometer.core.instrument.MeterRegistry")
@@ -24,11 +24,7 @@ public class GrapevineMetricsAutoConfiguration {
     /** Creates the configuration; Spring calls this. */
     public GrapevineMetricsAutoConfiguration() {}
 
-    /**
-     * Creates the observer that counts what the node does. It binds to every registry of the application.
-     *
-     * @return the observer
-     */
+    /** Spring Boot binds the observer to every registry of the application. */
     @Bean
     @ConditionalOnMissingBean
     MicrometerObserver grapevineMicrometerObserver() {

@@ -13,7 +13,10 @@ import org.springframework.core.ResolvableType;
 import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 
-/** Tells why there is no bean of ours. Spring Boot's own analyzer knows nothing of conditions any more when a start has failed. */
+/**
+ * Explains why a Grapevine bean is missing. Spring Boot's own analyzer has lost the condition report by the time
+ * startup has failed.
+ */
 final class GrapevineMissingBeanFailureAnalyzer extends AbstractInjectionFailureAnalyzer<NoSuchBeanDefinitionException>
         implements Ordered {
 
@@ -39,13 +42,13 @@ final class GrapevineMissingBeanFailureAnalyzer extends AbstractInjectionFailure
         if (!OURS.contains(name) || cause.getNumberOfBeansFound() > 0) {
             return null;
         }
-        String missing =
-                (description == null ? "Something" : description) + " wants a " + name + ", and there is none: ";
+        String missing = (description == null ? "A component" : description) + " requires a bean of type " + name
+                + ", but none is available: ";
         if (OnEnabled.isOff(environment)) {
             return new FailureAnalysis(
-                    missing + "the node is switched off by 'grapevine.enabled="
+                    missing + "the node is disabled by 'grapevine.enabled="
                             + environment.getProperty(OnEnabled.PROPERTY) + "'.",
-                    "Switch it on, or let whatever can do without it take an ObjectProvider.",
+                    "Enable the node, or inject an ObjectProvider where the bean is optional.",
                     cause);
         }
         if (name.equals(GrapevineJson.class.getName())

@@ -19,26 +19,25 @@ import org.springframework.boot.context.properties.source.InvalidConfigurationPr
 import org.springframework.util.unit.DataSize;
 
 /**
- * These properties configure the node of an application. {@code docs/spring-boot.md#properties} lists them.
+ * Configuration properties of the application's node, as listed in {@code docs/spring-boot.md#properties}.
  *
- * @param enabled Whether the application gets a node at all.
- * @param cluster Name of the cluster: only instances of the same cluster meet; default: spring.application.name.
- * @param name Name of this instance for people; default: its address.
- * @param bind Address to listen on as host:port; port 0 takes any free port.
- * @param advertise Address at which the others reach this instance, as host or host:port; default: made from what is
- *     bound.
- * @param seeds Where to find instances to join by: host, host:port, srv:name for a service of DNS, or service:name for one that
- *     Spring Cloud discovers; every address of each is tried, looked up again for as long as it runs, and this instance's own
- *     address does no harm.
+ * @param enabled Whether to create a Grapevine node.
+ * @param cluster Cluster name. Only instances with the same name connect. Defaults to spring.application.name.
+ * @param name Display name of this instance. Defaults to its address.
+ * @param bind Address to listen on, as host:port. Port 0 selects a free port.
+ * @param advertise Address that peers connect to, as host or host:port. Derived from the bound address by default.
+ * @param seeds Addresses through which to join the cluster: host, host:port, srv:name for a DNS SRV record, or
+ *     service:name for a service discovered by Spring Cloud. Every address of a seed is tried, and names are resolved
+ *     again while the node runs. The list may include this instance.
  * @param zone Failure domain of this instance, such as an availability zone.
- * @param metadata Labels of this instance that the others see, at most 64 with 4096 characters in all; http.port is
- *     added: the port of the web server.
- * @param membership How instances watch each other.
+ * @param metadata Metadata visible to other members: at most 64 entries and 4096 characters in total. The web server's
+ *     port is added as http.port.
+ * @param membership Failure detection settings.
  * @param links Limits of the connections between instances.
  * @param topics Limits of topics.
  * @param maps Limits of replicated maps.
- * @param gossip How news travels among the instances.
- * @param expectedMembers How many instances the cluster is to have; a majority is counted of these. Default: not known.
+ * @param gossip Gossip tuning and bandwidth limits.
+ * @param expectedMembers Intended cluster size, from which a majority is computed. Unknown by default.
  */
 @ConfigurationProperties("grapevine")
 public record GrapevineProperties(
@@ -57,12 +56,12 @@ public record GrapevineProperties(
         @DefaultValue Gossip gossip,
         @Nullable Integer expectedMembers) {
 
-    /** The values as they are bound. */
+    /** Binds all properties. */
     @ConstructorBinding
     public GrapevineProperties {}
 
     /**
-     * Creates properties of an instance that does not know how many there are to be.
+     * Creates properties without an expected cluster size.
      *
      * @param enabled see {@link #enabled()}
      * @param cluster see {@link #cluster()}
@@ -115,14 +114,15 @@ public record GrapevineProperties(
     private static final String LINKS = "grapevine.links.";
 
     /**
-     * How instances watch each other.
+     * Settings of the SWIM failure detector.
      *
-     * @param probeInterval How often this instance probes another; at least 200 ms.
-     * @param probeTimeout How long a direct probe may take before others are asked to probe; shorter than the interval.
-     * @param indirectProbes How many others are asked.
-     * @param suspicionMultiplier Half of the probe intervals that a suspect has at least to refute, in a cluster of up to
-     *     a hundred; more in a larger one.
-     * @param leaveTimeout How long a shutdown waits until the others have confirmed that this instance goes.
+     * @param probeInterval Interval at which this instance probes a peer. Must be at least 200 ms.
+     * @param probeTimeout Timeout of a direct probe, after which other members probe indirectly. Must be shorter than
+     *     the probe interval.
+     * @param indirectProbes Number of members that are asked to probe indirectly.
+     * @param suspicionMultiplier Multiplier of the minimum suspicion timeout. A suspect has at least twice this many
+     *     probe intervals to refute in a cluster of up to 100 members, and more in a larger one.
+     * @param leaveTimeout Maximum time that shutdown waits for peers to acknowledge that this instance leaves.
      */
     public record Membership(
             @DefaultValue("1s") Duration probeInterval,
@@ -132,10 +132,11 @@ public record GrapevineProperties(
             @DefaultValue("1s") Duration leaveTimeout) {
 
         /**
-         * Checks the values.
+         * Validates the values.
          *
-         * @throws InvalidConfigurationPropertyValueException if one is not positive, a probe may take longer than the
-         *     interval, or the interval is shorter than 200 ms
+         * @throws InvalidConfigurationPropertyValueException if a timeout or the multiplier is not positive, the number
+         *     of indirect probes is negative, the probe timeout is not shorter than the interval, or the interval is
+         *     shorter than 200 ms
          */
         public Membership {
             PropertyValidator.atLeast(MEMBERSHIP + "probe-interval", probeInterval, SHORTEST_PROBE_INTERVAL);
@@ -160,13 +161,15 @@ public record GrapevineProperties(
     /**
      * Limits of the connections between instances.
      *
-     * @param maxFrame Longest frame that is accepted; a longer one closes the connection before memory is taken for it.
-     * @param maxInFlight Most bytes on their way to another instance at a time; fewer while they are slow.
-     * @param weights How the lanes of a busy connection share it.
-     * @param maxConnections Connections with other instances at a time, in both directions; further ones are refused.
-     * @param handshakeTimeout Time for a connection to complete its handshake.
-     * @param keepAliveInterval How often an idle connection says that it lives.
-     * @param silenceTimeout After how long without anything from the other side a connection is given up.
+     * @param maxFrame Maximum size of an incoming frame. A larger frame closes the connection before memory is
+     *     allocated for it.
+     * @param maxInFlight Maximum bytes in flight to one peer. The effective limit is lower while delivery is slow.
+     * @param weights Shares of the lanes on a saturated connection.
+     * @param maxConnections Maximum number of concurrent peer connections, inbound and outbound. Further ones are
+     *     refused.
+     * @param handshakeTimeout Maximum time for a connection to complete its handshake.
+     * @param keepAliveInterval Interval between keep-alives on an idle connection.
+     * @param silenceTimeout Time after which a connection that has received nothing is closed.
      */
     public record Links(
             @DefaultValue("1MB") DataSize maxFrame,
@@ -203,12 +206,12 @@ public record GrapevineProperties(
     }
 
     /**
-     * How the lanes of a busy connection share it: each gets its part of the bytes by its weight, 1 to 64.
+     * Lane weights, each from 1 to 64. The lanes of a saturated connection share its bandwidth in proportion to them.
      *
-     * @param control Weight of membership.
-     * @param critical Weight of critical messages.
-     * @param data Weight of messages and fresh writes.
-     * @param bulk Weight of repairs and state transfer.
+     * @param control Weight of membership traffic, from 1 to 64.
+     * @param critical Weight of critical messages, from 1 to 64.
+     * @param data Weight of normal messages and new writes, from 1 to 64.
+     * @param bulk Weight of repairs and state transfer, from 1 to 64.
      */
     public record Weights(
             @DefaultValue("4") int control,
@@ -225,9 +228,12 @@ public record GrapevineProperties(
     /**
      * Limits of topics.
      *
-     * @param maxPayload Longest encoded message, at most 64MB; a longer one fails where it is published, and so does one longer than what is retained.
-     * @param retained How much an instance retains of what it published, over all topics, to repair losses of others.
-     * @param backlog Heap for messages that wait for subscribers, over all topics; at least 1MB. By default an eighth of the maximum heap.
+     * @param maxPayload Maximum size of an encoded message, at most 64MB. Publishing a message fails if it exceeds this
+     *     size or the retained size.
+     * @param retained Total size of the published messages that this instance retains for retransmission, across all
+     *     topics.
+     * @param backlog Heap budget for messages that subscribers have not consumed yet, across all topics. Must be at
+     *     least 1MB. Defaults to one eighth of the maximum heap.
      */
     public record Topics(
             @DefaultValue("4MB") DataSize maxPayload,
@@ -248,7 +254,7 @@ public record GrapevineProperties(
             this(maxPayload, retained, null);
         }
 
-        /** Two of the longest messages that go as one have to fit into a frame. */
+        /** A frame must be able to hold two of the largest unchunked messages. */
         DisseminationSettings toSettings(int maxBytes) {
             int max = maxBytes < DisseminationFrame.MAX_CHUNK_BYTES
                     ? maxBytes
@@ -262,13 +268,16 @@ public record GrapevineProperties(
     /**
      * Limits of replicated maps.
      *
-     * @param maxEntry Longest encoded key and value together; a longer entry fails where it is written.
-     * @param maxMaps Most maps at a time.
-     * @param readyTimeout How long the start may take to fetch what the others hold; then the application accepts traffic all the same.
-     * @param handOverTimeout How long a shutdown waits until another instance has what only this one holds, when it leaves and
-     *     again when it stops; 0 to wait for nobody.
-     * @param readyGracePeriod How long the start retries unreachable seeds before it concludes that this is the first instance.
-     * @param readyWhenRefused Whether an instance that its cluster refuses (TLS, admission rule, version) starts without the cluster's data.
+     * @param maxEntry Maximum combined size of an encoded key and value. Writing a larger entry fails.
+     * @param maxMaps Maximum number of maps at a time.
+     * @param readyTimeout Maximum time that startup waits for the initial sync. After it, the application accepts
+     *     traffic with incomplete data.
+     * @param handOverTimeout Maximum time that shutdown waits for a peer to receive the data that only this instance
+     *     holds. Applies once when the node leaves and again when it stops. Set to 0 to skip the wait.
+     * @param readyGracePeriod Time for which startup retries unreachable seeds before it assumes that this is the first
+     *     instance.
+     * @param readyWhenRefused Whether an instance that its cluster refuses (TLS, admission rule, version) starts
+     *     without the cluster's data.
      */
     public record Maps(
             @DefaultValue("256KB") DataSize maxEntry,
@@ -278,7 +287,7 @@ public record GrapevineProperties(
             @DefaultValue("5s") Duration readyGracePeriod,
             @DefaultValue("false") boolean readyWhenRefused) {
 
-        /** The values as they are bound. */
+        /** Binds all properties. */
         @ConstructorBinding
         public Maps {}
 
@@ -301,7 +310,7 @@ public record GrapevineProperties(
         }
 
         /**
-         * Creates limits with the default times.
+         * Creates limits with the default timeouts.
          *
          * @param maxEntry see {@link #maxEntry()}
          * @param maxMaps see {@link #maxMaps()}
@@ -330,11 +339,14 @@ public record GrapevineProperties(
     }
 
     /**
-     * How news travels among the instances.
+     * Gossip tuning and bandwidth limits.
      *
-     * @param adaptive Whether fanout, intervals and batch size follow measured loss, round-trip time and size.
-     * @param bytesPerSecond Most bytes that this instance sends as gossip in a second; 0 for any number, else at least 1KB.
-     * @param topicBytesPerSecond Most bytes of digests and repairs of topics in a second; 0 for any number, else at least 16KB.
+     * @param adaptive Whether fanout, intervals and batch size adapt to the measured loss, round-trip time and cluster
+     *     size.
+     * @param bytesPerSecond Maximum gossip bytes that this instance sends per second. Must be 0 (unlimited) or at least
+     *     1KB.
+     * @param topicBytesPerSecond Maximum bytes per second of topic digests and repairs. Must be 0 (unlimited) or at
+     *     least 16KB.
      */
     public record Gossip(
             @DefaultValue("true") boolean adaptive,

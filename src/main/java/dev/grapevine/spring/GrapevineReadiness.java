@@ -12,12 +12,12 @@ import org.springframework.core.Ordered;
 import reactor.core.publisher.Mono;
 
 /**
- * Holds back the end of the application's start until the node holds what its cluster holds.
+ * Blocks application startup until the node has completed its initial sync.
  *
- * <p>Spring Boot accepts traffic ({@code readinessState}) when all runners have returned, and is live before they are
- * called. So an orchestrator that replaces instances one after the other does not stop the next old one before this one
- * has its maps, whatever the application's health groups are and whether or not it has an actuator. The web server runs
- * meanwhile and answers health checks.
+ * <p>Spring Boot reports liveness before it calls the runners, and readiness ({@code readinessState}) after all have
+ * returned. In a rolling deployment, the orchestrator therefore does not stop the next old instance until this one has
+ * its maps, regardless of health groups and of whether the actuator is present. The web server runs meanwhile and
+ * answers health checks.
  */
 final class GrapevineReadiness implements ApplicationRunner, Ordered {
 
@@ -31,7 +31,7 @@ final class GrapevineReadiness implements ApplicationRunner, Ordered {
         this.context = context;
     }
 
-    /** The application's own runners find the maps filled. */
+    /** Runs first, so that the application's own runners see synchronized maps. */
     @Override
     public int getOrder() {
         return HIGHEST_PRECEDENCE;
@@ -56,7 +56,7 @@ final class GrapevineReadiness implements ApplicationRunner, Ordered {
         if (Mocks.isMock(grapevine) || grapevine.currentFilling().isReady()) {
             return Mono.empty();
         }
-        LOG.info("The application accepts traffic once its node holds what the cluster holds");
+        LOG.info("Waiting for the Grapevine node's initial sync before accepting traffic");
         return grapevine.ready();
     }
 }

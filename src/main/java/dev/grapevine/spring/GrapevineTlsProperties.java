@@ -15,14 +15,14 @@ import org.springframework.boot.ssl.SslOptions;
 import org.springframework.util.StringUtils;
 
 /**
- * Properties of mutual TLS between the instances.
+ * Configuration properties of mutual TLS between instances.
  *
- * @param bundle Name of the bundle of spring.ssl.bundle that has this instance's key and certificate and the trusted
- *     authorities; default: links without TLS.
- * @param mode Whether instances without TLS are kept out (required) or take part while a cluster is switched (optional);
- *     default: required.
- * @param peerNames DNS names or URIs, one of which the certificate of another instance has to have; default: those of
- *     this instance's own.
+ * @param bundle Name of the bundle under spring.ssl.bundle that holds this instance's key and certificate and the
+ *     trusted CAs. By default, links do not use TLS.
+ * @param mode Whether instances without TLS are refused (required) or accepted while a cluster migrates (optional).
+ *     Defaults to required.
+ * @param peerNames DNS names or URIs. A peer's certificate must match one of them. Defaults to the names in this
+ *     instance's certificate.
  */
 @ConfigurationProperties(prefix = "grapevine.tls", ignoreUnknownFields = false)
 record GrapevineTlsProperties(
@@ -33,28 +33,28 @@ record GrapevineTlsProperties(
     private static final Logger LOG = LoggerFactory.getLogger(GrapevineTlsProperties.class);
     private static final String BUNDLE = "grapevine.tls.bundle";
 
-    /** A bundle that was left empty, or whose property is misspelt, must not open the cluster to everybody. */
+    /** An empty or misspelled bundle property must not leave the cluster unprotected. */
     GrapevineTlsProperties {
         boolean isWanted = bundle != null || mode != null || !peerNames.isEmpty();
         if (isWanted && !StringUtils.hasText(bundle)) {
             throw new InvalidConfigurationPropertyValueException(
                     BUNDLE,
                     bundle,
-                    "TLS needs a key and certificates. Name a bundle of 'spring.ssl.bundle' that has them, or set none of "
+                    "TLS requires a key and certificates. Name a bundle under 'spring.ssl.bundle' that has them, or remove all properties under "
                             + "'grapevine.tls'.");
         }
         if (!peerNames.stream().allMatch(StringUtils::hasText)) {
             throw new InvalidConfigurationPropertyValueException(
-                    "grapevine.tls.peer-names", peerNames, "A name is empty.");
+                    "grapevine.tls.peer-names", peerNames, "Peer names must not be empty.");
         }
     }
 
     /**
-     * The node's TLS.
+     * Returns the node's TLS settings.
      *
-     * @param bundles where key and certificates are
-     * @param rules each is asked who is let in
-     * @return TLS, or null if no bundle is named
+     * @param bundles the source of the key and certificates
+     * @param rules the admission rules, all of which must admit a peer
+     * @return the settings, or null if no bundle is set
      * @throws InvalidConfigurationPropertyValueException if the bundle cannot be used
      */
     @Nullable Tls toTls(ObjectProvider<SslBundles> bundles, ObjectProvider<GrapevineAdmission> rules) {
@@ -62,7 +62,7 @@ record GrapevineTlsProperties(
         String name = bundle;
         if (name == null) {
             if (!all.isEmpty()) {
-                LOG.warn("No GrapevineAdmission is asked, because '{}' is not set", BUNDLE);
+                LOG.warn("GrapevineAdmission beans are ignored because '{}' is not set", BUNDLE);
             }
             return null;
         }
@@ -76,8 +76,7 @@ record GrapevineTlsProperties(
             restrict(tls, known.getBundle(name).getOptions());
         });
         PropertyValidator.valid("grapevine.tls.peer-names", peerNames, () -> tls.checkNames(tls.material()));
-        // The node asks by itself; where nobody wants to hear of updates, Spring Boot warns at each that they may not
-        // be taken.
+        // The node polls for updates. Without a handler, Spring Boot would warn at each update that it may be ignored.
         known.addBundleUpdateHandler(name, updated -> {});
         return restrict(tls, known.getBundle(name).getOptions());
     }

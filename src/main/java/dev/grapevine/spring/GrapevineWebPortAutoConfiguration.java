@@ -16,9 +16,9 @@ import org.springframework.context.ApplicationListener;
 import org.springframework.context.annotation.Bean;
 
 /**
- * This configuration tells the other instances the port of this one's web server, as the label {@value #HTTP_PORT}.
+ * Publishes the web server's port to other members, as the metadata entry {@value #HTTP_PORT}.
  *
- * <p>The web server starts before the node joins, so the others know the port as soon as they know the instance.
+ * <p>The web server starts before the node joins, so peers learn the port together with the member.
  */
 @AutoConfiguration(after = GrapevineAutoConfiguration.class)
 @ConditionalOnClass(name = "org.springframework.boot.web.server.context.WebServerInitializedEvent")
@@ -26,7 +26,7 @@ import org.springframework.context.annotation.Bean;
 @ConditionalOnWebApplication
 public class GrapevineWebPortAutoConfiguration {
 
-    /** The name of the label. A label that the application sets itself stays. */
+    /** The metadata key. A value set by the application takes precedence. */
     static final String HTTP_PORT = "http.port";
 
     private static final Logger LOG = LoggerFactory.getLogger(GrapevineWebPortAutoConfiguration.class);
@@ -34,12 +34,7 @@ public class GrapevineWebPortAutoConfiguration {
     /** Creates the configuration; Spring calls this. */
     public GrapevineWebPortAutoConfiguration() {}
 
-    /**
-     * Labels the node once the web server listens.
-     *
-     * @param grapevine the node
-     * @return the listener
-     */
+    /** Adds the metadata entry once the web server is listening. */
     @Bean
     ApplicationListener<WebServerInitializedEvent> grapevineWebPort(Grapevine grapevine) {
         return event -> {
@@ -56,7 +51,8 @@ public class GrapevineWebPortAutoConfiguration {
             grapevine
                     .updateMetadata(labels)
                     .subscribe(
-                            done -> {}, failure -> LOG.warn("The port of the web server cannot be announced", failure));
+                            done -> {},
+                            failure -> LOG.warn("Failed to add the web server's port to the node's metadata", failure));
         }
     }
 }

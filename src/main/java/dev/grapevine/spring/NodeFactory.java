@@ -13,7 +13,7 @@ import org.springframework.boot.context.properties.source.InvalidConfigurationPr
 import org.springframework.core.env.Environment;
 import org.springframework.util.unit.DataSize;
 
-/** Builds a node from properties. What is wrong is said under the property's name, before anything is begun. */
+/** Builds a node from properties. Invalid values are reported by property name before anything starts. */
 final class NodeFactory {
 
     private static final String SEEDS = "grapevine.seeds";
@@ -118,7 +118,7 @@ final class NodeFactory {
             throw new InvalidConfigurationPropertyValueException(
                     "grapevine.cluster",
                     properties.cluster(),
-                    "A cluster needs a name, so that instances of different services do not meet by mistake. "
+                    "A cluster name is required, so that instances of different services do not join each other by mistake. "
                             + "Set 'grapevine.cluster' or 'spring.application.name'.");
         }
         String named = cluster;

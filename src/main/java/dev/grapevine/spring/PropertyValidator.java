@@ -6,7 +6,9 @@ import org.slf4j.LoggerFactory;
 import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
 import org.springframework.util.unit.DataSize;
 
-/** Checks of properties. The errors name the property in full, and Spring Boot shows them without a stack trace. */
+/**
+ * Validates property values. Errors give the full property name, and Spring Boot reports them without a stack trace.
+ */
 final class PropertyValidator {
 
     private static final Logger log = LoggerFactory.getLogger(PropertyValidator.class);
@@ -41,11 +43,16 @@ final class PropertyValidator {
         return value;
     }
 
-    /** Warns of few bytes: a number alone is one of bytes, which hardly anybody means who writes 8. */
+    /** Warns of sizes below 1 KB. A number without a unit means bytes, which is rarely intended for a value like 8. */
     static DataSize warnIfTiny(String property, DataSize value) {
         long bytes = value.toBytes();
         if (bytes > 0 && bytes < 1 << 10) {
-            log.warn("{} is {} bytes. If more is meant, write the unit: {}KB or {}MB.", property, bytes, bytes, bytes);
+            log.warn(
+                    "{} is only {} bytes. If you intended a larger size, add a unit: {}KB or {}MB.",
+                    property,
+                    bytes,
+                    bytes,
+                    bytes);
         }
         return value;
     }
@@ -64,14 +71,17 @@ final class PropertyValidator {
         return (int) value.toBytes();
     }
 
-    /** Refuses a placeholder that nothing has a value for: Spring leaves it as it is, and it would be taken for a name. */
+    /** Rejects an unresolved placeholder, which Spring leaves in place and which would be used as a name. */
     static void resolved(String property, String value) {
         if (value.contains("${")) {
-            throw invalid(property, value, "Nothing has a value for the placeholder.");
+            throw invalid(
+                    property,
+                    value,
+                    "The placeholder could not be resolved. Define the property or environment variable that it names.");
         }
     }
 
-    /** Runs what refuses a bad value with {@link IllegalArgumentException}, and says whose value it was. */
+    /** Runs an action that may throw {@link IllegalArgumentException}, and attributes the failure to the property. */
     static void valid(String property, Object value, Runnable use) {
         try {
             use.run();

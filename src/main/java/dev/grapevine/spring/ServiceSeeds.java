@@ -8,23 +8,23 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * The instances of services as a registry knows them, and the seeds of the application's own provider besides.
+ * Provides the instances that a service registry reports as seeds, followed by those of the application's provider.
  *
- * @param registry knows the instances
- * @param services names of the services
- * @param own the application's own provider, if it has one
+ * @param registry looks up the instances
+ * @param services the service names
+ * @param own the application's own provider, if any
  */
 record ServiceSeeds(
         Registry registry, List<String> services, @Nullable SeedProvider own) implements SeedProvider {
 
-    /** What marks a service among the seeds. */
+    /** The prefix that marks a seed as a service name. */
     static final String PREFIX = "service:";
 
-    /** Knows where the instances of services are. */
+    /** Looks up the instances of services. */
     @FunctionalInterface
     interface Registry {
 
-        /** The addresses of a service's instances as they are now. */
+        /** Returns the current addresses of a service's instances. */
         Flux<String> instances(String service);
     }
 

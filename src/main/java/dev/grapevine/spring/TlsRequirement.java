@@ -16,12 +16,12 @@ import org.springframework.boot.context.properties.source.InvalidConfigurationPr
 import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
 import org.springframework.core.env.Environment;
 
-/** Fails the start if properties ask for TLS and the bound node does not have it, whoever has built the node. */
+/** Fails startup if the properties request TLS but the bound node does not use it, even if it is user-defined. */
 final class TlsRequirement {
 
     private static final Logger LOG = LoggerFactory.getLogger(TlsRequirement.class);
 
-    /** Includes names that do not exist, but that people write by analogy with {@code server.ssl}. */
+    /** Includes nonexistent properties that users write by analogy with {@code server.ssl}. */
     private static final Pattern ASKS_FOR_TLS =
             Pattern.compile("(grapevine\\.(?:(?:links|transport|security)\\.)?(?:m?tls|ssl)).*");
 
@@ -63,8 +63,8 @@ final class TlsRequirement {
             // Not an InvalidConfigurationPropertyValueException: its analysis prints the value, which may be a
             // password.
             throw new IllegalStateException(
-                    "There is no property '" + property
-                            + "', so the node would run without TLS. Set 'grapevine.tls.bundle' to the name of a bundle of 'spring.ssl.bundle'.");
+                    "The property '" + property
+                            + "' is unknown, so the node would run without TLS. Set 'grapevine.tls.bundle' to the name of a bundle under 'spring.ssl.bundle'.");
         }
     }
 

@@ -20,21 +20,25 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyN
 import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
 import org.springframework.core.env.Environment;
 
-/** Finds properties that do not exist and that people write all the same. Nothing would say that they are ignored. */
+/** Detects unknown {@code grapevine.*} properties, which would otherwise be silently ignored. */
 final class UnknownPropertyDetector {
 
     private static final Logger log = LoggerFactory.getLogger(UnknownPropertyDetector.class);
 
-    /** These are read elsewhere. Kubernetes sets the last two for a service that is named grapevine. */
+    /**
+     * Prefixes that are not reported. The first two are bound elsewhere; Kubernetes sets the last two for a service
+     * named grapevine.
+     */
     private static final List<String> OTHERS =
             List.of("grapevine.tls", "grapevine.caches", "grapevine.service", "grapevine.port");
 
     private UnknownPropertyDetector() {}
 
     /**
-     * Fails if there is one whose meaning is known, and warns of others.
+     * Rejects common misspellings, and warns of all other unknown properties.
      *
-     * @throws InvalidConfigurationPropertyValueException names the property that is meant
+     * @throws InvalidConfigurationPropertyValueException for a common misspelling; the message names the intended
+     *     property
      */
     static void check(Environment environment) {
         check(environment, "grapevine.seed", seeds -> "grapevine.seeds=" + seeds);
@@ -45,8 +49,8 @@ final class UnknownPropertyDetector {
                 .filter(property -> OTHERS.stream()
                         .map(ConfigurationPropertyName::of)
                         .noneMatch(other -> other.equals(property.getName()) || other.isAncestorOf(property.getName())))
-                .forEach(property -> log.warn(
-                        "There is no property '{}', so it is ignored: {}", property.getName(), property.getOrigin()));
+                .forEach(property ->
+                        log.warn("Ignoring unknown property '{}': {}", property.getName(), property.getOrigin()));
     }
 
     private static Stream<ConfigurationProperty> unread(Environment environment) {
@@ -73,7 +77,7 @@ final class UnknownPropertyDetector {
         return Stream.empty();
     }
 
-    /** The variable GRAPEVINE_EXPECTED_MEMBERS is read as expected-members, and named expected.members. */
+    /** Drops separators: GRAPEVINE_EXPECTED_MEMBERS binds to expected-members, but is named expected.members. */
     private static String letters(ConfigurationPropertyName name) {
         return name.toString().replaceAll("[.-]", "");
     }
@@ -83,11 +87,11 @@ final class UnknownPropertyDetector {
                 .bind(property, Bindable.listOf(String.class), new IgnoreErrorsBindHandler())
                 .orElse(List.of());
         String value = String.join(",", values);
-        // Kubernetes tells each container of a service named grapevine: GRAPEVINE_PORT=tcp://10.0.0.1:7946, and
-        // GRAPEVINE_PORT_7946_TCP, which is no list.
+        // For a service named grapevine, Kubernetes sets GRAPEVINE_PORT=tcp://10.0.0.1:7946 in each container, and
+        // GRAPEVINE_PORT_7946_TCP, which does not bind as a list.
         if (!value.isBlank() && !value.contains("://")) {
             throw new InvalidConfigurationPropertyValueException(
-                    property, value, "There is no such property. Write '" + meant.apply(value) + "'.");
+                    property, value, "The property is unknown. Write '" + meant.apply(value) + "'.");
         }
     }
 }

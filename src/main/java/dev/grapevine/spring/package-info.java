@@ -1,6 +1,6 @@
 /**
- * Auto-configuration for Spring Boot: a {@link dev.grapevine.Grapevine} bean from {@code grapevine.*} properties, its
- * place in the application's life, health, meters, an actuator endpoint, and JSON by the application's own mapper.
+ * Spring Boot auto-configuration: a {@link dev.grapevine.Grapevine} bean configured by {@code grapevine.*} properties,
+ * with lifecycle management, a health indicator, meters, an actuator endpoint and JSON codecs.
  */
 @NullMarked
 package dev.grapevine.spring;

@@ -9,9 +9,9 @@ import java.lang.annotation.Target;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * This annotation gives a test a cluster whose members have met.
+ * Provides a test with a running cluster whose members have all joined.
  *
- * <p>In a test of a Spring application, the cluster is a bean, and the application's own node is its first member:
+ * <p>In a Spring test, the cluster is a bean, and the application's own node is its first member:
  *
  * <pre>{@code
  * @SpringBootTest
@@ -23,15 +23,15 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * }
  * }</pre>
  *
- * <p>Without Spring, a test method takes the cluster as a parameter, whose type says whether it is simulated. Each method gets a new one,
- * unless the constructor takes it too:
+ * <p>Without Spring, a test method takes the cluster as a parameter, whose type selects a simulated or a loopback
+ * cluster. Each method gets a new cluster, unless the constructor also takes one:
  *
  * <pre>{@code
  * @GrapevineCluster(members = 3)
  * class PricesTest {
  *
  *     @Test
- *     void everybodyHears(SimulatedCluster cluster) {}
+ *     void allMembersReceivePrices(SimulatedCluster cluster) {}
  * }
  * }</pre>
  */
@@ -43,14 +43,14 @@ import org.junit.jupiter.api.extension.ExtendWith;
 public @interface GrapevineCluster {
 
     /**
-     * Sets how many members there are, the application's own node included.
+     * The number of members, including the application's own node.
      *
-     * @return at least 1
+     * @return the number of members, at least 1
      */
     int members() default 3;
 
     /**
-     * Puts a Spring application into virtual time, which passes only when the test lets it.
+     * Whether a Spring application runs in virtual time, which passes only when the test advances it.
      *
      * @return true for a {@link dev.grapevine.simulation.SimulatedCluster}, false for a {@link LoopbackCluster}
      */

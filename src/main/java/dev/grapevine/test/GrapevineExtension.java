@@ -11,7 +11,7 @@ import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.platform.commons.support.AnnotationSupport;
 
-/** Gives the methods of a test the cluster that {@link GrapevineCluster} asks for. In a Spring application that is a bean. */
+/** Resolves the cluster parameters of {@link GrapevineCluster} tests. Spring tests get a bean instead. */
 final class GrapevineExtension implements ParameterResolver {
 
     private static final String SPRING = "org.springframework.test.context.junit.jupiter.SpringExtension";
@@ -33,7 +33,7 @@ final class GrapevineExtension implements ParameterResolver {
                 .anyMatch(extension -> extension.getName().equals(SPRING));
     }
 
-    /** What is kept for a test is closed after it. */
+    /** JUnit closes the stored cluster after the test. */
     @Override
     public Object resolveParameter(ParameterContext parameter, ExtensionContext test) {
         Class<?> type = parameter.getParameter().getType();
@@ -46,7 +46,7 @@ final class GrapevineExtension implements ParameterResolver {
         return cluster;
     }
 
-    /** By the annotation of the method, or else of the nearest class around it. */
+    /** Returns the size from the method's annotation, or else from that of the nearest enclosing class. */
     private static int members(ExtensionContext test) {
         return AnnotationSupport.findAnnotation(test.getElement(), GrapevineCluster.class)
                 .map(GrapevineCluster::members)

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 import reactor.core.publisher.Flux;
 
 /**
- * This cluster runs real nodes in this process, on loopback and at free ports.
+ * A cluster of real nodes that run in this process, on free loopback ports.
  *
  * <pre>{@code
  * try (LoopbackCluster cluster = LoopbackCluster.start(3)) {
@@ -22,7 +22,7 @@ import reactor.core.publisher.Flux;
  * }
  * }</pre>
  *
- * <p>A {@link dev.grapevine.simulation.SimulatedCluster} is faster, can be broken, and gives the same run each time.
+ * <p>A {@link dev.grapevine.simulation.SimulatedCluster} is faster, deterministic, and supports fault injection.
  */
 public final class LoopbackCluster implements AutoCloseable {
 
@@ -38,14 +38,14 @@ public final class LoopbackCluster implements AutoCloseable {
     }
 
     /**
-     * Starts a cluster, and waits until its members have met.
+     * Starts a cluster, and waits until all members see each other.
      *
-     * @param members how many, at least 1
+     * @param members the number of members, at least 1
      * @return the cluster
      */
     public static LoopbackCluster start(int members) {
         if (members < 1) {
-            throw new IllegalArgumentException("A cluster has at least one member, not " + members);
+            throw new IllegalArgumentException("members must be at least 1, but was " + members);
         }
         String name = newName();
         LoopbackCluster cluster = new LoopbackCluster(() -> Grapevine.builder(name));
@@ -54,10 +54,10 @@ public final class LoopbackCluster implements AutoCloseable {
     }
 
     /**
-     * Creates a cluster of one node, which somebody else starts and stops.
+     * Creates a cluster around one node, which the caller starts and stops.
      *
-     * @param node the node; it has to run before {@link #grow} is called
-     * @param builders builds further members; their names, addresses and seeds are set here
+     * @param node the node, which must be running before {@link #grow} is called
+     * @param builders supplies the builders of further members; their names, addresses and seeds are overwritten
      * @return the cluster
      */
     public static LoopbackCluster around(Grapevine node, Supplier<GrapevineBuilder> builders) {
@@ -67,7 +67,7 @@ public final class LoopbackCluster implements AutoCloseable {
     }
 
     /**
-     * Makes up a name that no other cluster on this machine has.
+     * Returns a cluster name that is unique on this machine.
      *
      * @return the name
      */
@@ -76,9 +76,9 @@ public final class LoopbackCluster implements AutoCloseable {
     }
 
     /**
-     * Starts further members, and waits until all have met.
+     * Starts further members, and waits until all members see each other.
      *
-     * @param members how many there are then, those that have stopped included
+     * @param members the target size, including members that have stopped
      */
     public void grow(int members) {
         while (nodes.size() < members) {
@@ -101,7 +101,7 @@ public final class LoopbackCluster implements AutoCloseable {
     /**
      * Returns a member.
      *
-     * @param index from 0, in the order of their start
+     * @param index the zero-based index, in start order
      * @return the member
      */
     public Grapevine node(int index) {
@@ -109,7 +109,7 @@ public final class LoopbackCluster implements AutoCloseable {
     }
 
     /**
-     * Returns how many members there are, running or not.
+     * Returns the number of members, running or not.
      *
      * @return the size
      */
@@ -120,8 +120,8 @@ public final class LoopbackCluster implements AutoCloseable {
     /**
      * Waits until every running member sees exactly the running members.
      *
-     * @param deadline how long to wait at the most
-     * @throws IllegalStateException if they do not agree in time
+     * @param deadline the maximum time to wait
+     * @throws IllegalStateException if membership does not converge in time
      */
     public void awaitMembership(Duration deadline) {
         List<Grapevine> running =
@@ -135,7 +135,7 @@ public final class LoopbackCluster implements AutoCloseable {
                     .blockLast(deadline);
         } catch (IllegalStateException late) {
             throw new IllegalStateException(
-                    "The members have not met within " + deadline + ", they see: "
+                    "Membership did not converge within " + deadline + "; current views: "
                             + running.stream().map(Grapevine::members).toList(),
                     late);
         }

@@ -1,6 +1,6 @@
 /**
- * This package gives tests of applications a cluster: put {@link dev.grapevine.test.GrapevineCluster} on the test class, with Spring or
- * without.
+ * Test support for applications. Annotate a test class with {@link dev.grapevine.test.GrapevineCluster} to run it
+ * against a cluster, with or without Spring.
  */
 @NullMarked
 package dev.grapevine.test;

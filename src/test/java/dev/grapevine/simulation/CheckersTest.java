@@ -39,7 +39,7 @@ class CheckersTest {
         checker.message("s", "t", "p", 1, "v1");
         checker.message("s", "t", "p", 2, "v2");
         checker.message("s", "t", "p", 1, "v1");
-        assertThat(violations).containsExactly("s of topic 't' from p: message 1 came twice");
+        assertThat(violations).containsExactly("s of topic 't' from p: message 1 arrived twice");
     }
 
     @Test
@@ -47,7 +47,8 @@ class CheckersTest {
         DeliveryChecker checker = new DeliveryChecker(violations::add);
         checker.message("s", "t", "p", 1, "a");
         checker.message("r", "t", "p", 1, "b");
-        assertThat(violations).containsExactly("r of topic 't' from p: message 1 says 'b' here and 'a' elsewhere");
+        assertThat(violations)
+                .containsExactly("r of topic 't' from p: message 1 has the value 'b' here and 'a' elsewhere");
     }
 
     @Test
@@ -55,7 +56,7 @@ class CheckersTest {
         DeliveryChecker checker = new DeliveryChecker(violations::add);
         checker.message("s", "t", "p", 2, "v2");
         checker.message("s", "t", "p", 1, "v1");
-        assertThat(violations).containsExactly("s of topic 't' from p: message 1 came out of order");
+        assertThat(violations).containsExactly("s of topic 't' from p: message 1 arrived out of order");
     }
 
     @Test
@@ -64,7 +65,7 @@ class CheckersTest {
         checker.message("s", "t", "p", 1, "v1");
         checker.message("s", "t", "p", 3, "v3");
         assertThat(violations)
-                .containsExactly("s of topic 't' from p: message 3 came after a hole from 2 that nobody announced");
+                .containsExactly("s of topic 't' from p: message 3 arrived after a hole from 2 that no gap reported");
     }
 
     @Test
@@ -79,7 +80,8 @@ class CheckersTest {
         checker.begins("u", "p");
         checker.message("early", "u", "p", 2, "u2");
         assertThat(violations)
-                .containsExactly("early of topic 'u' from p: message 2 came after a hole from 1 that nobody announced");
+                .containsExactly(
+                        "early of topic 'u' from p: message 2 arrived after a hole from 1 that no gap reported");
         checker.begins("w", "p");
         checker.parted("early", "p");
         checker.begins("x", "p");
@@ -114,10 +116,10 @@ class CheckersTest {
         checker.status(11 * SECOND, 0, 2, MemberStatus.DEAD);
         assertThat(violations)
                 .containsExactly(
-                        "node 0 declared node 1 dead, and nothing was done that explains it",
-                        "node 0 declared node 1 dead, and nothing was done that explains it",
-                        "node 0 declared node 1 dead, and nothing was done that explains it",
-                        "node 0 declared node 2 dead, and nothing was done that explains it");
+                        "node 0 declared node 1 dead, but no fault explains it",
+                        "node 0 declared node 1 dead, but no fault explains it",
+                        "node 0 declared node 1 dead, but no fault explains it",
+                        "node 0 declared node 2 dead, but no fault explains it");
     }
 
     @Test
@@ -210,7 +212,7 @@ class CheckersTest {
         checker.status(SECOND, "node 0", late, MemberStatus.DEAD);
         checker.ended(2 * SECOND, late);
         checker.status(13 * SECOND, "node 0", late, MemberStatus.SUSPECT);
-        assertThat(violations).hasSize(2).allMatch(text -> text.contains("was over before it could refute"));
+        assertThat(violations).hasSize(2).allMatch(text -> text.contains("had terminated before it could refute"));
     }
 
     @Test
@@ -230,7 +232,7 @@ class CheckersTest {
         MemberId id = new MemberId(0, 1);
         checker.status(SECOND, "node 0", new Origin(id, 2), MemberStatus.ALIVE);
         checker.status(2 * SECOND, "node 0", new Origin(id, 1), MemberStatus.ALIVE);
-        assertThat(violations).singleElement().asString().contains("whose epoch 2 it has seen");
+        assertThat(violations).singleElement().asString().contains("after it had seen the later epoch 2");
     }
 
     @Test
@@ -267,7 +269,7 @@ class CheckersTest {
         EntryResurrectionChecker checker = new EntryResurrectionChecker(violations::add);
         checker.sees("node 0", "s", "k", "v1");
         checker.told("node 0", "s", "k", "v1");
-        assertThat(violations).hasSize(2).allMatch(text -> text.contains("which nobody wrote"));
+        assertThat(violations).hasSize(2).allMatch(text -> text.contains("which was never written"));
         checker.writes("node 0", "s", "k", "v2", null);
         assertThatThrownBy(() -> checker.writes("node 0", "s", "k", "v2", null))
                 .isInstanceOf(IllegalArgumentException.class);

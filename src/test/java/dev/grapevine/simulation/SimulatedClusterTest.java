@@ -206,7 +206,7 @@ class SimulatedClusterTest {
         cluster.partition(Set.of(0), Set.of(1));
         assertThatThrownBy(() -> cluster.awaitMembership(Duration.ofSeconds(5)))
                 .isInstanceOf(SimulationFailure.class)
-                .hasMessageContaining("Seed 9: no agreement within PT5S")
+                .hasMessageContaining("Seed 9: no convergence within PT5S")
                 .hasMessageContaining("node 0 sees");
     }
 

@@ -20,7 +20,7 @@ class TypeCheckerTest {
         checker.counts("dead", 2).run();
         assertThat(checker.counter(5, RUNNING)).isNull();
         assertThat(checker.counter(7, RUNNING)).isNull();
-        assertThat(checker.counter(4, RUNNING)).isEqualTo("the counter shows 4, and members have added 5 to 7");
+        assertThat(checker.counter(4, RUNNING)).isEqualTo("the counter shows 4, but members have added 5 to 7");
         assertThat(checker.counter(8, RUNNING)).isNotNull();
     }
 
@@ -34,7 +34,7 @@ class TypeCheckerTest {
         assertThat(checker.set(Set.of("1", "3"), RUNNING)).isNull();
         assertThat(checker.set(Set.of("3"), RUNNING)).contains("lacks [1]");
         assertThat(checker.set(Set.of("1", "2"), RUNNING)).contains("shows [2], which b has removed");
-        assertThat(checker.set(Set.of("1", "4"), RUNNING)).contains("[4], which nobody has added");
+        assertThat(checker.set(Set.of("1", "4"), RUNNING)).contains("[4], which was never added");
     }
 
     @Test

@@ -78,7 +78,9 @@ class AsWrittenTest {
     void aPropertyThatDoesNotExistIsNamedInTheLog(CapturedOutput output) {
         run("GRAPEVINE_CLUSTER=orders", "GRAPEVINE_CLUSTR=orders", "GRAPEVINE_BIND_PORT=7947")
                 .close();
-        assertThat(output).contains("no property 'grapevine.clustr'").contains("no property 'grapevine.bind.port'");
+        assertThat(output)
+                .contains("unknown property 'grapevine.clustr'")
+                .contains("unknown property 'grapevine.bind.port'");
     }
 
     @Test
@@ -95,7 +97,7 @@ class AsWrittenTest {
                         "GRAPEVINE_PORT_7946_TCP=tcp://10.0.0.1:7946")
                 .close();
         assertThat(output.toString().lines())
-                .filteredOn(line -> line.contains("There is no property"))
+                .filteredOn(line -> line.contains("Ignoring unknown property"))
                 .allMatch(line -> line.contains("systemProperties")); // the build sets one for other tests
     }
 
@@ -133,11 +135,11 @@ class AsWrittenTest {
                     GRAPEVINE_PORT=7947               | Write 'grapevine.bind=0.0.0.0:7947'.
                     GRAPEVINE_CACHE=prices,stock      | Write 'grapevine.caches=prices,stock'.
                     GRAPEVINE_CLUSTER_NAME=shop       | Write 'grapevine.cluster=shop'.
-                    GRAPEVINE_SEEDS=a:1,${PEERS}      | Nothing has a value for the placeholder.
+                    GRAPEVINE_SEEDS=a:1,${PEERS}      | The placeholder could not be resolved.
                     GRAPEVINE_SEEDS=service:orders    | ReactiveDiscoveryClient
-                    GRAPEVINE_LINKS_MAXFRAME=4        | write the unit: 4KB or 4MB.
+                    GRAPEVINE_LINKS_MAXFRAME=4        | add a unit: 4KB or 4MB.
                     GRAPEVINE_LINKS_WEIGHTS_BULK=65   | 'grapevine.links.weights'
-                    GRAPEVINE_GOSSIP_BYTESPERSECOND=4 | write the unit: 4KB or 4MB.
+                    GRAPEVINE_GOSSIP_BYTESPERSECOND=4 | add a unit: 4KB or 4MB.
                     """)
     void whatCanBeMeantInTwoWaysFailsTheStartAndTellsWhatToWrite(String variable, String told, CapturedOutput output) {
         assertFails(output, told, variable, "GRAPEVINE_CLUSTER=orders");
@@ -145,14 +147,14 @@ class AsWrittenTest {
 
     @Test
     void servicesWithoutAValueForTheClustersNameDoNotMeet(CapturedOutput output) {
-        assertFails(output, "Nothing has a value for the placeholder.", "GRAPEVINE_CLUSTER=${CLUSTER}");
+        assertFails(output, "The placeholder could not be resolved.", "GRAPEVINE_CLUSTER=${CLUSTER}");
     }
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-                    GRAPEVINE_TOPICS_MAXPAYLOAD=8     | write the unit: 8KB or 8MB.
-                    GRAPEVINE_TOPICS_RETAINED=64      | write the unit: 64KB or 64MB.
-                    GRAPEVINE_MAPS_MAXENTRY=512       | write the unit: 512KB or 512MB.
+                    GRAPEVINE_TOPICS_MAXPAYLOAD=8     | add a unit: 8KB or 8MB.
+                    GRAPEVINE_TOPICS_RETAINED=64      | add a unit: 64KB or 64MB.
+                    GRAPEVINE_MAPS_MAXENTRY=512       | add a unit: 512KB or 512MB.
                     """)
     void aSizeOfAFewBytesIsTakenAsWrittenWithAWarning(String variable, String told, CapturedOutput output) {
         try (ConfigurableApplicationContext context = run(variable, "GRAPEVINE_CLUSTER=orders")) {
@@ -206,7 +208,7 @@ class AsWrittenTest {
         } catch (RuntimeException expected) {
             assertThat(output)
                     .contains("Parameter 0 of method greeting in")
-                    .contains("the node is switched off by 'grapevine.enabled=off'");
+                    .contains("the node is disabled by 'grapevine.enabled=off'");
         }
     }
 

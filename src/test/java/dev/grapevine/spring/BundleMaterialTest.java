@@ -136,7 +136,7 @@ class BundleMaterialTest {
         assertRefused("has the keys [", JKS + "key.alias", two);
         assertRefused("has the keys [", JKS + "key.alias", and(two, JKS + "key.alias=stock"));
         assertRefused(
-                "has a key 'orders' that its password does not open",
+                "has a key 'orders' that cannot be decrypted with the configured password",
                 JKS + "key.password",
                 and(two, JKS + "key.alias=orders", JKS + "key.password=wrong"));
     }
@@ -155,7 +155,8 @@ class BundleMaterialTest {
         with(
                 bundles -> assertThatThrownBy(
                                 () -> BundleMaterial.of("other", bundles).get())
-                        .hasMessageStartingWith("TLS: there is no SSL bundle 'other', only [own]; define it under")
+                        .hasMessageStartingWith(
+                                "TLS: the SSL bundle 'other' does not exist (available: [own]); define it under")
                         .hasMessageContaining("'spring.ssl.bundle.pem.other'"),
                 pem);
     }
@@ -169,7 +170,7 @@ class BundleMaterialTest {
                 PEM + "truststore.*",
                 and(pem, PEM + "truststore.certificate=" + none));
         assertRefused(
-                "has a key and certificates that do not fit: The private key does not belong to the certificate of CN=orders",
+                "has a key and certificates that do not match: The private key does not belong to the certificate of CN=orders",
                 PEM + "keystore.*",
                 and(pem, PEM + "keystore.private-key=" + file("other.key", NEXT.getPrivateKeyPEM())));
         String[] stores = stores("PKCS12", store("PKCS12", "keys", store -> add(store, "orders", OWN, "store")));

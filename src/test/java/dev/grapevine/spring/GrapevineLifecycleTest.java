@@ -113,7 +113,7 @@ class GrapevineLifecycleTest {
                 .satisfies(failure -> {
                     FailureAnalysis analysis = new GrapevineBindFailureAnalyzer().analyze(failure);
                     assertThat(analysis.getDescription()).contains("0.0.0.0:7946");
-                    assertThat(analysis.getAction()).contains("grapevine.bind", "Stop what listens");
+                    assertThat(analysis.getAction()).contains("grapevine.bind", "Stop the process that is listening");
                 });
     }
 

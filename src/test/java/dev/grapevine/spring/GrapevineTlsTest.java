@@ -130,7 +130,7 @@ class GrapevineTlsTest {
                         assertThat(one.members()).hasSize(2);
                     });
         });
-        assertThat(output).doesNotContain("no property 'grapevine.tls");
+        assertThat(output).doesNotContain("unknown property 'grapevine.tls");
     }
 
     @Test
@@ -212,15 +212,15 @@ class GrapevineTlsTest {
             Grapevine one = first.getBean(Grapevine.class);
             plain.withPropertyValues(seeds(one)).run(second -> awaitMembers(one, 2));
         });
-        assertThat(output).contains("No GrapevineAdmission is asked, because 'grapevine.tls.bundle' is not set");
+        assertThat(output).contains("GrapevineAdmission beans are ignored because 'grapevine.tls.bundle' is not set");
     }
 
     @ParameterizedTest
     @CsvSource({
-        "grapevine.tls.bundle=other, there is no SSL bundle 'other'",
-        "grapevine.tls.bundle=, Name a bundle of 'spring.ssl.bundle'",
-        "grapevine.tls.mode=optional, Name a bundle of 'spring.ssl.bundle'",
-        "grapevine.tls.peer-names[0]=orders, Name a bundle of 'spring.ssl.bundle'",
+        "grapevine.tls.bundle=other, the SSL bundle 'other' does not exist",
+        "grapevine.tls.bundle=, Name a bundle under 'spring.ssl.bundle'",
+        "grapevine.tls.mode=optional, Name a bundle under 'spring.ssl.bundle'",
+        "grapevine.tls.peer-names[0]=orders, Name a bundle under 'spring.ssl.bundle'",
         "grapevine.tls.mode=maybe, grapevine.tls.mode"
     })
     void badPropertiesFailTheStartWithAWordOfWhatIsMissingAndNoStackTrace(

@@ -193,7 +193,7 @@ class RealNodeTest {
             assertThat(output)
                     .contains("APPLICATION FAILED TO START")
                     .contains(address)
-                    .contains("Stop what listens on that port, or set 'grapevine.bind'");
+                    .contains("Stop the process that is listening on that port, or set 'grapevine.bind'");
         }
     }
 

@@ -5,14 +5,14 @@ import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.wire.Hello;
 import org.jspecify.annotations.Nullable;
 
-/** What listens at a simulated host. Called on the thread of its node. */
+/** Handles handshakes and incoming connections at a simulated host, on the event loop of its node. */
 public interface Acceptor {
 
     Hello hello();
 
     @Nullable DialFailure judge(Hello remote, boolean dialled);
 
-    /** A peer's connection is open; returns false if nobody takes it, and then it is closed. */
+    /** Called when a peer's connection is open. Returns false to have it closed. */
     boolean accepted(ConnectionEnd end);
 
     void rejected(RejectReason reason, String detail);

@@ -16,13 +16,13 @@ import reactor.core.Disposable;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * One side of a simulated connection. As over TCP, each lane is first-in first-out and loses nothing, unless the
- * network was told to lose, duplicate or reorder; what meets a partition freezes and goes on when that is healed, or is
- * lost when either side gives the connection up.
+ * One side of a simulated connection. As over TCP, each lane is FIFO and lossless, unless loss, duplication or
+ * reordering is injected. Segments that hit a partition are held until it heals, or lost if either side closes the
+ * connection.
  */
 public final class ConnectionEnd {
 
-    /** A frame of RSocket that carries no payload. */
+    /** The size of an RSocket frame without a payload. */
     private static final int SMALL_BYTES = 13;
 
     private final SimulatedNetwork network;
@@ -72,7 +72,7 @@ public final class ConnectionEnd {
         return ended == null;
     }
 
-    /** Takes what arrives; at once after the connection was handed over. */
+    /** Sets the listener, and replays the segments that have already arrived. */
     public void listen(ConnectionListener taker) {
         listener = taker;
         for (Segment segment = early.poll(); segment != null; segment = early.poll()) {
@@ -84,9 +84,9 @@ public final class ConnectionEnd {
     }
 
     /**
-     * Sends one wire frame. The caller keeps to the window that the peer granted.
+     * Sends one wire frame. The caller must respect the window that the peer granted.
      *
-     * @return its length in bytes
+     * @return the frame's size in bytes
      */
     public int send(Lane lane, List<Frame> frames) {
         int bytes = 0;
@@ -109,7 +109,7 @@ public final class ConnectionEnd {
         return bytes;
     }
 
-    /** A wire frame was taken by the node: grants another one, some at a time. */
+    /** Records that the node consumed a wire frame. Credits are returned to the peer in batches. */
     public void consumed(Lane lane, int bytes) {
         int owed = ungranted.merge(lane, 1, Integer::sum);
         int owedBytes = ungrantedBytes.merge(lane, bytes, Integer::sum);
@@ -126,7 +126,7 @@ public final class ConnectionEnd {
         end(LinkLoss.LOCAL);
     }
 
-    /** Its process was killed: the machine says so to the peer. */
+    /** Closes the connection as the operating system does when the process is killed. */
     void crashed() {
         if (ended == null) {
             ended = LinkLoss.LOCAL;
@@ -154,7 +154,7 @@ public final class ConnectionEnd {
 
     private ConnectionEnd peer() {
         if (peer == null) {
-            throw new IllegalStateException("The connection is not joined");
+            throw new IllegalStateException("The connection has no peer yet");
         }
         return peer;
     }
@@ -194,12 +194,12 @@ public final class ConnectionEnd {
             if (!batch.frames().isEmpty()) {
                 listener.batch(batch.lane(), batch.frames(), batch.bytes(), batch.granted());
             } else {
-                consumed(batch.lane(), batch.bytes()); // all of it was lost, but it used the window
+                consumed(batch.lane(), batch.bytes()); // all frames were lost, but the batch used a credit
             }
         }
     }
 
-    /** Something about the way from the peer has changed: a partition, a stall, a heal. */
+    /** Reacts to a change on the path from the peer: a partition, a stall or a heal. */
     void pathChanged() {
         if (ended != null) {
             return;
@@ -236,13 +236,13 @@ public final class ConnectionEnd {
         }
     }
 
-    /** What travels over a connection. */
+    /** A unit of transmission on a connection. */
     private sealed interface Segment {
 
-        /** How long it is. */
+        /** Returns the size in bytes. */
         int bytes();
 
-        /** When it arrives if it keeps behind what was sent before; remembers that for what comes after it. */
+        /** Returns the arrival time that preserves the order of earlier segments, and records it for later ones. */
         long inOrderAfter(Map<Lane, Long> lastArrival, long arrival);
     }
 

@@ -5,21 +5,21 @@ import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.step.LinkLoss;
 import java.util.List;
 
-/** What one side of a connection is told. Called on the thread of that side's node. */
+/** Receives the events of one side of a connection, on the event loop of that side's node. */
 public interface ConnectionListener {
 
     /**
-     * A wire frame arrived.
+     * Called when a wire frame arrives.
      *
-     * @param bytes its length
-     * @param granted whether it used the window of its lane, so that {@link ConnectionEnd#consumed} is owed for it; a
-     *     duplicate did not
+     * @param bytes its size
+     * @param granted whether it used a credit of its lane, so that {@link ConnectionEnd#consumed} must be called; false
+     *     for a duplicate
      */
     void batch(Lane lane, List<Frame> frames, int bytes, boolean granted);
 
-    /** The peer grants further wire frames on a lane. */
+    /** Called when the peer grants credits for further wire frames on a lane. */
     void granted(Lane lane, int frames);
 
-    /** The connection is gone; nothing is told after this. */
+    /** Called when the connection has closed. No further calls follow. */
     void closed(LinkLoss cause);
 }

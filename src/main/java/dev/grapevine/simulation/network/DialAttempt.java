@@ -14,8 +14,8 @@ import reactor.core.Disposable;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * One attempt to open a connection: hello there, hello back, and the peer is handed the connection when the first frame
- * after the handshake reaches it. Every step is judged on the thread of the node that it reaches.
+ * One attempt to open a connection. The two sides exchange hellos, and the peer accepts the connection when the first
+ * frame after the handshake reaches it. Each step runs on the event loop of the receiving node.
  */
 public final class DialAttempt {
 
@@ -59,9 +59,10 @@ public final class DialAttempt {
     }
 
     /**
-     * Dials. Exactly one of the callbacks is called, on the dialler's thread, unless it dies or gives up before.
+     * Dials an address. Exactly one callback is called, on the dialer's event loop, unless the dialer dies or cancels
+     * first.
      *
-     * @return gives up
+     * @return cancels the attempt
      */
     public static Disposable dial(
             SimulatedNetwork network,
@@ -97,7 +98,7 @@ public final class DialAttempt {
 
     private void sendHello(SimulatedHost to, Hello hello) {
         if (network.isBlocked(from, to)) {
-            return; // the deadline ends it
+            return; // the attempt times out
         }
         long travel = network.conditions().draw();
         if (to.acceptor() == null || network.isRejected(from, to)) {
@@ -107,7 +108,7 @@ public final class DialAttempt {
         }
     }
 
-    /** Also when the peer died while the hello was under way: its machine answers for it. */
+    /** Also used if the peer died while the hello was in flight, in which case its host answers. */
     private void answer(SimulatedHost to, long delay, Runnable answer) {
         if (!network.isBlocked(to, from)) {
             network.post(fromThread, delay, answer);

@@ -6,16 +6,16 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import java.util.List;
 
-/** Turns what one node sends into what the other reads. */
+/** Converts the frames that one node sends into the frames that its peer receives. */
 @FunctionalInterface
 public interface FrameCarrier {
 
-    /** The frames themselves, for speed: they are immutable. */
+    /** Passes the immutable frames by reference, for speed. */
     FrameCarrier BY_REFERENCE = frames -> frames;
 
     List<Frame> carry(List<Frame> frames);
 
-    /** Through the wire format and back, as over a real link. */
+    /** Returns a carrier that encodes and decodes the wire format, as a real link does. */
     static FrameCarrier encoding() {
         FrameCodec codec = new FrameCodec();
         return frames -> {

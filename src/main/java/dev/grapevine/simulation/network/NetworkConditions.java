@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
-/** How the simulated network behaves now. Hosts are numbered from 0. */
+/** The current latency, bandwidth and faults of the simulated network. Hosts are numbered from 0. */
 public final class NetworkConditions {
 
     static final long UNLIMITED = Long.MAX_VALUE;
@@ -34,7 +34,8 @@ public final class NetworkConditions {
                 || spread.isNegative()
                 || base.plus(spread).compareTo(LONGEST) > 0) {
             throw new IllegalArgumentException(
-                    "Latency is positive and with its jitter at most " + LONGEST + ", not " + base + " and " + spread);
+                    "Latency must be positive, jitter must not be negative, and their sum must be at most " + LONGEST
+                            + ", but they were " + base + " and " + spread);
         }
         latency = base.toNanos();
         jitter = spread.toNanos();
@@ -42,12 +43,12 @@ public final class NetworkConditions {
 
     public void bandwidth(long value) {
         if (value < 1) {
-            throw new IllegalArgumentException("A bandwidth is at least 1 byte a second, not " + value);
+            throw new IllegalArgumentException("bandwidth must be at least 1 byte per second, but was " + value);
         }
         bytesPerSecond = value;
     }
 
-    /** How long so many bytes take to leave, in nanoseconds. */
+    /** Returns the time to transmit this many bytes, in nanoseconds. */
     long onTheWire(int bytes) {
         return bytesPerSecond == UNLIMITED ? 0 : (long) (bytes * 1e9 / bytesPerSecond);
     }
@@ -66,12 +67,12 @@ public final class NetworkConditions {
 
     private static double checked(double probability) {
         if (!(probability >= 0 && probability <= 1)) {
-            throw new IllegalArgumentException("A probability is 0 to 1, not " + probability);
+            throw new IllegalArgumentException("probability must be between 0 and 1, but was " + probability);
         }
         return probability;
     }
 
-    /** A direction may be blocked several times over; it is open again when each block was lifted. */
+    /** Blocks a direction. Blocks are counted, and the direction reopens when all have been lifted. */
     public void block(int from, int to) {
         add(blocked, from, to);
     }
@@ -80,7 +81,7 @@ public final class NetworkConditions {
         remove(blocked, from, to);
     }
 
-    /** As {@link #block}, but whoever knocks is told so. */
+    /** Like {@link #block}, but connections are actively refused. */
     public void reject(int from, int to) {
         add(rejected, from, to);
     }
@@ -97,7 +98,7 @@ public final class NetworkConditions {
         directions.computeIfPresent(key(from, to), (direction, count) -> count == 1 ? null : count - 1);
     }
 
-    /** Everything as it was at the start, except for the latency. */
+    /** Restores the initial conditions, except for the latency. */
     public void heal() {
         blocked.clear();
         rejected.clear();
@@ -143,12 +144,12 @@ public final class NetworkConditions {
         return reordering > 0 && random.nextDouble() < reordering;
     }
 
-    /** How long the next thing takes from one host to another, in nanoseconds. */
+    /** Draws the latency of one transmission, in nanoseconds. */
     long draw() {
         return latency + (jitter == 0 ? 0 : random.nextLong(jitter));
     }
 
-    /** A moment within an interval, for what happens at no particular time. */
+    /** Draws a random offset within an interval, in nanoseconds. */
     long within(Duration interval) {
         return random.nextLong(interval.toNanos());
     }

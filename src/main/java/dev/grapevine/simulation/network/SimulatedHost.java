@@ -6,7 +6,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import reactor.core.scheduler.Scheduler;
 
-/** A place in the simulated network: an address, the process that lives there now, and its connections. */
+/** A host in the simulated network: an address, its current process, and its connections. */
 public final class SimulatedHost {
 
     private final int index;
@@ -24,7 +24,7 @@ public final class SimulatedHost {
         this.thread = process.single();
     }
 
-    /** How far its wall clock is ahead. */
+    /** Returns how far the host's wall clock is ahead. */
     public long clockMillis() {
         return clockMillis;
     }
@@ -45,7 +45,7 @@ public final class SimulatedHost {
         return process;
     }
 
-    /** The node's one network thread; another one after a restart. */
+    /** Returns the node's event loop, which a restart replaces. */
     public Scheduler thread() {
         return thread;
     }
@@ -62,12 +62,12 @@ public final class SimulatedHost {
         acceptor = null;
     }
 
-    /** In the order in which they were opened. */
+    /** Returns the open connections, oldest first. */
     public List<ConnectionEnd> ends() {
         return ends;
     }
 
-    /** A new life at the same address. */
+    /** Installs a new process at the same address. */
     public void restart(HostProcess newProcess) {
         process = newProcess;
         thread = newProcess.single();

@@ -20,7 +20,7 @@ import reactor.core.publisher.MonoSink;
 import reactor.core.publisher.SignalType;
 import reactor.core.publisher.Sinks;
 
-/** One side of a {@link ConnectionEnd connection} as a link. */
+/** Adapts one {@linkplain ConnectionEnd side of a connection} to {@link Link}. */
 final class SimulatedLink implements Link, ConnectionListener {
 
     private final SimulatedNetwork network;
@@ -76,7 +76,7 @@ final class SimulatedLink implements Link, ConnectionListener {
             }
             Outflow outflow = new Outflow(lane, sink);
             if (outflows.putIfAbsent(lane, outflow) != null) {
-                sink.error(new IllegalStateException("Lane " + lane + " has a publisher already"));
+                sink.error(new IllegalStateException("Lane " + lane + " already has a publisher"));
                 return;
             }
             sink.onDispose(outflow);
@@ -96,7 +96,7 @@ final class SimulatedLink implements Link, ConnectionListener {
 
     @Override
     public void batch(Lane lane, List<Frame> frames, int bytes, boolean granted) {
-        // The window bounds what is granted; only duplicates can come on top of it.
+        // The window bounds granted frames; only duplicates can exceed it.
         if (granted || waiting < inboxLimit) {
             waiting++;
             inbox.tryEmitNext(new Arrived(lane, frames, bytes, granted)).orThrow();
@@ -113,10 +113,10 @@ final class SimulatedLink implements Link, ConnectionListener {
         return network.nanos();
     }
 
-    /** Asks the lanes for batches for as long as they can be sent, each as often as it has its turn. */
+    /** Requests batches from the lanes, in the lane scheduler's order, while they can be sent. */
     private void pump() {
         if (pumping) {
-            return; // a publisher that answered at once: the loop below asks again
+            return; // a publisher emitted synchronously; the loop below continues
         }
         pumping = true;
         for (Lane next = next(); next != null; next = next()) {
@@ -144,7 +144,7 @@ final class SimulatedLink implements Link, ConnectionListener {
 
     private record Arrived(Lane lane, List<Frame> frames, int bytes, boolean granted) {}
 
-    /** Takes batches from a publisher as the peer grants them. */
+    /** Requests batches from a publisher as the peer grants credits. */
     private final class Outflow extends BaseSubscriber<List<Frame>> {
 
         private final Lane lane;
@@ -172,8 +172,7 @@ final class SimulatedLink implements Link, ConnectionListener {
 
         @Override
         protected void hookOnError(Throwable error) {
-            // Link.send never fails by contract: a publisher of batches that does is a fault of the node, not of the
-            // run.
+            // By contract Link.send never fails, so a failing publisher is a bug in the node, not an injected fault.
             network.broken(error);
             end.close();
         }

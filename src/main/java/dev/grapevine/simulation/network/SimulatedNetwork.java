@@ -16,12 +16,12 @@ import reactor.core.Disposables;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * The hosts of a simulated cluster and what lies between them. Without faults it behaves as TCP does on a good network;
- * the faults come from {@link Faults}.
+ * The hosts of a simulated cluster and the paths between them. Without injected faults, it behaves like TCP on a
+ * reliable network.
  */
 public final class SimulatedNetwork {
 
-    /** Most hosts of a network. */
+    /** The maximum number of hosts. */
     static final int MAX_HOSTS = 65_536;
 
     private final Scheduler scheduler;
@@ -46,7 +46,7 @@ public final class SimulatedNetwork {
 
     public SimulatedHost addHost(Address address, HostProcess process) {
         if (hosts.size() >= MAX_HOSTS) {
-            throw new IllegalStateException("A simulated network has at most " + MAX_HOSTS + " hosts");
+            throw new IllegalStateException("A simulated network must have at most " + MAX_HOSTS + " hosts");
         }
         SimulatedHost host = new SimulatedHost(hosts.size(), address, process);
         hosts.add(host);
@@ -82,12 +82,12 @@ public final class SimulatedNetwork {
         return writeCorruptor;
     }
 
-    /** How many wire frames were sent. */
+    /** Returns the number of wire frames sent. */
     public long batches() {
         return batches;
     }
 
-    /** Something that must never happen did: whoever drives the simulation fails with it. */
+    /** Records an unexpected error, which fails the call that is driving the simulation. */
     public void broken(Throwable error) {
         broken = broken == null ? error : broken;
     }
@@ -104,12 +104,12 @@ public final class SimulatedNetwork {
         return conditions.isRejected(from.index(), to.index());
     }
 
-    /** Runs something on a node's thread after a while; never if the node has given the thread back by then. */
+    /** Schedules a task on a node's event loop, unless the event loop is disposed. */
     public Disposable post(Scheduler thread, long delay, Runnable task) {
         return thread.isDisposed() ? Disposables.disposed() : thread.schedule(task, delay, TimeUnit.NANOSECONDS);
     }
 
-    /** What of a batch survives the way, as the peer reads it. */
+    /** Returns the frames of a batch that are not lost, as the peer receives them. */
     List<Frame> carried(ConnectionEnd from, Lane lane, List<Frame> frames) {
         batches++;
         List<Frame> kept = frames;
@@ -125,7 +125,7 @@ public final class SimulatedNetwork {
         return kept.isEmpty() ? kept : carrier.carry(kept);
     }
 
-    /** Lets every connection notice that partitions or stalls have changed. */
+    /** Notifies every connection that partitions or stalls have changed. */
     public void pathsChanged() {
         for (SimulatedHost host : hosts) {
             for (ConnectionEnd end : List.copyOf(host.ends())) {
@@ -134,7 +134,7 @@ public final class SimulatedNetwork {
         }
     }
 
-    /** The machine takes its process away: every connection of it breaks. */
+    /** Kills the host's process and breaks all of its connections. */
     public void crash(SimulatedHost host) {
         List<ConnectionEnd> broken = List.copyOf(host.ends());
         host.process().kill();

@@ -10,7 +10,7 @@ import java.util.List;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
-/** The transport of one life of a simulated node. */
+/** The transport of a simulated node, for one run of its process. */
 public final class SimulatedTransport implements Transport {
 
     private final SimulatedNetwork network;
@@ -49,7 +49,7 @@ public final class SimulatedTransport implements Transport {
                 .subscribeOn(thread);
     }
 
-    /** Names are addresses here. */
+    /** Host names need no resolution in the simulated network. */
     @Override
     public Mono<List<Address>> resolve(Address host) {
         return Mono.just(List.of(host));
@@ -57,7 +57,8 @@ public final class SimulatedTransport implements Transport {
 
     @Override
     public Mono<List<Address>> resolveService(String service) {
-        return Mono.error(new IOException("A simulated network knows no services: " + service));
+        return Mono.error(
+                new IOException("Cannot resolve " + service + ": the simulated network does not support SRV lookups"));
     }
 
     @Override

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 
-/** Members that are to store another value than was written: the next write on its way to each of them is altered. */
+/** Injects divergence by altering the value of the next write that is sent to selected members. */
 public final class WriteCorruptor {
 
     private final TreeSet<Integer> members = new TreeSet<>();
@@ -17,7 +17,7 @@ public final class WriteCorruptor {
         members.add(member);
     }
 
-    /** What a member is given in place of these frames. */
+    /** Returns the frames that a member receives in place of the given ones. */
     List<Frame> given(int member, List<Frame> frames) {
         if (!members.contains(member)) {
             return frames;

@@ -5,10 +5,10 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
 import org.springframework.cache.transaction.TransactionAwareCacheDecorator;
 
-/** Puts an {@link SharedCacheDecorator} around a cache, and takes it off again. Optional classes are recognized by name. */
+/** Wraps caches in a {@link SharedCacheDecorator} and unwraps them. Optional classes are recognized by name. */
 final class CacheDecorators {
 
-    /** A cache that stands in for an {@link SharedCacheDecorator}. */
+    /** A cache that stands in for a {@link SharedCacheDecorator}. */
     interface Facade {
         SharedCacheDecorator decorator();
     }

@@ -10,7 +10,7 @@ import java.util.Locale;
 import java.util.function.ToDoubleFunction;
 import org.springframework.beans.factory.ObjectProvider;
 
-/** Shows what happens to the caches that forget everywhere, each kind from the start at 0. */
+/** Registers a counter for each shared cache and event, starting at 0. */
 final class CacheMeters implements MeterBinder {
 
     private final SharedCaches caches;
@@ -38,7 +38,7 @@ final class CacheMeters implements MeterBinder {
         FunctionCounter.builder("grapevine.caches", counted, count)
                 .tag("cache", cache)
                 .tag("event", event)
-                .description("Evictions told of and made, whole caches cleared, and what failed")
+                .description("Evictions sent and received, cache clears, failures and missing caches")
                 .register(registry);
     }
 }

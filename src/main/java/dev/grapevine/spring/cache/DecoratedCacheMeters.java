@@ -8,7 +8,7 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.cache.metrics.CacheMeterBinderProvider;
 import org.springframework.boot.cache.metrics.CacheMetricsRegistrar;
 
-/** Spring Boot's meters for a cache that forgets everywhere: those of the cache itself. */
+/** Binds Spring Boot's cache meters to the target of a {@link SharedCacheDecorator}. */
 final class DecoratedCacheMeters implements CacheMeterBinderProvider<SharedCacheDecorator> {
 
     private final ObjectProvider<CacheMeterBinderProvider<?>> providers;

@@ -43,10 +43,10 @@ import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 
 /**
- * This configuration lets caches evict on all instances.
+ * Auto-configures cluster-wide cache eviction.
  *
- * <p>These are the Spring caches that {@code grapevine.caches} names, and caches that the application registers with the {@link
- * SharedCaches} bean.
+ * <p>It applies to the Spring caches listed in {@code grapevine.caches}, and to caches that the application registers
+ * with the {@link SharedCaches} bean.
  */
 @AutoConfiguration(after = GrapevineAutoConfiguration.class)
 @Conditional(OnEnabled.class)
@@ -54,19 +54,13 @@ import reactor.core.scheduler.Schedulers;
 @Import(TransactionTracker.class)
 public class GrapevineCacheAutoConfiguration {
 
-    /** An eviction that waits for a load that hangs holds one of them. */
+    /** An eviction that waits for a hanging load occupies one thread. */
     private static final int THREADS = 4;
 
     /** Creates the configuration; Spring calls this. */
     public GrapevineCacheAutoConfiguration() {}
 
-    /**
-     * Creates the registry of caches that evict on all instances.
-     *
-     * @param grapevine the node
-     * @param application replaces the threads and the clock, if the application has such a bean
-     * @return the registry, without caches
-     */
+    /** Creates the registry. The application's scheduler bean, if present, replaces the threads and the clock. */
     @Bean
     @ConditionalOnBean(value = Grapevine.class, search = SearchStrategy.CURRENT)
     @ConditionalOnMissingBean
@@ -76,7 +70,7 @@ public class GrapevineCacheAutoConfiguration {
         return new SharedCaches(grapevine, application.getIfAvailable(GrapevineCacheAutoConfiguration::threads));
     }
 
-    /** Its threads end when they are idle, so there is nothing to dispose of. */
+    /** Idle threads terminate, so the scheduler needs no disposal. */
     private static Scheduler threads() {
         CustomizableThreadFactory factory = new CustomizableThreadFactory("grapevine-caches-");
         factory.setDaemon(true);
@@ -87,10 +81,7 @@ public class GrapevineCacheAutoConfiguration {
     }
 
     /**
-     * Lets the caches follow the others before the application works, and sends the last evictions before the node stops.
-     *
-     * @param caches the caches
-     * @return the lifecycle
+     * Subscribes to remote evictions before the application starts work, and flushes local ones before the node stops.
      */
     @Bean
     @ConditionalOnBean(value = Grapevine.class, search = SearchStrategy.CURRENT)
@@ -98,13 +89,7 @@ public class GrapevineCacheAutoConfiguration {
         return GrapevineLifecycle.companion("caches", Mono.fromRunnable(caches::resume), caches.flush());
     }
 
-    /**
-     * Lets the application's runners warm up caches that the join has already cleared.
-     *
-     * @param grapevine the node
-     * @param caches the caches
-     * @return a runner that follows the one that waits for the node
-     */
+    /** Runs right after the node is ready, so that the join cannot clear caches that other runners have warmed up. */
     @Bean
     @ConditionalOnBean(value = Grapevine.class, search = SearchStrategy.CURRENT)
     @Order(Ordered.HIGHEST_PRECEDENCE + 1)
@@ -116,7 +101,10 @@ public class GrapevineCacheAutoConfiguration {
         };
     }
 
-    /** For caches that are named. In a child context it connects that context's annotations and managers to its parent's node. */
+    /**
+     * Applies if caches are listed. In a child context, it connects that context's annotations and managers to the
+     * parent's node.
+     */
     @Configuration(proxyBeanMethods = false)
     @Conditional(Named.class)
     @EnableConfigurationProperties(GrapevineCacheProperties.class)
@@ -175,7 +163,7 @@ public class GrapevineCacheAutoConfiguration {
         }
     }
 
-    /** Where the application has Micrometer. */
+    /** Applies if Micrometer is present. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(name = "io.micrometer.core.instrument.MeterRegistry")
     @ConditionalOnBean(value = Grapevine.class, search = SearchStrategy.CURRENT)
@@ -188,7 +176,7 @@ public class GrapevineCacheAutoConfiguration {
         }
     }
 
-    /** Where the application has Spring Boot's meters of caches. */
+    /** Applies if Spring Boot's cache metrics are present. */
     @Configuration(proxyBeanMethods = false)
     @Conditional(Named.class)
     @ConditionalOnClass(
@@ -204,10 +192,10 @@ public class GrapevineCacheAutoConfiguration {
         }
     }
 
-    /** A list may be written as one property or as several. */
+    /** Matches if {@code grapevine.caches} is set, either as one property or as indexed properties. */
     static final class Named extends OnPropertyListCondition {
         Named() {
-            super("grapevine.caches", () -> ConditionMessage.forCondition("Caches that forget everywhere"));
+            super("grapevine.caches", () -> ConditionMessage.forCondition("Grapevine shared caches"));
         }
     }
 }

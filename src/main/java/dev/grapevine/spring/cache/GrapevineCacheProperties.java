@@ -6,14 +6,14 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
- * This property names the caches that evict on all instances.
+ * Configuration properties of cluster-wide cache eviction.
  *
- * @param caches Names of Spring's caches from which every eviction is made on all instances.
+ * @param caches Names of the Spring caches whose evictions apply to all instances.
  */
 @ConfigurationProperties("grapevine")
 public record GrapevineCacheProperties(@DefaultValue List<String> caches) {
 
-    /** Leaves out what is none of the names, see {@link PropertyText}. */
+    /** Strips surrounding quotes and spaces from the names, and drops empty and duplicate ones. */
     public GrapevineCacheProperties {
         caches = PropertyText.list(caches);
     }

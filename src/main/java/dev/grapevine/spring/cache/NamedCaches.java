@@ -117,7 +117,7 @@ final class NamedCaches {
             if (managers.stream().noneMatch(manager -> manager.getCacheNames().contains(name))
                     && managers.stream().noneMatch(manager -> manager.getCache(name) != null)
                     && missing.add(name)) {
-                LOG.warn("There is no cache '{}', which 'grapevine.caches' names", name);
+                LOG.warn("Cache '{}' is listed in 'grapevine.caches', but no cache manager provides it", name);
             }
         }
     }

@@ -1,6 +1,4 @@
-/**
- * Spring's caches forget on all instances: the names in {@code grapevine.caches}.
- */
+/** Cluster-wide eviction for the Spring caches listed in {@code grapevine.caches}. */
 @NullMarked
 package dev.grapevine.spring.cache;
 

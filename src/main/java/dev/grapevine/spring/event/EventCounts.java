@@ -12,30 +12,30 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Counts what became of events. The first trouble of each kind is logged, since there may be as much of it as there are events. */
+/** Counts events by outcome. Only the first problem of each kind is logged, since every event may have it. */
 final class EventCounts {
 
-    /** What became of an event at this instance. */
+    /** The outcome of an event at this instance. */
     enum Outcome {
-        /** The node has taken it over for the others. */
+        /** The local node accepted it for sending. */
         SENT,
-        /** The node did not take it: it has stopped, or the event is too long. */
+        /** The local node did not accept it, for example because it has stopped or the event is too large. */
         NOT_SENT,
-        /** The listeners here have been called. */
+        /** The local listeners were called. */
         RECEIVED,
-        /** No type here has its name. */
+        /** No local type has its name. */
         UNKNOWN,
-        /** Its type cannot read it. */
+        /** It could not be deserialized as its type. */
         UNREADABLE,
         /** A listener threw. */
         LISTENER_FAILED,
-        /** The next event was not held up any longer by the listeners of this one. */
+        /** Its listeners timed out, and delivery moved on to the next event. */
         LISTENER_STUCK,
-        /** It did not come, or found no room behind those that wait for listeners. */
+        /** It never arrived, or the backlog was full. */
         LOST
     }
 
-    /** Names come from others, so there may be any number of kinds. */
+    /** Kinds include names received from peers, so their number must be bounded. */
     private static final int MAX_LOGGED_KINDS = 16;
 
     private static final Logger LOG = LoggerFactory.getLogger(EventCounts.class);
@@ -59,19 +59,19 @@ final class EventCounts {
     }
 
     /**
-     * Counts trouble, and logs it if it is the first of its kind.
+     * Counts a problem, and logs it if it is the first of its kind.
      *
-     * @param kind what happened, for people; may have names in it that came from others
-     * @param cause whose class is part of the kind
+     * @param kind the description; may contain names received from peers
+     * @param cause the cause, whose class is part of the kind
      */
     void problem(Outcome outcome, long events, String kind, @Nullable Throwable cause) {
         Tally tally = tally(outcome);
         tally.count.add(events);
         String key = cause == null ? kind : kind + cause.getClass().getName();
         if (tally.logged.size() < MAX_LOGGED_KINDS && tally.logged.add(key)) {
-            // What a payload's reader says quotes the payload; whose trace it is does not matter there.
+            // Deserialization errors quote the payload, and their stack trace adds nothing.
             LOG.warn(
-                    "{}. More of this is counted and not logged: grapevine.events has {} with outcome {}.",
+                    "{}. Further occurrences are counted but not logged: grapevine.events has {} with outcome {}.",
                     Printable.of(cause == null ? kind : kind + ": " + cause),
                     tally.count.sum(),
                     outcome.name().toLowerCase(Locale.ROOT),

@@ -5,11 +5,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * An event on the wire: its name on a line, an empty line, and the payload. Unknown header lines after the name are
- * skipped.
+ * The wire format of an event: a line with its name, an empty line, and the payload. Unknown header lines after the
+ * name are skipped.
  *
- * @param name what says how to read the payload; has no line breaks
- * @param payload the event itself
+ * @param name identifies the payload's type; contains no line breaks
+ * @param payload the serialized event
  * @param committed false if the event may belong to a transaction whose outcome the publisher cannot see
  */
 record EventFrame(String name, Bytes payload, boolean committed) {
@@ -28,7 +28,7 @@ record EventFrame(String name, Bytes payload, boolean committed) {
     }
 
     /**
-     * Reads what came.
+     * Decodes a received event.
      *
      * @throws IllegalArgumentException if there is no empty line
      */
@@ -42,6 +42,7 @@ record EventFrame(String name, Bytes payload, boolean committed) {
                         !head.contains(OUTCOME_UNKNOWN + "\n"));
             }
         }
-        throw new IllegalArgumentException("No event: " + bytes.length() + " bytes without an empty line");
+        throw new IllegalArgumentException(
+                "Malformed event: no empty line ends the header in " + bytes.length() + " bytes");
     }
 }

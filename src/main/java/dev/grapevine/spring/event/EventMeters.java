@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Shows what became of events, each outcome from the start at 0. */
+/** Registers a counter for each event topic and outcome, starting at 0. */
 final class EventMeters implements MeterBinder {
 
     private final List<EventTopic> topics;
@@ -22,7 +22,7 @@ final class EventMeters implements MeterBinder {
                 .each((outcome, counter) -> FunctionCounter.builder("grapevine.events", counter, LongAdder::sum)
                         .tag("topic", topic.name())
                         .tag("outcome", outcome.name().toLowerCase(Locale.ROOT))
-                        .description("Events of Spring that instances tell each other, by what became of them here")
+                        .description("Spring events shared between instances, by their outcome at this instance")
                         .register(registry)));
     }
 }

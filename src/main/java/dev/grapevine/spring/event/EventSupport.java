@@ -20,7 +20,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 
-/** What every {@link EventTopic} needs: the threads of its listeners, and meters. */
+/** Configures the infrastructure that all {@link EventTopic}s share: listener threads, meters and shutdown. */
 @Configuration(proxyBeanMethods = false)
 class EventSupport {
 
@@ -29,14 +29,14 @@ class EventSupport {
     private static final int MAX_THREADS = 16;
     private static final long IDLE_SECONDS = 10;
 
-    /** Nobody who asks for any scheduler gets this one. */
+    /** Not a default candidate, so it is never injected where an application asks for any {@code Scheduler}. */
     @Bean(name = SCHEDULER, defaultCandidate = false)
     Scheduler grapevineEventScheduler(
             @Qualifier(GrapevineAutoConfiguration.SCHEDULER) ObjectProvider<Scheduler> application) {
         return application.getIfAvailable(EventSupport::threads);
     }
 
-    /** Threads that end when they are idle, so there is nothing to dispose of. */
+    /** Idle threads terminate, so the scheduler needs no disposal. */
     private static Scheduler threads() {
         CustomizableThreadFactory daemons = new CustomizableThreadFactory("grapevine-events-");
         daemons.setDaemon(true);
@@ -60,7 +60,7 @@ class EventSupport {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        throw new RejectedExecutionException("Listeners hold all event threads");
+        throw new RejectedExecutionException("All event threads are occupied by listeners");
     }
 
     /** Static, since Spring looks for listener factories before it creates other beans. */
@@ -69,7 +69,7 @@ class EventSupport {
         return new AwaitingListenerFactory(beans);
     }
 
-    /** As the node's own meters. */
+    /** Enabled under the same conditions as the node's own meters. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(name = "io.micrometer.core.instrument.MeterRegistry")
     @ConditionalOnProperty(name = "management.metrics.enable.grapevine", matchIfMissing = true)

@@ -28,33 +28,33 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * A topic by which instances tell each other Spring's events. Listeners are called for one event after the other, on threads of their
- * own, from when the node is bound until it stops.
+ * A topic that carries Spring events between instances. Listeners are called for one event at a time, on dedicated
+ * threads, from when the node is bound until it stops.
  *
- * <p>Events wait in the node's backlog, which is bounded. Listeners that take longer than {@link #LISTENER_TIMEOUT} go on, and the next event
- * does not wait for them; once they hold all threads each event is given up when it has waited as long.
+ * <p>Events wait in the node's bounded backlog. Listeners that exceed {@link #LISTENER_TIMEOUT} keep running, but the
+ * next event does not wait for them. Once they occupy all threads, each event is dropped after the same timeout.
  */
 final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClosedEvent> {
 
-    /** Reads events. */
+    /** Deserializes events. */
     @FunctionalInterface
     interface Reader {
 
         /**
-         * Reads an event; what it throws means that this cannot be done.
+         * Deserializes an event, or throws if it is unreadable.
          *
-         * @return calls the listeners; null if nobody here knows events of this name
+         * @return an action that calls the listeners, or null if the event's name is unknown
          */
         @Nullable Runnable read(EventFrame event, Origin publisher);
     }
 
-    /** For an application that has nothing to do with such events: the topic is not even opened. */
+    /** The reader of an application that uses no such events. The topic is then never opened. */
     static final Reader UNUSED = (event, origin) -> null;
 
-    /** How long an event may hold up the next one. */
+    /** The maximum time for which an event may delay the next one. */
     static final Duration LISTENER_TIMEOUT = Duration.ofSeconds(10);
 
-    /** How long a shutdown waits for listeners, as the node does for other subscribers. */
+    /** The time for which shutdown waits for listeners, as the node does for other subscribers. */
     private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(2);
 
     private static final AcknowledgeOptions ONE_BY_ONE = AcknowledgeOptions.DEFAULT
@@ -62,7 +62,7 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
             .withTimeout(LISTENER_TIMEOUT)
             .withRedelivery(Duration.ZERO, 1, Duration.ZERO);
 
-    /** Listeners at work. */
+    /** A listener invocation in progress. */
     private record Call(Thread thread, CountDownLatch done) {}
 
     private final Grapevine grapevine;
@@ -83,10 +83,10 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
     private volatile @Nullable Call latest;
 
     /**
-     * A topic that is opened at the start.
+     * Creates a topic that is opened in {@link #start}.
      *
-     * @param threads where listeners are called
-     * @param echo whether this instance is told its own events
+     * @param threads the scheduler on which listeners are called
+     * @param echo whether this instance receives its own events
      */
     EventTopic(Grapevine grapevine, String name, Scheduler threads, boolean echo, Reader reader) {
         this.grapevine = grapevine;
@@ -96,12 +96,12 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
         this.reader = reader;
     }
 
-    /** Tells the others, without waiting; those that were here before, if the application is still about to start. */
+    /** Sends an event without blocking. Events sent during startup are queued until the node is ready. */
     void send(EventFrame event) {
         sender.send(event);
     }
 
-    /** Completes when the node has taken over all queued events, so that a stop right after a burst loses none. */
+    /** Completes when the node has accepted all queued events, so that a stop right after a burst loses none. */
     Mono<Void> flush() {
         return Mono.defer(sender::flush);
     }
@@ -120,7 +120,7 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
         return counts;
     }
 
-    /** Right behind the node's port: whoever joins later is heard from its first event on. */
+    /** Starts right after the node binds, so that no event of a member that joins later is missed. */
     @Override
     public int getPhase() {
         return GrapevineLifecycle.TRANSPORT_PHASE + 1;
@@ -164,7 +164,7 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
         }
     }
 
-    /** Waits for the listeners at work, unless it is one of them that stops the application. */
+    /** Waits for the running listeners, unless one of them is stopping the application. */
     @Override
     public void stop() {
         running = false; // the subscription ends with the node, and counts the remaining events
@@ -245,21 +245,21 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
             return failed(Outcome.UNREADABLE, "An event '" + name + "' cannot be read", thrown);
         }
         if (listeners == null) {
-            counts.problem(Outcome.UNKNOWN, 1, "Nothing here knows events named '" + name + "'", null);
+            counts.problem(Outcome.UNKNOWN, 1, "Ignored an event of unknown type '" + name + "'", null);
             return Mono.empty();
         }
         String event = name;
         return ListenerResults.await(listeners)
                 .doOnSuccess(done -> counts.add(Outcome.RECEIVED))
                 .onErrorResume(thrown ->
-                        failed(Outcome.LISTENER_FAILED, "An event '" + event + "' made a listener fail", thrown));
+                        failed(Outcome.LISTENER_FAILED, "A listener failed on event '" + event + "'", thrown));
     }
 
     private Mono<Void> failed(Outcome outcome, String what, Throwable thrown) {
-        if (thrown instanceof OutOfMemoryError memory) { // says nothing of the event
+        if (thrown instanceof OutOfMemoryError memory) { // not specific to this event
             throw memory;
         }
-        if (isRunning()) { // else a listener has stopped the application, and whatever comes behind it fails
+        if (isRunning()) { // otherwise a listener has stopped the application, and later failures are expected
             counts.problem(outcome, 1, what, thrown);
         }
         return Mono.empty();

@@ -26,10 +26,9 @@ import reactor.core.scheduler.Scheduler;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * This configuration carries Spring Cloud Bus over the node, where the application has no Spring Cloud Stream.
+ * Auto-configures the node as the transport of Spring Cloud Bus if Spring Cloud Stream is absent.
  *
- * <p>The bus itself writes and reads its events, decides for whom they are, and acknowledges them. It also gets its own events, as with
- * a broker.
+ * <p>The bus still serializes, addresses and acknowledges its events. As with a broker, it also receives its own.
  */
 @AutoConfiguration(after = GrapevineAutoConfiguration.class)
 @ConditionalOnClass(name = {"org.springframework.cloud.bus.BusBridge", "tools.jackson.databind.json.JsonMapper"})
@@ -41,13 +40,13 @@ public class GrapevineBusAutoConfiguration {
     /** Creates the configuration; Spring calls this. */
     public GrapevineBusAutoConfiguration() {}
 
-    /** The bus over the node. */
+    /** Connects the bus to the node. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnBean(Grapevine.class)
     @Import(EventSupport.class)
     static class Connected {
 
-        /** Another topic for each destination, as it would be with a broker. */
+        /** Uses one topic per destination, as a broker would. */
         @Bean
         EventTopic grapevineBusTopic(
                 Grapevine grapevine,
@@ -66,15 +65,16 @@ public class GrapevineBusAutoConfiguration {
         private static @Nullable Runnable read(EventFrame event, MessageConverter converter, BusConsumer bus) {
             Object read = converter.fromMessage(
                     new GenericMessage<>(event.payload().toArray()), RemoteApplicationEvent.class);
-            if (read == null) { // the bus fails with it
-                throw new IllegalArgumentException("Spring Cloud Bus cannot read it, and has logged why");
+            if (read == null) { // the bus would fail on null
+                throw new IllegalArgumentException(
+                        "Spring Cloud Bus failed to deserialize the event; see its log for the cause");
             }
             return read instanceof UnknownRemoteApplicationEvent
                     ? null
                     : () -> bus.accept((RemoteApplicationEvent) read);
         }
 
-        /** Writes events as Spring Cloud Stream would have them written. */
+        /** Serializes events as Spring Cloud Stream would. */
         @Bean
         BusBridge grapevineBusBridge(
                 @Qualifier("grapevineBusTopic") EventTopic topic, ObjectProvider<JsonMapper> application) {
@@ -84,7 +84,7 @@ public class GrapevineBusAutoConfiguration {
         }
     }
 
-    /** The bus insists on a bridge, and an application whose node is switched off starts all the same. */
+    /** Provides a no-op bridge, which the bus requires in order to start when the node is disabled. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnMissingBean(Grapevine.class)
     static class Unconnected {

@@ -18,7 +18,7 @@ import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Import;
 import reactor.core.scheduler.Scheduler;
 
-/** This configuration sends events of {@link Shared} types to the listeners on every instance. */
+/** Auto-configures the delivery of {@link Shared} events to the listeners on every instance. */
 @AutoConfiguration(after = {GrapevineAutoConfiguration.class, GrapevineJsonAutoConfiguration.class})
 @Conditional(OnEnabled.class)
 @ConditionalOnBean(value = Grapevine.class, search = SearchStrategy.CURRENT)
@@ -30,15 +30,7 @@ public class GrapevineEventsAutoConfiguration {
     /** Creates the configuration; Spring calls this. */
     public GrapevineEventsAutoConfiguration() {}
 
-    /**
-     * Collects the shared types.
-     *
-     * @param scanned the types with the annotation
-     * @param events the types that beans name
-     * @param json writes the events; needed only if there are shared types
-     * @param context has the class loader
-     * @return the types
-     */
+    /** Collects the annotated types and those declared as beans. JSON support is required only if there are any. */
     @Bean
     SharedTypes grapevineSharedTypes(
             ScannedTypes scanned,
@@ -51,15 +43,7 @@ public class GrapevineEventsAutoConfiguration {
                 json.getIfAvailable());
     }
 
-    /**
-     * Receives the events of other instances.
-     *
-     * @param grapevine the node
-     * @param types the shared types
-     * @param context tells the listeners here
-     * @param threads call the listeners
-     * @return the topic of the events
-     */
+    /** Receives the events of other instances. */
     @Bean
     EventTopic grapevineEventTopic(
             Grapevine grapevine,
@@ -69,14 +53,7 @@ public class GrapevineEventsAutoConfiguration {
         return new EventTopic(grapevine, TOPIC, threads, false, SharedEvents.reader(types, context));
     }
 
-    /**
-     * Sends events that are published here.
-     *
-     * @param types the shared types
-     * @param topic the topic of the events
-     * @param transactions the reactive transactions of the application
-     * @return a listener
-     */
+    /** Sends the events that are published locally. */
     @Bean
     SharedEvents grapevineSharedEvents(
             SharedTypes types, @Qualifier("grapevineEventTopic") EventTopic topic, TransactionTracker transactions) {

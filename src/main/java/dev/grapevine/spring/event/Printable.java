@@ -1,6 +1,6 @@
 package dev.grapevine.spring.event;
 
-/** Text of others as it may stand in a log, where it begins no line of its own. */
+/** Sanitizes untrusted text for logging, so that it cannot start a new log line. */
 final class Printable {
 
     private Printable() {}

@@ -5,12 +5,12 @@ import org.springframework.context.PayloadApplicationEvent;
 import org.springframework.core.ResolvableType;
 
 /**
- * This event wraps one that another instance has published.
+ * Wraps an event that another instance has published.
  *
- * <p>Listeners of the event's own type get it unwrapped. A listener of {@code RemoteEvent<PriceChanged>} gets the events of other
- * instances only, and learns where they come from.
+ * <p>Listeners of the payload's type receive it unwrapped. A listener of {@code RemoteEvent<PriceChanged>} receives
+ * only remote events, together with their origin.
  *
- * @param <T> type of the event
+ * @param <T> the type of the event
  */
 public final class RemoteEvent<T> extends PayloadApplicationEvent<T> {
 
@@ -24,9 +24,9 @@ public final class RemoteEvent<T> extends PayloadApplicationEvent<T> {
     }
 
     /**
-     * Returns the member that has published the event.
+     * Returns the member that published the event.
      *
-     * @return its id and epoch; {@code Grapevine.members()} has its name, unless it has gone since
+     * @return the member's id and epoch; {@code Grapevine.members()} has its name, unless it has since departed
      */
     public Origin getOrigin() {
         return origin;

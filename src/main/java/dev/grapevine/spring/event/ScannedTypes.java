@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.core.ParameterizedTypeReference;
 import org.springframework.util.ClassUtils;
 
-/** The names of the classes with {@link Shared} that {@link SharedTypeScan} has found. */
+/** The names of the {@link Shared} classes that {@link SharedTypeScan} has found. */
 final class ScannedTypes {
 
     private final List<String> names;

@@ -7,18 +7,18 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * This annotation lets events of a type reach the listeners on every instance.
+ * Marks an event type whose events are delivered to the listeners on every instance.
  *
  * <pre>{@code
  * @Shared("price-changed")
  * record PriceChanged(String item, long cents) {}
  * }</pre>
  *
- * <p>Publish such an event through Spring's {@code ApplicationEventPublisher}. The listeners here get it at once. Those of the other
- * instances get it as JSON when the transaction has been committed, or at once if there is none.
+ * <p>Publish such an event through Spring's {@code ApplicationEventPublisher}. Local listeners receive it immediately.
+ * It is sent to the other instances as JSON after the transaction commits, or immediately if there is no transaction.
  *
- * <p>The annotation holds for this very class, not for subclasses. It is looked for in the packages of the application, as entities are.
- * {@link SharedEvent} shares types elsewhere, and those with type parameters.
+ * <p>The annotation is not inherited by subclasses. Like entities, annotated types are found by scanning the
+ * application's packages. Use {@link SharedEvent} for types in other packages and for generic types.
  */
 @Documented
 @Target(ElementType.TYPE)
@@ -26,11 +26,11 @@ import java.lang.annotation.Target;
 public @interface Shared {
 
     /**
-     * Names the type in the whole cluster.
+     * The cluster-wide name of the type.
      *
-     * <p>The name travels in place of the class's name, so the class may be renamed and moved.
+     * <p>It is sent instead of the class name, so the class can be renamed and moved.
      *
-     * @return 1 to 128 characters
+     * @return the name, 1 to 128 characters
      */
     String value();
 }

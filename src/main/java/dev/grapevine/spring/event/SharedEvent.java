@@ -3,7 +3,7 @@ package dev.grapevine.spring.event;
 import org.springframework.core.ParameterizedTypeReference;
 
 /**
- * A bean of this type shares events as {@link Shared} does, of types with type parameters or from a library.
+ * Declares a shared event type as a bean. Use it instead of {@link Shared} for generic types and library types.
  *
  * <pre>{@code
  * @Bean
@@ -12,9 +12,8 @@ import org.springframework.core.ParameterizedTypeReference;
  * }
  * }</pre>
  *
- * <p>If several such types have the same class, let the class implement Spring's {@code ResolvableTypeProvider}, so that its events
- * tell their type.
- *
+ * <p>If several shared types have the same class, that class must implement Spring's {@code ResolvableTypeProvider}, so
+ * that each event exposes its full type.
  * @param name see {@link Shared#value()}
  * @param type the full type of the events
  * @param <T> the type of the events
@@ -24,14 +23,15 @@ public record SharedEvent<T>(String name, ParameterizedTypeReference<T> type) {
     private static final int MAX_NAME_LENGTH = 128;
 
     /**
-     * Checks the name.
+     * Validates the name.
      *
-     * @throws IllegalArgumentException if it is blank, too long, or has control characters
+     * @throws IllegalArgumentException if it is blank, too long, or contains control characters
      */
     public SharedEvent {
         if (name.isBlank() || name.length() > MAX_NAME_LENGTH || !name.equals(Printable.of(name))) {
-            throw new IllegalArgumentException("The name of a shared type has 1 to " + MAX_NAME_LENGTH
-                    + " printable characters, that of " + type.getType().getTypeName() + " is '" + Printable.of(name)
+            throw new IllegalArgumentException("The name of a shared type must have 1 to " + MAX_NAME_LENGTH
+                    + " printable characters, but that of " + type.getType().getTypeName() + " is '"
+                    + Printable.of(name)
                     + "'");
         }
     }

@@ -9,7 +9,7 @@ import org.springframework.context.ApplicationListener;
 import org.springframework.context.PayloadApplicationEvent;
 import org.springframework.core.Ordered;
 
-/** Sends on what is published here, and publishes here what other instances send. */
+/** Forwards local events to the other instances, and publishes their events locally. */
 final class SharedEvents implements ApplicationListener<PayloadApplicationEvent<?>>, Ordered {
 
     private final SharedTypes types;
@@ -22,19 +22,22 @@ final class SharedEvents implements ApplicationListener<PayloadApplicationEvent<
         this.topic = topic;
     }
 
-    /** The event has happened, whatever the listeners here make of it. */
+    /** Runs first, so that the event is sent regardless of what local listeners do. */
     @Override
     public int getOrder() {
         return HIGHEST_PRECEDENCE;
     }
 
-    /** Another thread knows nothing of the transaction. */
+    /** Another thread would not see the transaction. */
     @Override
     public boolean supportsAsyncExecution() {
         return false;
     }
 
-    /** Writes the event at once, so that its publisher learns of what cannot be written, while a transaction can still be rolled back. */
+    /**
+     * Serializes the event immediately, so that a failure reaches the publisher while its transaction can still be
+     * rolled back.
+     */
     @Override
     public void onApplicationEvent(PayloadApplicationEvent<?> event) {
         SharedType type = event instanceof RemoteEvent ? null : types.of(event);
@@ -52,7 +55,7 @@ final class SharedEvents implements ApplicationListener<PayloadApplicationEvent<
         }
     }
 
-    /** Reads events of other instances for the listeners here. */
+    /** Returns a reader that publishes remote events to the local listeners. */
     static EventTopic.Reader reader(SharedTypes types, ApplicationEventPublisher publisher) {
         return types.isEmpty()
                 ? EventTopic.UNUSED

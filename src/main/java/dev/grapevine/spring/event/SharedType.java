@@ -4,7 +4,7 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
 import org.springframework.core.ResolvableType;
 
-/** A type of events that instances share: its name, and how its events are written and read. */
+/** A shared event type, with its name and codec. */
 final class SharedType {
 
     private final String name;
@@ -27,9 +27,10 @@ final class SharedType {
     }
 
     /**
-     * Writes an event. The first one is read again, so that whoever publishes learns that the others could not read it.
+     * Serializes an event. The first one is also deserialized, so that the publisher learns if other instances could
+     * not read it.
      *
-     * @throws IllegalArgumentException if it cannot be written, or not be read
+     * @throws IllegalArgumentException if serialization or deserialization fails
      */
     EventFrame write(Object event) {
         try {
@@ -41,7 +42,7 @@ final class SharedType {
             return new EventFrame(name, json);
         } catch (RuntimeException e) {
             throw new IllegalArgumentException(
-                    type + " is shared as '" + name + "', but cannot be written as JSON and read again", e);
+                    type + " is shared as '" + name + "', but cannot be serialized to JSON and deserialized again", e);
         }
     }
 

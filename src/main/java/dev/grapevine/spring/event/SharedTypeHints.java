@@ -7,7 +7,7 @@ import org.springframework.beans.factory.aot.BeanRegistrationAotContribution;
 import org.springframework.beans.factory.aot.BeanRegistrationAotProcessor;
 import org.springframework.beans.factory.support.RegisteredBean;
 
-/** Lets a native image write and read the types of events that are shared. */
+/** Registers the reflection hints that a native image needs to serialize shared events. */
 final class SharedTypeHints implements BeanRegistrationAotProcessor {
 
     @Override

@@ -16,8 +16,8 @@ import org.springframework.core.type.AnnotationMetadata;
 import org.springframework.core.type.filter.AnnotationTypeFilter;
 
 /**
- * Looks for classes with {@link Shared} in the packages where Spring Boot looks for entities. It does so when beans are defined: an
- * application that was processed ahead of time has the names in their definition.
+ * Scans for {@link Shared} classes in the packages that Spring Boot scans for entities. It runs while beans are being
+ * defined, so ahead-of-time processing captures the names in the bean definition.
  */
 final class SharedTypeScan implements ImportBeanDefinitionRegistrar {
 
@@ -48,7 +48,7 @@ final class SharedTypeScan implements ImportBeanDefinitionRegistrar {
         registry.registerBeanDefinition("grapevineScannedTypes", definition);
     }
 
-    /** Finds what cannot be shared too, so that this is said. */
+    /** Also finds types that cannot be shared, so that they are reported. */
     private static final class Scanner extends ClassPathScanningCandidateComponentProvider {
 
         Scanner(Environment environment) {

@@ -13,31 +13,31 @@ import org.springframework.context.PayloadApplicationEvent;
 import org.springframework.core.ParameterizedTypeReference;
 import org.springframework.core.ResolvableType;
 
-/** The types of events that this application shares, by their names and classes. What is wrong with one fails the start. */
+/** The application's shared event types, indexed by name and by class. An invalid type fails startup. */
 final class SharedTypes {
 
     private final Map<String, SharedType> byName = new HashMap<>();
     private final Map<Class<?>, List<SharedType>> byClass = new HashMap<>();
 
     /**
-     * Checks the types.
+     * Validates the types.
      *
-     * @param json null where the application has no Jackson, and so can share nothing
-     * @throws IllegalStateException if one cannot be shared, or two have the same name
+     * @param json null if Jackson is absent, in which case no type can be shared
+     * @throws IllegalStateException if a type cannot be shared, or two have the same name
      */
     SharedTypes(Iterable<SharedEvent<?>> events, @Nullable GrapevineJson json) {
         for (SharedEvent<?> event : events) {
             ResolvableType type = ResolvableType.forType(event.type().getType());
             check(type);
             if (json == null) {
-                throw new IllegalStateException(type + " is shared with other instances, which needs Jackson 3"
+                throw new IllegalStateException(type + " is shared with other instances, which requires Jackson 3"
                         + " (tools.jackson.core:jackson-databind) on the class path");
             }
             add(new SharedType(event.name(), type, codec(json, event.type())));
         }
     }
 
-    @SuppressWarnings("unchecked") // whoever asks for it has looked at the class of the event
+    @SuppressWarnings("unchecked") // callers select the codec by the event's class
     private static Codec<Object> codec(GrapevineJson json, ParameterizedTypeReference<?> type) {
         return json.codec((ParameterizedTypeReference<Object>) type);
     }
@@ -51,21 +51,20 @@ final class SharedTypes {
         }
         if (ApplicationEvent.class.isAssignableFrom(raw)) {
             throw new IllegalStateException(
-                    type + " cannot be shared: it extends ApplicationEvent, which has a source of"
-                            + " this instance. Spring takes any object as an event");
+                    type + " cannot be shared: it extends ApplicationEvent, whose source is local to"
+                            + " this instance. Use a plain class: Spring accepts any object as an event");
         }
         if (type.hasUnresolvableGenerics()) {
-            throw new IllegalStateException(
-                    type + " cannot be shared without its type parameters. Take @Shared away, and"
-                            + " add a bean SharedEvent for each type that they stand for");
+            throw new IllegalStateException(type + " cannot be shared without its type parameters. Remove @Shared, and"
+                    + " declare a SharedEvent bean for each parameterization");
         }
     }
 
     private void add(SharedType shared) {
         SharedType same = byName.putIfAbsent(shared.name(), shared);
         if (same != null) {
-            throw new IllegalStateException("Two types of events are shared as '" + shared.name() + "': " + same.type()
-                    + " and " + shared.type());
+            throw new IllegalStateException(
+                    "Two event types are shared as '" + shared.name() + "': " + same.type() + " and " + shared.type());
         }
         byClass.computeIfAbsent(shared.type().toClass(), type -> new ArrayList<>())
                 .add(shared);
@@ -80,18 +79,18 @@ final class SharedTypes {
     }
 
     /**
-     * As what an event is shared.
+     * Returns the shared type of an event.
      *
-     * @return null if it stays here
-     * @throws IllegalStateException if it should be shared, and nobody can tell as what
+     * @return null if the event is not shared
+     * @throws IllegalStateException if the event should be shared, but its type is unregistered or ambiguous
      */
     @Nullable SharedType of(PayloadApplicationEvent<?> event) {
         Class<?> type = event.getPayload().getClass();
         List<SharedType> ofClass = byClass.get(type);
         if (ofClass == null) {
             if (type.isAnnotationPresent(Shared.class)) {
-                throw new IllegalStateException(type.getName() + " is @Shared, but in none of the packages of the"
-                        + " application: add a bean SharedEvent for it");
+                throw new IllegalStateException(type.getName() + " is @Shared, but is outside the application's"
+                        + " packages: declare a SharedEvent bean for it");
             }
             return null;
         }
@@ -102,8 +101,8 @@ final class SharedTypes {
                         payload.hasUnresolvableGenerics() || shared.type().isAssignableFrom(payload))
                 .toList();
         if (candidates.size() > 1) {
-            throw new IllegalStateException(type.getName() + " is shared as several types: let it implement"
-                    + " ResolvableTypeProvider, so that its events tell which they are");
+            throw new IllegalStateException(type.getName() + " is shared as several types: it must implement"
+                    + " ResolvableTypeProvider, so that each event exposes its full type");
         }
         return candidates.isEmpty() ? null : candidates.get(0);
     }

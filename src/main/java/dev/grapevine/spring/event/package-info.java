@@ -1,6 +1,6 @@
 /**
- * Spring's application events on every instance: {@link dev.grapevine.spring.event.Shared} on the type of an event, and the
- * listeners as they are.
+ * Cluster-wide Spring application events. Annotate an event type with {@link dev.grapevine.spring.event.Shared}; its
+ * listeners need no changes.
  */
 @NullMarked
 package dev.grapevine.spring.event;

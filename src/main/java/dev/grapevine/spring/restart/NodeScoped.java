@@ -6,7 +6,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 
-/** What was opened at a node, and is opened again at the node that takes its place. */
+/** A handle obtained from the current node, and obtained again when that node is replaced. */
 final class NodeScoped<T> {
 
     private record Opened<T>(Grapevine node, T what) {}
@@ -15,7 +15,7 @@ final class NodeScoped<T> {
     private final Function<Grapevine, T> open;
     private volatile @Nullable Opened<T> latest;
 
-    /** Opens it at once, so that what is wrong with the call fails the call. */
+    /** Opens the handle eagerly, so that invalid arguments fail the original call. */
     NodeScoped(Supplier<Grapevine> node, Function<Grapevine, T> open) {
         this.node = node;
         this.open = open;
@@ -32,14 +32,14 @@ final class NodeScoped<T> {
         return opened.what();
     }
 
-    /** Something that is made of this. */
+    /** Returns a handle that is derived from this one. */
     <R> NodeScoped<R> then(Function<T, R> next) {
         return new NodeScoped<>(node, now -> next.apply(open.apply(now)));
     }
 
-    /** A stream that each subscriber gets from the node that is there then. */
+    /** Returns a stream that resolves the current node for each subscriber. */
     <R> Flux<R> stream(Function<T, Flux<R>> stream) {
-        Flux<R> unused = stream.apply(get()); // fails if an argument is wrong
+        Flux<R> unused = stream.apply(get()); // validates the arguments eagerly
         return Flux.defer(() -> stream.apply(get()));
     }
 }

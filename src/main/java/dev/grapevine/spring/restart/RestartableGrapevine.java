@@ -31,8 +31,8 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * The node of an application context, which may be stopped and started again while a node may not: another one takes the place
- * of the stopped one, behind the same bean, topics and maps.
+ * The node bean of an application context. A context can be restarted but a node cannot, so a stopped node is replaced
+ * with a new one behind the same bean and handles.
  */
 public final class RestartableGrapevine implements Grapevine {
 
@@ -46,7 +46,7 @@ public final class RestartableGrapevine implements Grapevine {
         this.streams = new NodeScoped<>(() -> node, now -> now);
     }
 
-    /** Before the node is bound: puts another one in its place if it has stopped. */
+    /** Replaces the node if it has stopped. Call this before binding. */
     public void renew() {
         if (node.currentState() == JoinState.STOPPED) {
             node = nodes.get();

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** A replicated map of whichever node the application has. */
+/** A replicated map that forwards to the application's current node. */
 final class RestartableMap<K, V> extends RestartableType<ReplicatedMap<K, V>> implements ReplicatedMap<K, V> {
 
     RestartableMap(NodeScoped<ReplicatedMap<K, V>> map) {

@@ -17,7 +17,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
-/** A topic of whichever node the application has. */
+/** A topic that forwards to the application's current node. */
 record RestartableTopic<T>(NodeScoped<Topic<T>> topic) implements Topic<T> {
 
     @Override

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** Data types of whichever node the application has. */
+/** The base class of replicated data types that forward to the application's current node. */
 abstract class RestartableType<T extends Replicated> implements Replicated {
 
     final NodeScoped<T> type;

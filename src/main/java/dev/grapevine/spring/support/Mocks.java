@@ -5,13 +5,13 @@ import dev.grapevine.protocol.step.JoinState;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Tells a node from a mock, which a test may have in its place. Whoever waits for a mock waits for ever. */
+/** Detects a mocked node. Its publishers never complete, so waiting for one would block forever. */
 public final class Mocks {
 
     private Mocks() {}
 
     /**
-     * Looks at the node's state, which is null or a mock itself if the node is one.
+     * Returns whether a node is a mock, in which case its state is null or a mock itself.
      *
      * @param grapevine the node
      * @return true if it is a mock

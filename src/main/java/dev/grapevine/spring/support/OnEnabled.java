@@ -9,13 +9,13 @@ import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 
 /**
- * This condition holds unless {@code grapevine.enabled} says no, in any word that Spring takes for it.
+ * A condition that matches unless {@code grapevine.enabled} is a value that Spring converts to false.
  *
- * <p>Spring Boot's own condition knows {@code false} alone.
+ * <p>Spring Boot's own property condition recognizes only the literal {@code false}.
  */
 public final class OnEnabled extends SpringBootCondition {
 
-    /** Names the property. */
+    /** The property name. */
     public static final String PROPERTY = "grapevine.enabled";
 
     private static final Set<String> NO = Set.of("false", "off", "no", "0");
@@ -26,14 +26,14 @@ public final class OnEnabled extends SpringBootCondition {
     @Override
     public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
         boolean off = isOff(context.getEnvironment());
-        return new ConditionOutcome(!off, "'" + PROPERTY + "' says " + (off ? "no" : "yes"));
+        return new ConditionOutcome(!off, "'" + PROPERTY + "' is " + (off ? "off" : "on"));
     }
 
     /**
-     * Tells whether the application has no node.
+     * Returns whether the node is disabled.
      *
-     * @param environment the application's
-     * @return true if the property says no
+     * @param environment the application's environment
+     * @return true if the property is false, off, no or 0
      */
     public static boolean isOff(Environment environment) {
         return NO.contains(PropertyText.text(environment.getProperty(PROPERTY)).toLowerCase(Locale.ROOT));

@@ -5,8 +5,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Text of properties without what got around it by the way: quotes that an env file keeps, a space at the end of a line, a comma too
- * many. Two instances with the same setting would not meet because of it.
+ * Removes stray characters from property values: quotes kept by an env file, trailing spaces, an extra comma. They
+ * would keep two instances with the same intended setting from connecting.
  */
 public final class PropertyText {
 
@@ -16,20 +16,20 @@ public final class PropertyText {
     private PropertyText() {}
 
     /**
-     * The text itself.
+     * Strips surrounding spaces and quotes.
      *
-     * @param text as it was written
-     * @return what is between the spaces and quotes; empty if there is nothing
+     * @param text the raw value
+     * @return the stripped value; empty for null
      */
     public static String text(@Nullable String text) {
         return text == null ? "" : AROUND.matcher(text).replaceAll("");
     }
 
     /**
-     * The entries of a list.
+     * Strips the entries of a list.
      *
-     * @param entries as they were written
-     * @return those that are not empty, each once
+     * @param entries the raw entries
+     * @return the distinct, non-empty entries
      */
     public static List<String> list(List<String> entries) {
         return entries.stream()

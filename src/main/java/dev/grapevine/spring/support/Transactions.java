@@ -15,16 +15,16 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.util.context.ContextView;
 
-/** What events and caches have to do with transactions, where the application has any. */
+/** Transaction synchronization for events and caches. Spring's transaction support is optional. */
 public final class Transactions {
 
-    /** How a transaction has ended. */
+    /** The outcome of a transaction. */
     public enum End {
-        /** What was written is there. */
+        /** The transaction was committed. */
         COMMITTED,
-        /** What was written is gone. */
+        /** The transaction was rolled back. */
         ROLLED_BACK,
-        /** Nobody can tell: the database did not answer. */
+        /** The outcome is unknown, for example because the database did not respond. */
         UNKNOWN
     }
 
@@ -47,10 +47,10 @@ public final class Transactions {
     }
 
     /**
-     * Publishes an event of something that was committed elsewhere: listeners that wait for a commit are called too.
+     * Publishes an event whose transaction was committed on another instance. After-commit listeners are called too.
      *
-     * @param publisher tells the listeners
-     * @param event makes the event of its source
+     * @param publisher the publisher
+     * @param event creates the event from its source
      */
     public static void publishCommitted(ApplicationEventPublisher publisher, Function<Object, ApplicationEvent> event) {
         if (PRESENT) {
@@ -60,7 +60,7 @@ public final class Transactions {
         }
     }
 
-    /** Names what may be missing on the class path. */
+    /** A class of its own, since spring-tx is optional. */
     private static final class Present {
 
         static boolean register(@Nullable Object scope, Consumer<End> action) {
@@ -114,8 +114,8 @@ public final class Transactions {
         }
 
         /**
-         * The event's source is a transaction of which nothing is bound to the thread, so other listeners do not take part in it. Those
-         * that wait for a commit register with it, and are told of one.
+         * Uses a synthetic transaction as the event's source. It is not bound to the thread, so ordinary listeners do
+         * not take part in it. After-commit listeners register with it, and are then notified of a commit.
          */
         static void publish(ApplicationEventPublisher publisher, Function<Object, ApplicationEvent> event) {
             TransactionContext context = Objects.requireNonNull(TransactionContextManager.currentContext()

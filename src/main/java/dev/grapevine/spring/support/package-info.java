@@ -1,6 +1,4 @@
-/**
- * What the parts of the plugin share. Not for applications.
- */
+/** Internal: utilities shared by the packages of the Spring integration. */
 @NullMarked
 package dev.grapevine.spring.support;
 

@@ -11,7 +11,7 @@ import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Lazy;
 
 /**
- * This configuration gives a {@code @WebFluxTest} or {@code @WebMvcTest} a node that is alone, when something there asks for one.
+ * Auto-configures a standalone node for a {@code @WebFluxTest} or {@code @WebMvcTest}, if a bean there requires one.
  *
  * <p>The {@code grapevine.*} properties do not configure it.
  */
@@ -22,11 +22,7 @@ public class GrapevineSliceAutoConfiguration {
     /** Creates the configuration; Spring calls this. */
     public GrapevineSliceAutoConfiguration() {}
 
-    /**
-     * Starts a node that is alone.
-     *
-     * @return the node, running
-     */
+    /** Starts a standalone node. */
     @Lazy
     @Bean(destroyMethod = "stop")
     @ConditionalOnMissingBean

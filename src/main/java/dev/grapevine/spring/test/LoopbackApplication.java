@@ -11,11 +11,11 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.event.ContextRefreshedEvent;
 
-/** Adds members to the application's node, which have joined when its context is there. */
+/** Builds a loopback cluster around the application's node. All members have joined once the context is refreshed. */
 @Configuration(proxyBeanMethods = false)
 final class LoopbackApplication {
 
-    /** Keeps what the application's node was built of, which the others need as well: TLS, limits. */
+    /** Captures the builder of the application's node, so that other members get the same TLS settings and limits. */
     static final class Blueprint implements GrapevineBuilderCustomizer {
         private volatile @Nullable GrapevineBuilder builder;
 

@@ -16,11 +16,11 @@ import org.springframework.context.event.ContextRefreshedEvent;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
-/** Gives the application the first node of a simulated cluster, and the time of the simulation. */
+/** Runs the application in virtual time, on the first node of a simulated cluster. */
 @Configuration(proxyBeanMethods = false)
 final class SimulatedApplication {
 
-    /** Virtual, so it costs nothing. */
+    /** In virtual time, so a long timeout costs nothing. */
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private final int members;
@@ -47,7 +47,7 @@ final class SimulatedApplication {
         return cluster.scheduler();
     }
 
-    /** An application waits for its node when it starts and when it stops: that lets time pass. */
+    /** Advances virtual time while the application waits for its node during startup and shutdown. */
     @Bean
     static BeanPostProcessor grapevineWaiting(ObjectProvider<SimulatedCluster> cluster) {
         return new BeanPostProcessor() {

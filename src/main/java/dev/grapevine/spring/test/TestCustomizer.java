@@ -10,14 +10,14 @@ import org.springframework.test.context.ContextCustomizer;
 import org.springframework.test.context.MergedContextConfiguration;
 
 /**
- * Keeps the node of a test apart from all others, and gives it the cluster that the test asks for. Tests that ask for the same share a
- * context, as ever.
+ * Isolates a test's node from all others, and provides the requested cluster. Tests that request the same cluster share
+ * a cached context as usual.
  *
- * @param cluster what the test asks for, if anything
+ * @param cluster the test's annotation, if any
  */
 record TestCustomizer(@Nullable GrapevineCluster cluster) implements ContextCustomizer {
 
-    /** The settings are looked at when all that belong to the test are there. */
+    /** Defers the settings until all of the test's property sources are present. */
     @Override
     public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration test) {
         BeanDefinitionRegistryPostProcessor settings =

@@ -9,7 +9,7 @@ import org.springframework.test.context.ContextCustomizerFactory;
 import org.springframework.test.context.TestContextAnnotationUtils;
 import org.springframework.util.ClassUtils;
 
-/** Customizes every application context of a test, where there is Spring Boot. */
+/** Customizes every test application context if Spring Boot is present. */
 final class TestCustomizerFactory implements ContextCustomizerFactory {
 
     private static final boolean BOOT = ClassUtils.isPresent(

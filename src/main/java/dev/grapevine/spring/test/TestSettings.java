@@ -18,18 +18,20 @@ import org.springframework.core.env.PropertySource;
 import org.springframework.core.io.Resource;
 
 /**
- * Where a node listens and whom it seeks in a test: on loopback, at any free port, nobody. Contexts stay open while others start, so
- * each needs a port and a cluster of its own.
+ * Overrides a node's network settings in tests: it binds a free loopback port and has no seeds. Cached contexts stay
+ * open while others start, so each needs its own port and cluster name.
  *
- * <p>What the application's own files say of that is meant for production. Whatever is said for the test holds: in its annotations, by a
- * file of the tests, on the command line, in the environment.
+ * <p>Values from the application's own files are meant for production and are overridden. Values from the test's
+ * annotations, test resources, the command line or the environment are kept.
  */
 final class TestSettings {
 
     private static final String SOURCE = "grapevineTest";
     private static final String SEEDS = "grapevine.seeds";
 
-    /** Build tools keep files of tests in directories such as target/test-classes, build/resources/test and out/test/resources. */
+    /**
+     * Matches test resources, in directories such as target/test-classes, build/resources/test and out/test/resources.
+     */
     private static final Pattern OF_TESTS =
             Pattern.compile("/[^/]*test[^/]*/([^/]+/)?(config/)?[^/]+$", Pattern.CASE_INSENSITIVE);
 
@@ -42,16 +44,16 @@ final class TestSettings {
     }
 
     /**
-     * Puts the settings before all others, but for those that the test makes itself.
+     * Adds the overrides with the highest precedence, except for properties that the test sets itself.
      *
-     * @param profiles those that the test activates
+     * @param profiles the profiles that the test activates
      */
     static void apply(ConfigurableEnvironment environment, String... profiles) {
         TestSettings test = new TestSettings(environment, List.of(profiles));
         Map<String, Object> settings = new LinkedHashMap<>();
         settings.put("grapevine.bind", "127.0.0.1:0");
         settings.put("grapevine.advertise", "");
-        if (!test.makes(SEEDS)) { // else it wants to meet somebody, who has the application's cluster
+        if (!test.makes(SEEDS)) { // a test that sets seeds wants to join the application's cluster
             settings.put(SEEDS, "");
             settings.put("grapevine.cluster", LoopbackCluster.newName());
         }
@@ -62,7 +64,7 @@ final class TestSettings {
     private boolean makes(String setting) {
         return environment.getPropertySources().stream()
                 .filter(source -> !ConfigurationPropertySources.isAttachedConfigurationPropertySource(source))
-                .filter(source -> !source.getName().equals(SOURCE)) // of the context around this one
+                .filter(source -> !source.getName().equals(SOURCE)) // inherited from the parent context
                 .anyMatch(source -> Stream.of(setting, setting + "[0]")
                         .anyMatch(key -> source.containsProperty(key) && isOfTest(source, key)));
     }

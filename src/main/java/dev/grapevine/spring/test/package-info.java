@@ -1,6 +1,6 @@
 /**
- * What tests of Spring applications get, found by Spring's test framework. There is nothing here to call: see {@link
- * dev.grapevine.test.GrapevineCluster}.
+ * Internal: the integration that Spring's test framework discovers automatically. Tests use
+ * {@link dev.grapevine.test.GrapevineCluster}.
  */
 @NullMarked
 package dev.grapevine.spring.test;

@@ -221,7 +221,7 @@ class SpringCachesTest {
     @Test
     void aNameWithoutACacheIsSaidOnceCountedAndHarmsNoOther(CapturedOutput output) {
         start("grapevine.caches", " prices, pirces,", "spring.cache.cache-names", "prices");
-        assertThat(output.getOut().split("There is no cache 'pirces'", -1)).hasSize(1 + 2); // one an application
+        assertThat(output.getOut().split("Cache 'pirces' is listed in", -1)).hasSize(1 + 2); // one an application
         assertThat(meter(here, "pirces", "missing")).isEqualTo(1);
         assertThat(meter(here, "prices", "missing")).isZero();
         here.getBean(Prices.class).evict("apple");

@@ -135,7 +135,7 @@ class BusSpringCloudTest {
         await(() -> !two.isActive());
         Applications.awaitMembers(one, 1);
         assertThat(one.isActive()).isTrue();
-        assertThat(output).doesNotContain("made a listener fail");
+        assertThat(output).doesNotContain("A listener failed on event");
     }
 
     @Test

@@ -105,7 +105,7 @@ class EventTopicTest {
 
         assertThat(received).containsExactly("1 good");
         assertThat(counts(two)).isEqualTo(Map.of(Outcome.UNREADABLE, 4L, Outcome.UNKNOWN, 2L, Outcome.RECEIVED, 1L));
-        assertThat(output.getOut().lines().filter(line -> line.contains("More of this is counted")))
+        assertThat(output.getOut().lines().filter(line -> line.contains("Further occurrences are counted")))
                 .hasSize(3)
                 .anyMatch(line -> line.contains("'unknown?2026 INFO forged'"))
                 .anyMatch(line -> line.contains("'broken'") && line.contains("Not?readable"));

@@ -109,7 +109,7 @@ class SharedEventsTest {
 
             assertThat(seen(two[1]).first(1)).containsExactly(new PriceChanged("apple", 1));
             assertThat(Applications.count(two[1], Outcome.LISTENER_FAILED)).isEqualTo(2);
-            assertThat(output.getOut().split("made a listener fail", -1)).hasSize(2);
+            assertThat(output.getOut().split("A listener failed on event", -1)).hasSize(2);
             assertThat(output).contains("'breaks'").contains("Broken by 1").doesNotContain("Broken by 2");
         }
     }

@@ -108,7 +108,7 @@ class SharedTypesTest {
             assertThatIllegalArgumentException()
                     .isThrownBy(() -> types.of(published(event)).write(event))
                     .withMessageContaining(event.getClass().getTypeName())
-                    .withMessageContaining("cannot be written as JSON and read again");
+                    .withMessageContaining("cannot be serialized to JSON and deserialized again");
         }
     }
 
