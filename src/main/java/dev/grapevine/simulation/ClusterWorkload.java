@@ -162,7 +162,7 @@ public final class ClusterWorkload {
         }
     }
 
-    private final class Target implements WorkloadTarget {
+    private final class Target implements Workload.Target {
 
         @Override
         public SimulationContext context() {

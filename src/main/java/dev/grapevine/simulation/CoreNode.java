@@ -34,7 +34,7 @@ final class CoreNode extends SimulatedMember implements Acceptor {
     private static final long CLOCK_SKEW_MILLIS = 5;
 
     private final NodeSettings settings;
-    private final CoreObserver observer;
+    private final Observer observer;
     private final TreeMap<Origin, CoreLink> links = new TreeMap<>();
 
     /** The peers with frames queued since the last flush. */
@@ -45,13 +45,13 @@ final class CoreNode extends SimulatedMember implements Acceptor {
     private @Nullable Member self;
     private @Nullable NodeCore core;
 
-    CoreNode(SimulationContext context, SimulatedHost host, NodeSettings settings, CoreObserver observer) {
+    CoreNode(SimulationContext context, SimulatedHost host, NodeSettings settings, Observer observer) {
         super(context, host, CLOCK_SKEW_MILLIS);
         this.settings = settings;
         this.observer = observer;
     }
 
-    CoreNode(SimulationContext context, SimulatedHost host, String name, NodeSettings settings, CoreObserver observer) {
+    CoreNode(SimulationContext context, SimulatedHost host, String name, NodeSettings settings, Observer observer) {
         super(context, host, CLOCK_SKEW_MILLIS, name);
         this.settings = settings;
         this.observer = observer;
@@ -202,5 +202,12 @@ final class CoreNode extends SimulatedMember implements Acceptor {
     @Override
     public void rejected(RejectReason reason, String detail) {
         context().trace(index(), "rejected", reason.name());
+    }
+
+    /** Receives the effects that a {@link CoreNode} does not apply itself. */
+    @FunctionalInterface
+    interface Observer {
+
+        void onEffect(CoreNode node, Effect effect);
     }
 }

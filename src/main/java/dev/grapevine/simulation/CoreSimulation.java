@@ -178,7 +178,7 @@ public final class CoreSimulation {
         }
     }
 
-    private final class Nodes implements NodeControl {
+    private final class Nodes implements Faults.NodeControl {
 
         @Override
         public boolean isRunning(int node) {
@@ -198,7 +198,7 @@ public final class CoreSimulation {
     }
 
     /** Runs operations on the node's event loop, so a stalled node performs them when it resumes. */
-    private final class Target implements WorkloadTarget {
+    private final class Target implements Workload.Target {
 
         @Override
         public SimulationContext context() {

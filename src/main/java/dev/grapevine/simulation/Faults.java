@@ -336,4 +336,14 @@ public final class Faults {
     private interface PairAction {
         void on(int from, int to);
     }
+
+    /** Crashes and restarts simulated nodes. */
+    interface NodeControl {
+
+        boolean isRunning(int node);
+
+        void crash(int node);
+
+        void restart(int node);
+    }
 }

@@ -360,7 +360,7 @@ public final class SimulatedCluster {
         return context.failure(problem);
     }
 
-    private final class Nodes implements NodeControl {
+    private final class Nodes implements Faults.NodeControl {
 
         @Override
         public boolean isRunning(int node) {

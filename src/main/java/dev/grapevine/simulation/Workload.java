@@ -29,7 +29,7 @@ final class Workload {
     private static final Duration SLICE = Duration.ofMillis(250);
     private static final Duration REPUBLISH_INTERVAL = Duration.ofSeconds(2);
 
-    private final WorkloadTarget target;
+    private final Target target;
     private final SimulationContext context;
     private final SimulationRandom random;
     private final DeliveryChecker deliveries;
@@ -38,7 +38,7 @@ final class Workload {
     private int operations;
     private long republishAt;
 
-    Workload(WorkloadTarget target) {
+    Workload(Target target) {
         this.target = target;
         this.context = target.context();
         this.random = SimulationRandom.derive(context.seed(), "workload");
@@ -216,5 +216,33 @@ final class Workload {
     @FunctionalInterface
     private interface Difference {
         @Nullable String find();
+    }
+
+    /** The cluster that a {@link Workload} drives: either full nodes or bare protocol cores. */
+    interface Target {
+
+        SimulationContext context();
+
+        int size();
+
+        boolean isRunning(int node);
+
+        /** Returns the label of a member's current run. */
+        String life(int node);
+
+        Origin origin(int node);
+
+        /** Publishes on a stream, by its name. */
+        void publish(int node, String stream, String value);
+
+        /** Writes a value, or removes the key if it is null, and runs the callback once the node has applied that. */
+        void write(int node, String store, String key, @Nullable String value, Runnable applied);
+
+        @Nullable String read(int node, String store, String key);
+
+        SortedMap<String, String> entries(int node, String store);
+
+        /** Describes the first member whose view differs from the set of running members, or returns null. */
+        @Nullable String membershipDifference();
     }
 }

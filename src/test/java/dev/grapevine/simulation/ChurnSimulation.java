@@ -354,7 +354,7 @@ final class ChurnSimulation {
         return ObjectGraph.sizes(this);
     }
 
-    private final class Lives implements NodeControl {
+    private final class Lives implements Faults.NodeControl {
 
         @Override
         public boolean isRunning(int node) {

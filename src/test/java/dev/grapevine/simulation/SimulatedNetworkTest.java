@@ -339,7 +339,7 @@ class SimulatedNetworkTest {
         }
     }
 
-    private final class Nodes implements NodeControl {
+    private final class Nodes implements Faults.NodeControl {
         @Override
         public boolean isRunning(int node) {
             return !network.hosts().get(node).process().isKilled();
