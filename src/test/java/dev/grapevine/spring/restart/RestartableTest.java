@@ -3,6 +3,7 @@ package dev.grapevine.spring.restart;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.replicated.KeyedCounters;
 import dev.grapevine.replicated.Presence;
 import dev.grapevine.replicated.ReplicatedCounter;
 import dev.grapevine.replicated.ReplicatedFlag;
@@ -12,27 +13,49 @@ import dev.grapevine.replicated.ReplicatedSet;
 import dev.grapevine.topic.Topic;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
+import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Behind a bean stands a node that can be exchanged: whatever the interface can do has to reach it. */
+@NullMarked
 class RestartableTest {
 
+    private static final Map<Class<?>, Class<?>> WRAPPERS = Map.of(
+            Grapevine.class, RestartableGrapevine.class,
+            Topic.class, RestartableTopic.class,
+            ReplicatedMap.class, RestartableMap.class,
+            ReplicatedSet.class, RestartableType.OfSet.class,
+            ReplicatedFlag.class, RestartableType.OfFlag.class,
+            ReplicatedCounter.class, RestartableType.OfCounter.class,
+            KeyedCounters.class, RestartableType.OfKeyedCounters.class,
+            ReplicatedRegister.class, RestartableType.OfRegister.class,
+            Presence.class, RestartableType.OfPresence.class);
+
     static Stream<Arguments> everyMethod() {
-        return Stream.of(
-                        Arguments.of(Grapevine.class, RestartableGrapevine.class),
-                        Arguments.of(Topic.class, RestartableTopic.class),
-                        Arguments.of(ReplicatedMap.class, RestartableMap.class),
-                        Arguments.of(ReplicatedSet.class, RestartableType.OfSet.class),
-                        Arguments.of(ReplicatedFlag.class, RestartableType.OfFlag.class),
-                        Arguments.of(ReplicatedCounter.class, RestartableType.OfCounter.class),
-                        Arguments.of(ReplicatedRegister.class, RestartableType.OfRegister.class),
-                        Arguments.of(Presence.class, RestartableType.OfPresence.class))
-                .flatMap(pair -> Stream.of(((Class<?>) pair.get()[0]).getMethods())
-                        .filter(method -> !Modifier.isStatic(method.getModifiers()))
-                        .map(method -> Arguments.of(method, pair.get()[1])));
+        return WRAPPERS.entrySet().stream()
+                .flatMap(pair -> instanceMethods(pair.getKey()).map(method -> Arguments.of(method, pair.getValue())));
+    }
+
+    private static Stream<Method> instanceMethods(Class<?> type) {
+        return Stream.of(type.getMethods()).filter(method -> !Modifier.isStatic(method.getModifiers()));
+    }
+
+    @Test
+    void everyHandleInterfaceHasAWrapper() {
+        List<Class<?>> handles = WRAPPERS.keySet().stream()
+                .flatMap(RestartableTest::instanceMethods)
+                .<Class<?>>map(Method::getReturnType)
+                .filter(type -> type.isInterface() && type.getName().startsWith("dev.grapevine."))
+                .distinct()
+                .toList();
+
+        assertThat(handles).isNotEmpty().isSubsetOf(WRAPPERS.keySet());
     }
 
     @ParameterizedTest
