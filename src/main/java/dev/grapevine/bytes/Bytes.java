@@ -6,17 +6,17 @@ import java.util.Arrays;
 import java.util.Objects;
 
 /**
- * An immutable sequence of bytes: a payload, a key or a value.
+ * An immutable sequence of bytes, used for payloads, keys and values.
  *
- * <p>It carries no reference count and may be kept and shared between threads for as long as anyone likes. It is a
- * view of an array that nobody writes to after construction: {@link #copyOf(byte[])} copies and is always safe, {@link
- * #wrap(byte[], int, int)} does not copy and makes the caller promise not to write to the array again.
+ * <p>Instances are not reference counted, and may be retained indefinitely and shared between threads. Each is a view
+ * of an array that must not change after construction: {@link #copyOf(byte[])} copies the array and is always safe,
+ * whereas {@link #wrap(byte[], int, int)} avoids the copy and requires that the caller never modifies the array again.
  *
- * <p>Equality, hash code and order (unsigned, lexicographic) are those of the content.
+ * <p>Equality, hash code and order (unsigned, lexicographic) are based on the content.
  */
 public final class Bytes implements Comparable<Bytes> {
 
-    /** The sequence of length zero. */
+    /** The empty sequence. */
     public static final Bytes EMPTY = new Bytes(new byte[0], 0, 0);
 
     private final byte[] array;
@@ -30,9 +30,9 @@ public final class Bytes implements Comparable<Bytes> {
     }
 
     /**
-     * A copy of an array.
+     * Returns a sequence that holds a copy of an array.
      *
-     * @param source the bytes; may be changed afterwards
+     * @param source the bytes; may be modified afterwards
      * @return the sequence
      */
     public static Bytes copyOf(byte[] source) {
@@ -40,7 +40,7 @@ public final class Bytes implements Comparable<Bytes> {
     }
 
     /**
-     * A view of an array without a copy. The caller promises never to write to the range again.
+     * Wraps an array without copying it. The caller must never modify the array again.
      *
      * @param array the array
      * @return the sequence
@@ -50,7 +50,7 @@ public final class Bytes implements Comparable<Bytes> {
     }
 
     /**
-     * A view of a range of an array without a copy. The caller promises never to write to the range again.
+     * Wraps a range of an array without copying it. The caller must never modify the range again.
      *
      * @param array the array
      * @param offset index of the first byte
@@ -64,9 +64,9 @@ public final class Bytes implements Comparable<Bytes> {
     }
 
     /**
-     * The UTF-8 encoding of a text.
+     * Returns the UTF-8 encoding of a string.
      *
-     * @param text the text
+     * @param text the string
      * @return the sequence
      */
     public static Bytes utf8(String text) {
@@ -74,7 +74,7 @@ public final class Bytes implements Comparable<Bytes> {
     }
 
     /**
-     * Number of bytes.
+     * Returns the number of bytes.
      *
      * @return the length, 0 or more
      */
@@ -83,9 +83,9 @@ public final class Bytes implements Comparable<Bytes> {
     }
 
     /**
-     * One byte.
+     * Returns the byte at an index.
      *
-     * @param index position, from 0
+     * @param index the zero-based index
      * @return the byte
      * @throws IndexOutOfBoundsException if the index is not within the sequence
      */
@@ -94,7 +94,7 @@ public final class Bytes implements Comparable<Bytes> {
     }
 
     /**
-     * A copy of the content.
+     * Returns a copy of the content.
      *
      * @return a new array that the caller owns
      */
@@ -103,10 +103,10 @@ public final class Bytes implements Comparable<Bytes> {
     }
 
     /**
-     * Whether the sequence begins with another one.
+     * Returns whether this sequence starts with a prefix.
      *
-     * @param prefix the beginning
-     * @return true if it does; every sequence begins with the empty one
+     * @param prefix the prefix
+     * @return true if it does; always true for the empty prefix
      */
     public boolean startsWith(Bytes prefix) {
         return length >= prefix.length
@@ -120,11 +120,11 @@ public final class Bytes implements Comparable<Bytes> {
     }
 
     /**
-     * A part of the sequence, without a copy. It keeps the whole array in memory.
+     * Returns a view of part of this sequence without copying. The view retains the whole backing array.
      *
      * @param from index of the first byte
      * @param count number of bytes
-     * @return the part
+     * @return the view
      * @throws IndexOutOfBoundsException if the range is not within the sequence
      */
     public Bytes slice(int from, int count) {
@@ -133,9 +133,9 @@ public final class Bytes implements Comparable<Bytes> {
     }
 
     /**
-     * A read-only buffer over the content, without a copy.
+     * Returns a read-only buffer over the content without copying.
      *
-     * @return a new buffer, its position at the first byte
+     * @return a new buffer, positioned at the first byte
      */
     public ByteBuffer asByteBuffer() {
         return ByteBuffer.wrap(array, offset, length).slice().asReadOnlyBuffer();
@@ -153,20 +153,20 @@ public final class Bytes implements Comparable<Bytes> {
     }
 
     /**
-     * Hands the backing range to a consumer without a copy, for encoders and decoders that work on arrays.
+     * Passes the backing range to a function without copying, for encoders and decoders that work on arrays.
      *
-     * @param consumer must only read, and only the range given
+     * @param consumer must not modify the array or read outside the given range
      * @param <R> type of the result
-     * @return what the consumer returned
+     * @return the consumer's result
      */
     public <R> R read(RangeReader<R> consumer) {
         return consumer.read(array, offset, length);
     }
 
     /**
-     * The content read as UTF-8. Malformed input becomes the replacement character.
+     * Decodes the content as UTF-8. Malformed input becomes the replacement character.
      *
-     * @return the text
+     * @return the string
      */
     public String utf8() {
         return new String(array, offset, length, StandardCharsets.UTF_8);
@@ -208,7 +208,7 @@ public final class Bytes implements Comparable<Bytes> {
         /**
          * Reads the range.
          *
-         * @param array the array, not to be written to
+         * @param array the array, which must not be modified
          * @param offset index of the first byte
          * @param length number of bytes
          * @return the result

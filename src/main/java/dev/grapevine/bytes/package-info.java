@@ -1,6 +1,4 @@
-/**
- * The immutable byte sequence that payloads, keys and values are made of.
- */
+/** The immutable byte sequence used for payloads, keys and values. */
 @NullMarked
 package dev.grapevine.bytes;
 

@@ -4,10 +4,10 @@ import dev.grapevine.membership.Origin;
 import java.util.Comparator;
 
 /**
- * The name of one write: the n-th event of an origin. (Preguiça et al., "Dotted version vectors", 2010.)
+ * The unique identifier of an operation: the n-th event of an origin (Preguiça et al., "Dotted version vectors", 2010).
  *
- * @param origin who wrote
- * @param counter from 1, without holes at the origin
+ * @param origin the writer
+ * @param counter the origin's sequence number, starting at 1 and without gaps
  */
 public record Dot(Origin origin, long counter) implements Comparable<Dot> {
 

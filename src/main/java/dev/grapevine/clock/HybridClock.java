@@ -1,13 +1,13 @@
 package dev.grapevine.clock;
 
 /**
- * Gives hybrid logical stamps. (Kulkarni, Demirbas, Madappa, Avva, Leone, "Logical physical clocks and consistent
- * snapshots in globally distributed databases", 2014, figure 5.)
+ * A hybrid logical clock, or HLC (Kulkarni, Demirbas, Madappa, Avva, Leone, "Logical physical clocks and consistent
+ * snapshots in globally distributed databases", 2014, figure 5).
  *
- * <p>Each stamp is greater than all that were given or observed before, and its milliseconds are never behind the wall
- * clock. They run ahead of it by at most the drift that {@link #observe} was allowed, or by as much as the wall clock
- * itself was set back. A wall clock that is set back by more than a limit was wrong before: stamps follow it back. The wall clock
- * is an argument. Not thread-safe.
+ * <p>Each timestamp is greater than all that were issued or observed before, and its milliseconds are never behind the
+ * wall clock. They run ahead of it by at most the drift allowed in {@link #observe}, or by as much as the wall clock
+ * was set back. A wall clock that is set back by more than a limit is assumed to have been wrong, and timestamps follow
+ * it back. Callers pass in the wall-clock time. Not thread-safe.
  */
 public final class HybridClock {
 
@@ -15,26 +15,26 @@ public final class HybridClock {
 
     private final long maxAheadMillis;
 
-    /** A clock that has given and observed nothing, and never goes back. */
+    /** Creates a clock that never goes backwards. */
     public HybridClock() {
         this(Long.MAX_VALUE);
     }
 
     /**
-     * A clock that has given and observed nothing.
+     * Creates a clock that follows a wall clock which is set back beyond a limit.
      *
-     * @param maxAheadMillis how far stamps may run ahead of the wall clock, in milliseconds, not negative; beyond that they go
-     *     back to it
+     * @param maxAheadMillis how far timestamps may run ahead of the wall clock before they are reset to it, in
+     *     milliseconds; not negative
      */
     public HybridClock(long maxAheadMillis) {
         this.maxAheadMillis = maxAheadMillis;
     }
 
     /**
-     * A stamp for a new event.
+     * Issues a timestamp for a new event.
      *
-     * @param wallMillis wall clock, milliseconds since 1970
-     * @return a stamp greater than all before, unless the wall clock was set back beyond the limit
+     * @param wallMillis the wall-clock time, in milliseconds since 1970
+     * @return a timestamp greater than all earlier ones, unless the wall clock was set back beyond the limit
      */
     public HybridTimestamp now(long wallMillis) {
         if (wallMillis > last.millis() || last.millis() - maxAheadMillis > wallMillis) {
@@ -48,13 +48,14 @@ public final class HybridClock {
     }
 
     /**
-     * Takes note of a stamp that another member gave, so that every later stamp of this clock is greater. Taking note is
-     * no event of its own: the paper's receive rule is split, its increment comes with the next {@link #now}.
+     * Observes another member's timestamp, so that every later timestamp of this clock is greater. This is not an event
+     * in itself: the increment of the paper's receive rule is deferred to the next {@link #now}.
      *
-     * @param remote the stamp
-     * @param wallMillis wall clock, milliseconds since 1970
-     * @param maxDriftMillis how far ahead of the wall clock the stamp may be, in milliseconds
-     * @return false, and nothing is noted, if the stamp is further ahead: one wrong clock must not drag all others along
+     * @param remote the timestamp
+     * @param wallMillis the wall-clock time, in milliseconds since 1970
+     * @param maxDriftMillis how far the timestamp may be ahead of the wall clock, in milliseconds
+     * @return false if the timestamp is further ahead and was ignored, so that one wrong clock cannot drag all others
+     *     along
      */
     public boolean observe(HybridTimestamp remote, long wallMillis, long maxDriftMillis) {
         if (remote.millis() - maxDriftMillis > wallMillis) {

@@ -7,14 +7,14 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * For each origin, how many of its events have been seen without a hole: an immutable snapshot. An absent origin is 0.
- * (Parker et al., "Detection of mutual inconsistency in distributed systems", 1983.)
+ * An immutable version vector: for each origin, the number of its events that have been seen without a gap. An absent
+ * origin counts as 0 (Parker et al., "Detection of mutual inconsistency in distributed systems", 1983).
  *
- * @param counters the counters, positive, unmodifiable, in the order of the origins
+ * @param counters the positive counters, unmodifiable and ordered by origin
  */
 public record VersionVector(SortedMap<Origin, Long> counters) {
 
-    /** The vector that has seen nothing. */
+    /** The empty vector. */
     public static final VersionVector EMPTY = new VersionVector(new TreeMap<>());
 
     /** Copies the counters. */
@@ -23,9 +23,9 @@ public record VersionVector(SortedMap<Origin, Long> counters) {
     }
 
     /**
-     * A vector of the given counters.
+     * Returns a vector of the given counters.
      *
-     * @param counters the counters, positive
+     * @param counters the counters, all positive
      * @return the vector
      */
     public static VersionVector of(Map<Origin, Long> counters) {
@@ -33,22 +33,12 @@ public record VersionVector(SortedMap<Origin, Long> counters) {
     }
 
     /**
-     * How much has been seen of one origin.
+     * Returns the counter of an origin.
      *
      * @param origin the origin
-     * @return the counter, 0 if nothing was seen
+     * @return the counter, or 0 if no event was seen
      */
     public long get(Origin origin) {
         return counters.getOrDefault(origin, 0L);
-    }
-
-    /**
-     * Whether everything that the other vector has seen was seen here too.
-     *
-     * @param other the other vector
-     * @return true if this is at least the other at each origin
-     */
-    public boolean dominates(VersionVector other) {
-        return other.counters.entrySet().stream().allMatch(entry -> get(entry.getKey()) >= entry.getValue());
     }
 }

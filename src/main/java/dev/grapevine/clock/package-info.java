@@ -1,6 +1,4 @@
-/**
- * Logical time: dots, version vectors and hybrid logical clocks.
- */
+/** Internal: logical time, in the form of dots, version vectors and hybrid logical clocks. */
 @NullMarked
 package dev.grapevine.clock;
 

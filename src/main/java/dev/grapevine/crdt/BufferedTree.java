@@ -9,14 +9,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link SortedTree} whose versions nobody looks at but now and then. What has changed since is put in together, which copies the
- * common path once. Most comes in the order of the keys, so to sort it then takes less time than to keep it sorted.
+ * A write buffer for a {@link SortedTree} whose versions are only read occasionally. Changes are applied in batches, so
+ * that shared paths are copied once. Most changes arrive in key order, which makes sorting a batch cheaper than keeping
+ * the buffer sorted.
  *
  * @param <V> type of the values
  */
 final class BufferedTree<V> {
 
-    /** From how many changes on they are put in unasked. */
+    /** The number of buffered changes that triggers a flush. */
     private static final int MOST_CHANGED = 1024;
 
     private final Map<Bytes, TreeChange<V>> changed = new LinkedHashMap<>();
@@ -26,7 +27,7 @@ final class BufferedTree<V> {
         this.version = version;
     }
 
-    /** The tree as it is now. */
+    /** Flushes the buffer and returns the current tree. */
     SortedTree<V> version() {
         if (!changed.isEmpty()) {
             List<TreeChange<V>> changes = new ArrayList<>(changed.values());
@@ -37,7 +38,7 @@ final class BufferedTree<V> {
         return version;
     }
 
-    /** Another tree takes the place of this one. */
+    /** Replaces the tree and discards the buffer. */
     void replace(SortedTree<V> other) {
         changed.clear();
         version = other;
@@ -48,7 +49,7 @@ final class BufferedTree<V> {
         return change == null ? version.get(key) : change.after();
     }
 
-    /** Changes what a key holds; null removes it. */
+    /** Sets the value of a key; null removes it. */
     void put(Bytes key, @Nullable V value) {
         changed.put(key, new TreeChange<>(key, null, value));
         if (changed.size() == MOST_CHANGED) {

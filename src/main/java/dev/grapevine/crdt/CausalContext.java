@@ -4,13 +4,14 @@ import dev.grapevine.clock.VersionVector;
 import java.util.List;
 
 /**
- * The set of all operations ever applied: a run without holes for each origin, and a cloud of dots beyond the runs. An
- * immutable snapshot of a {@link DotSet}. (Almeida, Shoker, Baquero, "Delta state replicated data types", 2018, section
- * 7; here the cloud is kept as ranges, so that it is as long as the holes are many, however much lies behind them.)
+ * The set of all operations applied to a replica, as an immutable snapshot of a {@link DotSet}: a version vector of
+ * gapless runs, and a dot cloud beyond them (Almeida, Shoker, Baquero, "Delta state replicated data types", 2018,
+ * section 7). The cloud is stored as ranges, so its size depends on the number of gaps, not of dots.
  *
- * @param runs for each origin the counter up to which every dot is in the set
- * @param cloud dots beyond the runs, unmodifiable, by origin and counter, none touching the next or its origin's run
- * @param forgotten the origins that are not named any more, though their operations were applied
+ * @param runs for each origin, the counter up to which every dot is in the set
+ * @param cloud the dots beyond the runs; unmodifiable and ordered by origin and counter, with no range adjacent to the
+ *     next one or to its origin's run
+ * @param forgotten the pruned origins, whose operations count as applied although they are not listed
  */
 public record CausalContext(VersionVector runs, List<DotRange> cloud, Forgotten forgotten) {
 
@@ -22,12 +23,7 @@ public record CausalContext(VersionVector runs, List<DotRange> cloud, Forgotten 
         cloud = List.copyOf(cloud);
     }
 
-    /**
-     * A context that has forgotten nothing.
-     *
-     * @param runs for each origin the counter up to which every dot is in the set
-     * @param cloud dots beyond the runs, as above
-     */
+    /** Creates a context without pruned origins. */
     public CausalContext(VersionVector runs, List<DotRange> cloud) {
         this(runs, cloud, Forgotten.NOTHING);
     }

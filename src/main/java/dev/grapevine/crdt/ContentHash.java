@@ -9,11 +9,11 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
 /**
- * A 64-bit hash over the whole content of an entry: key, dots, stamps and values. Members compare what they hold by it, so
- * it is the same on every platform and in every release.
+ * A 64-bit hash of an entry's key, dots, timestamps and values. Members compare their replicas by it, so it must be the
+ * same on every platform and in every release.
  *
- * <p>It takes 16 bytes at a time and mixes by folding a 128-bit product, as wyhash does (Wang Yi and others, 2019). Not for
- * security: whoever chooses the content can make two that look alike.
+ * <p>It consumes 16 bytes at a time and mixes by folding a 128-bit product, like wyhash (Wang Yi and others, 2019). It
+ * is not cryptographic: an attacker who controls the content can construct collisions.
  */
 final class ContentHash {
 
@@ -47,7 +47,7 @@ final class ContentHash {
         for (int at = offset; end - at > 16; at += 16) {
             hash = add(hash, (long) LONG.get(array, at), (long) LONG.get(array, at + 8));
         }
-        // The last 16 bytes or fewer; in a longer array they overlap those before.
+        // The last 16 bytes or fewer; in a longer array they overlap the previous block.
         long low = 0;
         long high = 0;
         if (length >= 8) {
@@ -66,7 +66,7 @@ final class ContentHash {
         return mix(first ^ SECOND, second ^ hash);
     }
 
-    /** The upper half of the unsigned 128-bit product on the lower one. */
+    /** XORs the upper and lower halves of the unsigned 128-bit product. */
     private static long mix(long a, long b) {
         long upper = Math.multiplyHigh(a, b) + ((a >> 63) & b) + ((b >> 63) & a);
         return upper ^ (a * b);

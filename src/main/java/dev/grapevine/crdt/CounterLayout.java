@@ -5,8 +5,8 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * The entries of a counter's store: one part for each writer, and under the empty key the floors, which are copies of the parts at
- * the last reset.
+ * The layout of a counter's store: one part per writer, and under the empty key the floors, which are copies of the
+ * parts at the last reset.
  */
 public final class CounterLayout {
 
@@ -23,7 +23,7 @@ public final class CounterLayout {
 
     private CounterLayout() {}
 
-    /** Whether the entries are those of a counter to which nothing was added since its last reset. */
+    /** Returns whether the entries are those of a counter to which nothing was added since its last reset. */
     public static boolean isReset(SortedTree<Siblings> entries) {
         Siblings floors = entries.get(FLOORS);
         if (floors == null || !isOfCounter(floors.winner().value())) {

@@ -7,13 +7,16 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A mutable set of positive counters as disjoint spans that do not touch: memory goes with the holes, not the size. */
+/**
+ * A mutable set of positive counters, stored as disjoint, non-adjacent spans. Memory use is proportional to the number
+ * of gaps, not of counters.
+ */
 final class CounterRanges {
 
-    /** How far the counters go from 1 on without a hole. */
+    /** The end of the gapless run that starts at 1. */
     private long run;
 
-    /** First counter of each span beyond the run to its last; null until there is one, which is rare. */
+    /** The first and last counter of each span beyond the run; null in the common case that there is none. */
     private @Nullable TreeMap<Long, Long> beyond;
 
     private long ahead;
@@ -26,12 +29,12 @@ final class CounterRanges {
         return span != null && span.getValue() >= counter;
     }
 
-    /** How far the counters go from 1 on without a hole. */
+    /** Returns the end of the gapless run that starts at 1. */
     long run() {
         return run;
     }
 
-    /** How many counters are beyond the run. */
+    /** Returns the number of counters beyond the run. */
     long ahead() {
         return ahead;
     }
@@ -48,7 +51,7 @@ final class CounterRanges {
         return true;
     }
 
-    /** Adds a span, taking in every span that it overlaps or touches. */
+    /** Adds a span, coalescing it with every overlapping or adjacent one. */
     void add(long from, long to) {
         if (beyond == null && from <= run + 1) {
             run = Math.max(run, to);
@@ -80,7 +83,7 @@ final class CounterRanges {
         beyond = spans.isEmpty() ? null : spans;
     }
 
-    /** A hash of the counters as those of an origin: 0 if there are none. */
+    /** Returns a hash of the counters as dots of the given origin, or 0 if there are none. */
     long hash(Origin origin) {
         long seed = mixed(mixed(mixed(origin.id().high()) ^ origin.id().low()) ^ origin.epoch());
         long sum = 0;
@@ -90,7 +93,7 @@ final class CounterRanges {
         return sum;
     }
 
-    /** Spreads every bit over the whole number. (Steele, Lea, Flood, "Fast splittable generators", 2014.) */
+    /** The SplitMix64 mixing function (Steele, Lea, Flood, "Fast splittable generators", 2014). */
     private static long mixed(long value) {
         long z = value + 0x9e3779b97f4a7c15L;
         z = (z ^ (z >>> 30)) * 0xbf58476d1ce4e5b9L;
@@ -98,7 +101,7 @@ final class CounterRanges {
         return z ^ (z >>> 31);
     }
 
-    /** Every span as first and last counter, in their order. */
+    /** Returns the first and last counter of every span, in order. */
     List<long[]> all() {
         List<long[]> all = new ArrayList<>(1);
         if (run > 0) {
@@ -110,10 +113,10 @@ final class CounterRanges {
         return all;
     }
 
-    /** What is here and not in the other, as first and last counters. */
+    /** Returns the spans that are in this set but not in the other, as first and last counters. */
     List<long[]> minus(CounterRanges other) {
         if (beyond == null && run <= other.run) {
-            return List.of(); // nearly always
+            return List.of(); // the common case
         }
         List<long[]> rest = new ArrayList<>(1);
         List<long[]> hidden = other.all();

@@ -10,23 +10,23 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A map as a delta-state CRDT: the writes that nothing has superseded, and one causal context for all keys. (Almeida,
- * Shoker, Baquero, "Delta state replicated data types", 2018; Preguiça et al., "Dotted version vectors", 2010.)
+ * A delta-state CRDT map: the writes that have not been superseded, and one causal context for all keys (Almeida,
+ * Shoker, Baquero, "Delta state replicated data types", 2018; Preguiça et al., "Dotted version vectors", 2010).
  *
- * <p>Each write and each removal is an operation with a dot of its own and the dots of the same key that it supersedes.
- * The state is a function of the set of operations applied, whatever their order: a key holds the writes of the set that
- * no operation of the set supersedes. A removal leaves nothing but its dot in the context, so there are no tombstones,
- * and a write that was removed cannot come back since its dot is in the context too.
+ * <p>Each write and each removal is an operation with its own dot and the dots of the same key that it supersedes. The
+ * state is a function of the set of applied operations, regardless of their order: a key holds the writes that no
+ * applied operation supersedes. A removal leaves only its dot in the context, so there are no per-key tombstones, and a
+ * removed write cannot be resurrected because its dot is in the context too.
  *
- * <p><b>The one rule:</b> an operation is applied only when every dot that it supersedes has been ({@link
- * #firstMissing}). Counting superseded dots as applied instead would be wrong: let <i>b</i> supersede <i>a</i>, and
- * <i>c</i> supersede <i>b</i>; who holds <i>a</i>, hears <i>c</i> and takes <i>b</i> for known never learns that <i>b</i>
- * had superseded <i>a</i>. With the rule the context is closed under supersession, equal contexts mean equal content, and
- * a join of two replicas needs only their entries and contexts. Not thread-safe.
+ * <p><b>Invariant:</b> an operation is applied only after every dot that it supersedes ({@link #firstMissing}). Simply
+ * marking superseded dots as applied would be wrong. Suppose <i>b</i> supersedes <i>a</i>, and <i>c</i> supersedes
+ * <i>b</i>: a replica that holds <i>a</i>, receives <i>c</i> and marks <i>b</i> as applied never learns that <i>a</i>
+ * was superseded. With the invariant, the context is closed under supersession, equal contexts imply equal content, and
+ * joining two replicas requires only their entries and contexts. Not thread-safe.
  */
 public final class DotMap {
 
-    /** What a map holds to which nothing has been applied. Its versions add up the hashes of their entries, and know the first deadline. */
+    /** The entries of an empty map. Trees derived from it sum their entries' hashes and track the earliest expiry. */
     public static final SortedTree<Siblings> NOTHING = SortedTree.summing(new Measure<>() {
         @Override
         public long hash(Bytes key, Siblings held) {
@@ -43,13 +43,13 @@ public final class DotMap {
     private final BufferedTree<Siblings> entries = new BufferedTree<>(NOTHING);
     private @Nullable StateMerge merge;
 
-    /** A map to which nothing has been applied. */
+    /** Creates a map to which no operation has been applied. */
     public DotMap() {
         this(CausalContext.EMPTY);
     }
 
     /**
-     * A map that holds nothing any more.
+     * Creates a map whose entries have all been removed.
      *
      * @param applied the operations that have been applied to it
      */
@@ -58,58 +58,36 @@ public final class DotMap {
     }
 
     /**
-     * The state of one moment.
+     * An immutable point-in-time state.
      *
-     * @param context every operation applied
-     * @param entries every write that none of them superseded
+     * @param context all applied operations
+     * @param entries all writes that those operations have not superseded
      */
     public record Snapshot(CausalContext context, SortedTree<Siblings> entries) {}
 
-    /**
-     * The operations applied so far.
-     *
-     * @return the live set; only to be read
-     */
+    /** Returns the applied operations as a live set, which callers must only read. */
     public DotSet context() {
         return context;
     }
 
-    /**
-     * What the keys hold now.
-     *
-     * @return a version that does not change
-     */
+    /** Returns the current entries as an immutable version. */
     public SortedTree<Siblings> entries() {
         return entries.version();
     }
 
-    /**
-     * What one key holds now.
-     *
-     * @param key the key
-     * @return its writes, or null if there are none
-     */
+    /** Returns the current writes of a key, or null if there are none. */
     public @Nullable Siblings get(Bytes key) {
         return entries.get(key);
     }
 
-    /**
-     * The state now, without a copy of the entries.
-     *
-     * @return a snapshot
-     */
+    /** Returns the current state without copying the entries. */
     public Snapshot snapshot() {
         return new Snapshot(context.toContext(), entries());
     }
 
-    /**
-     * The first of some dots that has not been applied.
-     *
-     * @param dots the dots
-     * @return one of them, or null if all have been applied
-     */
+    /** Returns the first of the dots that has not been applied, or null if all have been. */
     public @Nullable Dot firstMissing(List<Dot> dots) {
-        for (int i = 0; i < dots.size(); i++) { // for each operation, so without an iterator
+        for (int i = 0; i < dots.size(); i++) { // hot path: avoids an iterator
             if (!context.contains(dots.get(i))) {
                 return dots.get(i);
             }
@@ -118,14 +96,14 @@ public final class DotMap {
     }
 
     /**
-     * Applies an operation that has not been applied before and supersedes nothing but what has been.
+     * Applies a new operation whose superseded dots have all been applied.
      *
-     * @param key its key
-     * @param dot its dot
-     * @param written what it writes, under the same dot, or null for a removal
-     * @param superseded the dots of the same key that it replaces
-     * @return the change of what the key holds, or null if there is none
-     * @throws IllegalStateException if it was applied before, or supersedes something that was not
+     * @param key the operation's key
+     * @param dot the operation's dot
+     * @param written the written value, with the same dot, or null for a removal
+     * @param superseded the dots of the same key that the operation replaces
+     * @return the resulting change of the key, or null if there is none
+     * @throws IllegalStateException if the operation was already applied, or a superseded dot was not
      */
     public @Nullable KeyChange apply(Bytes key, Dot dot, @Nullable Sibling written, List<Dot> superseded) {
         if (firstMissing(superseded) != null || !context.add(dot)) {
@@ -149,11 +127,11 @@ public final class DotMap {
     }
 
     /**
-     * Takes in another replica's state: what either has applied has then been applied here.
+     * Joins another replica's state, so that this map reflects the operations applied by either.
      *
      * @param other the other state
-     * @return the changes, in the order of the keys
-     * @throws IllegalStateException if a merge is under way
+     * @return the changes, in key order
+     * @throws IllegalStateException if a merge is in progress
      */
     public List<KeyChange> join(Snapshot other) {
         StateMerge all = merge(other);
@@ -170,23 +148,23 @@ public final class DotMap {
     }
 
     /**
-     * Begins to take in another replica's state in steps, between which operations are applied as ever. This map shows
-     * nothing of it before the merge is {@linkplain StateMerge#complete() completed}, and then all of it.
+     * Starts to merge another replica's state incrementally. Operations may be applied between the steps. The merged
+     * state becomes visible atomically when the merge is {@linkplain StateMerge#complete() completed}.
      *
      * @param other the other state
-     * @return the merge, to be completed or abandoned
-     * @throws IllegalStateException if another one is under way
+     * @return the merge, which must be completed or abandoned
+     * @throws IllegalStateException if another merge is in progress
      */
     public StateMerge merge(Snapshot other) {
         return merge(other, null);
     }
 
     /**
-     * Begins to take in a state, as {@link #merge(Snapshot)}.
+     * Starts a merge like {@link #merge(Snapshot)}.
      *
      * @param other the other state
-     * @param added is told what each key will hold that gets something from the other state, maybe more than once; null to tell nobody,
-     *     which takes less time where nothing has been applied yet
+     * @param added called, possibly more than once, with the future writes of each key that gains something from the
+     *     other state. Passing null is faster for a map to which nothing has been applied
      * @return the merge
      */
     StateMerge merge(Snapshot other, @Nullable BiConsumer<Bytes, Siblings> added) {
@@ -199,12 +177,12 @@ public final class DotMap {
     }
 
     /**
-     * Puts right what this map holds wrongly although all operations have been applied.
+     * Repairs entries that have diverged although all operations were applied.
      *
-     * @param held what it held at a time
-     * @param right what it should have held then, as a version made of that
-     * @return what was replaced: keys that have changed since are left as they are
-     * @throws IllegalStateException if a merge is under way
+     * @param held an earlier version of the entries
+     * @param right the correct entries at that time, derived from {@code held}
+     * @return the replacements; keys that have changed since {@code held} are skipped
+     * @throws IllegalStateException if a merge is in progress
      */
     public List<TreeChange<Siblings>> replace(SortedTree<Siblings> held, SortedTree<Siblings> right) {
         if (merge != null) {
@@ -220,7 +198,7 @@ public final class DotMap {
         return changes;
     }
 
-    /** A merge is over: its result, if it has one, takes the place of the entries. */
+    /** Ends the merge and, unless it was abandoned, replaces the entries with its result. */
     void merged(@Nullable SortedTree<Siblings> result, DotSet applied) {
         merge = null;
         if (result != null) {

@@ -3,19 +3,15 @@ package dev.grapevine.crdt;
 import dev.grapevine.membership.Origin;
 
 /**
- * Consecutive dots of one origin.
+ * A range of consecutive dots of one origin.
  *
  * @param origin the origin
- * @param from first counter
- * @param to last counter, inclusive, not before the first
+ * @param from the first counter
+ * @param to the last counter, inclusive; not less than {@code from}
  */
 public record DotRange(Origin origin, long from, long to) {
 
-    /**
-     * Number of dots.
-     *
-     * @return at least 1
-     */
+    /** Returns the number of dots, which is at least 1. */
     public long size() {
         return to - from + 1;
     }

@@ -12,15 +12,16 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * A causal context that grows: which operations a replica has applied. {@link CausalContext} is its immutable form for
- * the wire. Memory goes with the holes, not with the dots. Not thread-safe.
+ * A mutable, growing causal context: the set of operations that a replica has applied. {@link CausalContext} is its
+ * immutable wire form. Memory use is proportional to the number of gaps, not of dots. Not thread-safe.
  *
- * <p>Origins can be forgotten: every dot of theirs, made or not, is in the set from then on. Which ones are is told by a
- * floor under their epochs, so an origin below the floor that the set does not name must make no operation any more.
+ * <p>Origins can be pruned ("forgotten"), after which the set contains all of their dots, whether or not they were ever
+ * issued. Pruned origins are identified by an epoch floor, so an unlisted origin below the floor must not issue further
+ * operations.
  */
 public final class DotSet {
 
-    /** An epoch from here on is taken for a wall clock in milliseconds: November 2004. */
+    /** Epochs from this value on (November 2004) are treated as wall-clock milliseconds. */
     private static final long FIRST_TIME = 1L << 40;
 
     private final TreeMap<Origin, CounterRanges> origins = new TreeMap<>();
@@ -28,25 +29,20 @@ public final class DotSet {
     private long floor;
     private long forgottenSum;
 
-    /** How the forgotten origins of a set stand to those of another. */
+    /** The relation between the pruned histories of two sets. */
     public enum Past {
-        /** Both have applied the same operations of all origins that either has forgotten. */
+        /** Both have applied the same operations of every origin that either has pruned. */
         SHARED,
-        /** They have not, and it is for this set's owner to take over what the other has forgotten. */
+        /** The histories differ, and this replica must adopt the other's. */
         BEHIND,
-        /** They have not, and it is for the other's owner. */
+        /** The histories differ, and the other replica must adopt this one's. */
         AHEAD
     }
 
-    /** The empty set. */
+    /** Creates an empty set. */
     public DotSet() {}
 
-    /**
-     * The set that a snapshot names.
-     *
-     * @param context the snapshot
-     * @return a set of its own
-     */
+    /** Returns a new set with the content of a snapshot. */
     public static DotSet of(CausalContext context) {
         DotSet set = new DotSet();
         context.runs().counters().forEach((origin, counter) -> set.add(new DotRange(origin, 1, counter)));
@@ -59,22 +55,14 @@ public final class DotSet {
         return set;
     }
 
-    /**
-     * Whether a dot is in the set.
-     *
-     * @param dot the dot
-     * @return true if it is
-     */
+    /** Returns whether a dot is in the set. */
     public boolean contains(Dot dot) {
         CounterRanges spans = origins.get(dot.origin());
         return spans == null ? isBelowFloor(dot.origin()) : spans.contains(dot.counter());
     }
 
     /**
-     * Whether an origin is forgotten: it is below the floor and not named.
-     *
-     * @param origin the origin
-     * @return true if all its dots are in the set, whatever it makes
+     * Returns whether an origin is pruned, that is, unlisted and below the floor. The set then contains all its dots.
      */
     public boolean hasForgotten(Origin origin) {
         return isBelowFloor(origin) && !origins.containsKey(origin);
@@ -84,101 +72,61 @@ public final class DotSet {
         return isBelow(floor, origin);
     }
 
-    /**
-     * Whether an origin that is not named is forgotten where there is a certain floor.
-     *
-     * @param floor the floor
-     * @param origin the origin
-     * @return true if so
-     */
+    /** Returns whether an unlisted origin counts as pruned under the given floor. */
     static boolean isBelow(long floor, Origin origin) {
         return origin.epoch() < floor && canForget(origin);
     }
 
     /**
-     * Whether an origin can be forgotten at all. The floor tells only of epochs that are times: of others, a low one may well
-     * be new.
-     *
-     * @param origin the origin
-     * @return true if its epoch looks like a wall clock's
+     * Returns whether an origin can be pruned, which requires its epoch to look like a wall-clock time. With other
+     * epochs, a low value may belong to a new origin, so the floor does not apply to them.
      */
     public static boolean canForget(Origin origin) {
         return origin.epoch() >= FIRST_TIME;
     }
 
     /**
-     * Whether every dot of another set is in this one.
-     *
-     * @param other the other set
-     * @return true if so, those of origins that it has forgotten included
+     * Returns whether this set contains every dot of another, including those of the origins that the other has pruned.
      */
     public boolean containsAll(DotSet other) {
         return other.minus(this).isEmpty() && past(other) != Past.BEHIND;
     }
 
-    /**
-     * How far the dots of an origin go without a hole.
-     *
-     * @param origin the origin
-     * @return the counter, 0 if the first is missing
-     */
+    /** Returns the end of an origin's gapless run, or 0 if its first dot is missing. */
     public long run(Origin origin) {
         CounterRanges spans = origins.get(origin);
         return spans == null ? 0 : spans.run();
     }
 
-    /**
-     * How many origins are named.
-     *
-     * @return a count
-     */
+    /** Returns the number of listed origins. */
     public int origins() {
         return origins.size();
     }
 
-    /**
-     * The origins that are named.
-     *
-     * @return a live view in their order, only to be read
-     */
+    /** Returns an ordered, unmodifiable live view of the listed origins. */
     public Set<Origin> named() {
         return Collections.unmodifiableSet(origins.keySet());
     }
 
     /**
-     * Whether an origin is named: it has a dot in the set or was spared, and is not forgotten.
-     *
-     * @param origin the origin
-     * @return true if it is
+     * Returns whether an origin is listed: it has a dot in the set or was {@linkplain #spare spared}, and is not
+     * pruned.
      */
     public boolean names(Origin origin) {
         return origins.containsKey(origin);
     }
 
-    /**
-     * How many dots are ahead of the runs: the size of the cloud.
-     *
-     * @return a count
-     */
+    /** Returns the size of the dot cloud, which is the number of dots beyond the runs. */
     public long ahead() {
         return ahead;
     }
 
-    /**
-     * Whether there is no dot.
-     *
-     * @return true if so
-     */
+    /** Returns whether the set has no dots. */
     public boolean isEmpty() {
         return origins.isEmpty() && floor == 0;
     }
 
-    /**
-     * Adds a dot.
-     *
-     * @param dot the dot
-     * @return false if it was there
-     */
+    /** Adds a dot; returns false if it was already present. */
     public boolean add(Dot dot) {
         if (contains(dot)) {
             return false;
@@ -188,10 +136,8 @@ public final class DotSet {
     }
 
     /**
-     * Adds every dot of another set, and forgets what that one has forgotten. Of two sets whose pasts differ, the one
-     * behind gives up what it had forgotten itself for what the other has; the one ahead keeps its own.
-     *
-     * @param other the other set
+     * Adds every dot of another set and prunes the origins that it has pruned. If the pruned histories differ, a set
+     * that is {@linkplain Past#BEHIND behind} adopts the other's, and one that is ahead keeps its own.
      */
     public void addAll(DotSet other) {
         Past past = past(other);
@@ -203,10 +149,9 @@ public final class DotSet {
     }
 
     /**
-     * Forgets the origins that another set has forgotten. The two must have the same past.
+     * Prunes the origins that another set has pruned. Both sets must have a {@linkplain Past#SHARED shared} history.
      *
-     * @param other the other set
-     * @return whether there was something to forget
+     * @return whether anything was pruned
      */
     public boolean forgetWith(DotSet other) {
         List<Origin> gone = forgottenBy(other);
@@ -219,12 +164,7 @@ public final class DotSet {
         return true;
     }
 
-    /**
-     * How the forgotten origins of this set stand to those of another.
-     *
-     * @param other the other set
-     * @return who is to take over from whom, if anybody
-     */
+    /** Compares the pruned history of this set with that of another. */
     public Past past(DotSet other) {
         long here = forgottenSum + hash(forgottenBy(other));
         long there = other.forgottenSum + other.hash(other.forgottenBy(this));
@@ -237,32 +177,21 @@ public final class DotSet {
         return order < 0 ? Past.BEHIND : Past.AHEAD;
     }
 
-    /**
-     * The origins that are named here and that another set has forgotten.
-     *
-     * @param other the other set
-     * @return the origins in their order
-     */
+    /** Returns, in order, the origins that are listed here and pruned in another set. */
     public List<Origin> forgottenBy(DotSet other) {
         return other.floor == 0
                 ? List.of()
                 : origins.keySet().stream().filter(other::hasForgotten).toList();
     }
 
-    /**
-     * A hash of the whole set, the same for those who have applied and forgotten the same.
-     *
-     * @return the hash
-     */
+    /** Returns a hash of the whole set, which is equal for sets with the same applied operations and pruned origins. */
     public long hash() {
         return forgottenSum + hash(origins.keySet()) + 31 * floor;
     }
 
     /**
-     * A hash of some origins and of how far each has come here.
-     *
-     * @param some the origins, each once
-     * @return the hash, which does not depend on their order; 0 if there are none
+     * Returns an order-independent hash of the given distinct origins and their dots in this set, or 0 if there are
+     * none.
      */
     public long hash(Collection<Origin> some) {
         long sum = 0;
@@ -274,9 +203,9 @@ public final class DotSet {
     }
 
     /**
-     * Forgets an origin: its operations, those that are not in the set included, count as applied for ever.
+     * Prunes an origin: all its operations count as applied from now on, including those that are not in the set.
      *
-     * @param origin the origin, which must make no operation any more
+     * @param origin the origin, which must not issue further operations
      */
     public void forget(Origin origin) {
         forgottenSum += hash(List.of(origin));
@@ -286,11 +215,11 @@ public final class DotSet {
     }
 
     /**
-     * Another origin for a member whose own is forgotten: above the floor, and above all that are known of its id.
+     * Returns a new origin for a member whose origin was pruned. It has the same id, and an epoch above the floor and
+     * above all known epochs of that id.
      *
-     * @param origin the forgotten one
-     * @param time the epoch that it would have if it started now
-     * @return an origin of the same id
+     * @param origin the pruned origin
+     * @param time the epoch that the member would have if it started now
      */
     public Origin successor(Origin origin, long time) {
         Origin last = origins.lowerKey(new Origin(origin.id(), Long.MAX_VALUE));
@@ -299,9 +228,8 @@ public final class DotSet {
     }
 
     /**
-     * Names an origin that has made no operation yet, so that it is not taken for a forgotten one.
-     *
-     * @param origin the origin; nothing happens if it is forgotten
+     * Lists an origin that has no operations yet, so that it is not mistaken for a pruned one. Does nothing if the
+     * origin is already pruned.
      */
     public void spare(Origin origin) {
         if (!hasForgotten(origin)) {
@@ -310,9 +238,9 @@ public final class DotSet {
     }
 
     /**
-     * Gives up the floor, before another set's past is taken over: what was forgotten here may be alive there.
+     * Discards the floor before another set's history is adopted, because origins pruned here may be live there.
      *
-     * @return what was forgotten, of which only the floor is known any more; 0 if nothing was
+     * @return the previous floor, which is all that is known about the pruned origins; 0 if there were none
      */
     public long giveUpFloor() {
         long before = floor;
@@ -329,10 +257,7 @@ public final class DotSet {
     }
 
     /**
-     * The dots that are here and not in another set.
-     *
-     * @param other the other set
-     * @return ranges by origin and counter, none touching the next
+     * Returns the dots that are in this set but not in another, as non-adjacent ranges ordered by origin and counter.
      */
     public List<DotRange> minus(DotSet other) {
         List<DotRange> rest = new ArrayList<>();
@@ -348,11 +273,7 @@ public final class DotSet {
         return rest;
     }
 
-    /**
-     * A snapshot for the wire: all of the set.
-     *
-     * @return the snapshot
-     */
+    /** Returns an immutable snapshot of the whole set for the wire. */
     public CausalContext toContext() {
         TreeMap<Origin, Long> runs = new TreeMap<>();
         List<DotRange> cloud = new ArrayList<>();

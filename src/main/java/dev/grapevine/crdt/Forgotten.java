@@ -4,17 +4,17 @@ import dev.grapevine.membership.Origin;
 import java.util.List;
 
 /**
- * What a causal context says of the origins that it has forgotten: an origin whose epoch is below the floor and that the
- * context does not name is forgotten, and all its operations count as applied.
+ * A summary of the origins that a causal context has pruned. An origin is pruned if its epoch is below the floor and
+ * the context does not list it. All its operations then count as applied.
  *
- * @param floor above the epoch of every forgotten origin; 0 if nothing was ever forgotten
- * @param sum a hash of the forgotten origins and of how far each had come, independent of their order: two contexts that
- *     have forgotten the same have the same sum
- * @param spared origins below the floor that have made no operation yet and are not forgotten, unmodifiable
+ * @param floor greater than the epoch of every pruned origin; 0 if none was ever pruned
+ * @param sum an order-independent hash of the pruned origins and their applied dots, equal for contexts that have
+ *     pruned the same history
+ * @param spared origins below the floor that have no operations yet and are not pruned; unmodifiable
  */
 public record Forgotten(long floor, long sum, List<Origin> spared) {
 
-    /** Nothing is forgotten. */
+    /** The summary of a context without pruned origins. */
     public static final Forgotten NOTHING = new Forgotten(0, 0, List.of());
 
     /** Copies the list. */

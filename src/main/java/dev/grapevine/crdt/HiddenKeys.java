@@ -5,7 +5,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Keys that hold more than is shown, each with the time at which this member looks whether it has to remove that. */
+/** Tracks the keys that have hidden values, each with the time at which this member checks whether to remove them. */
 final class HiddenKeys {
 
     private final TreeMap<Bytes, ScheduledCheck> byKey = new TreeMap<>();
@@ -15,7 +15,7 @@ final class HiddenKeys {
         return byKey.isEmpty();
     }
 
-    /** Adds a key. One that is here is looked at when it would have been, if that is sooner. */
+    /** Adds a key. If it is already present, the earlier check time applies. */
     void add(Bytes key, long at) {
         ScheduledCheck planned = byKey.get(key);
         if (planned == null || at < planned.at()) {
@@ -23,7 +23,7 @@ final class HiddenKeys {
         }
     }
 
-    /** Looks at a key at another time. */
+    /** Reschedules the check of a key. */
     void putOff(Bytes key, long at) {
         ScheduledCheck due = new ScheduledCheck(at, key);
         ScheduledCheck planned = byKey.put(key, due);
@@ -40,12 +40,12 @@ final class HiddenKeys {
         }
     }
 
-    /** The key after another in their order, or the first; null if there is none. */
+    /** Returns the key that follows {@code after}, or the first key if that is null; null if there is none. */
     @Nullable Bytes next(@Nullable Bytes after) {
         return byKey.isEmpty() ? null : after == null ? byKey.firstKey() : byKey.higherKey(after);
     }
 
-    /** What is to be looked at first, or null. */
+    /** Returns the earliest check, or null. */
     @Nullable ScheduledCheck first() {
         return byTime.isEmpty() ? null : byTime.first();
     }

@@ -3,16 +3,13 @@ package dev.grapevine.crdt;
 import dev.grapevine.bytes.Bytes;
 import java.util.Arrays;
 
-/** What is kept of keys and values: plain arrays, which take less memory than {@link Bytes}. */
+/** Converts keys and values to plain arrays for long-term storage, which take less memory than {@link Bytes}. */
 public final class KeptBytes {
 
     private KeptBytes() {}
 
     /**
-     * The content of a key or value, without a copy where it has an array of its own.
-     *
-     * @param bytes the key or value
-     * @return an array, only to be read
+     * Returns the content as an array that must not be modified. Copies only if the content is part of a larger array.
      */
     public static byte[] of(Bytes bytes) {
         return bytes.read((array, offset, length) ->

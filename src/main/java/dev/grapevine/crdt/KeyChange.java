@@ -4,10 +4,10 @@ import dev.grapevine.bytes.Bytes;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key holds other writes than before.
+ * A change in the set of writes that a key holds.
  *
  * @param key the key
- * @param shown the write that is shown now, which may be the same as before, or null if the key is gone
+ * @param shown the write that is visible now, which may be unchanged, or null if the key was removed
  */
 public record KeyChange(Bytes key, @Nullable Sibling shown) {
 

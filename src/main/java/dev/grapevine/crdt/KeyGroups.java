@@ -8,15 +8,15 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Keys in groups, of which one can be looked at again as a whole, some keys at a time.
+ * Groups of keys, each of which can be rescanned incrementally after it has changed.
  *
- * @param <G> what names a group
+ * @param <G> type of the group identifiers
  */
 final class KeyGroups<G extends Comparable<G>> {
 
     private final TreeMap<G, TreeSet<Bytes>> groups = new TreeMap<>();
 
-    /** Groups to be looked at, each with the key from which on that has yet to be done. */
+    /** The groups to rescan, each with the key at which its scan resumes. */
     private final TreeMap<G, Bytes> changed = new TreeMap<>();
 
     void add(G group, Bytes key) {
@@ -30,12 +30,12 @@ final class KeyGroups<G extends Comparable<G>> {
         }
     }
 
-    /** The keys of a group, as they are now. */
+    /** Returns a copy of a group's keys. */
     List<Bytes> of(G group) {
         return List.copyOf(groups.getOrDefault(group, new TreeSet<>()));
     }
 
-    /** All keys of a group are to be looked at. */
+    /** Schedules a rescan of all keys of a group. */
     void changed(G group) {
         if (groups.containsKey(group)) {
             changed.put(group, Bytes.EMPTY);
@@ -46,12 +46,12 @@ final class KeyGroups<G extends Comparable<G>> {
         return changed.isEmpty();
     }
 
-    /** The group that is looked at next. */
+    /** Returns the group to be scanned next. */
     G next() {
         return changed.firstKey();
     }
 
-    /** The next keys of that group; what follows them has its turn later. */
+    /** Returns the next batch of keys of the {@linkplain #next next} group, and advances its scan. */
     List<Bytes> take(int most) {
         G group = next();
         Iterator<Bytes> following = groups.getOrDefault(group, new TreeSet<>())

@@ -6,8 +6,9 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * What tells the sorted keys of a node apart, in one array: the bytes that all begin with, and the next eight of each. A search looks
- * at this and hardly ever at the keys, which lie scattered in memory. (Graefe and Larson, "B-tree indexes and CPU caches", 2001.)
+ * A compact search index for the sorted keys of a tree node. One array holds their common prefix and the next eight
+ * bytes (the head) of each key, so that a search rarely touches the keys themselves, which are scattered in memory
+ * (Graefe and Larson, "B-tree indexes and CPU caches", 2001).
  */
 final class KeyHeads {
 
@@ -15,12 +16,12 @@ final class KeyHeads {
 
     private static final int HEAD_BYTES = Long.BYTES;
 
-    /** The first byte says how many bytes all keys begin with. */
+    /** The first byte holds the length of the common prefix. */
     private static final int MOST_COMMON = Byte.MAX_VALUE;
 
     private KeyHeads() {}
 
-    /** The heads of keys that are in order. */
+    /** Builds the index of sorted keys. */
     static byte[] of(byte[][] keys) {
         if (keys.length == 0) {
             return new byte[1];
@@ -40,7 +41,7 @@ final class KeyHeads {
         return Math.min(mismatch < 0 ? Math.max(0, first.length - HEAD_BYTES) : mismatch, MOST_COMMON);
     }
 
-    /** The heads with those of one more key at an index. */
+    /** Returns the index with one more key at the given position. */
     static byte[] inserted(byte[] heads, int index, byte[] key, byte[][] keys) {
         int common = heads[0];
         if (compareCommon(heads, key) != 0) {
@@ -54,7 +55,9 @@ final class KeyHeads {
         return more;
     }
 
-    /** Up to eight bytes from an index on, so that they compare as the keys do, but that a key may end with zeros. */
+    /**
+     * Returns up to eight bytes from an offset, zero-padded. Heads order like their keys, except for trailing zeros.
+     */
     private static long head(byte[] key, int from) {
         if (key.length - from >= HEAD_BYTES) {
             return (long) LONG.get(key, from);
@@ -66,18 +69,18 @@ final class KeyHeads {
         return head;
     }
 
-    /** How a key compares with what all keys begin with: 0 if it begins so too. */
+    /** Compares a key with the common prefix; returns 0 if it starts with the prefix. */
     private static int compareCommon(byte[] heads, byte[] key) {
         int common = heads[0];
         return Arrays.compareUnsigned(key, 0, Math.min(key.length, common), heads, 1, 1 + common);
     }
 
     /**
-     * Finds a key.
+     * Searches for a key.
      *
-     * @param keys the keys to which the heads belong
-     * @param from the index from which on it is looked for
-     * @return where it is, or where it would have to be inserted, as {@link Arrays#binarySearch(Object[], Object)} gives it
+     * @param keys the keys that the heads index
+     * @param from the first position to search
+     * @return the position or insertion point, encoded as by {@link Arrays#binarySearch(Object[], Object)}
      */
     static int indexOf(byte[] heads, byte[][] keys, byte[] key, int from) {
         int common = heads[0];

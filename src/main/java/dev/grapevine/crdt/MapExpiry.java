@@ -20,7 +20,7 @@ final class MapExpiry {
     private MapExpiry() {}
 
     /**
-     * The live values: for each original, its latest renewal or itself.
+     * Returns the live values: for each original, its latest renewal or itself.
      *
      * @param perSibling whether a losing value may outlive the winner
      * @return {@code held} itself if all are live, or null if none is
@@ -48,7 +48,7 @@ final class MapExpiry {
         return held.filter(sibling -> live.contains(sibling.dot()));
     }
 
-    /** Whether one of the live values is a renewal that depends on this value. */
+    /** Returns whether one of the live values is a renewal that depends on this value. */
     static boolean isRenewed(Sibling original, Siblings live) {
         return live.all().stream()
                 .anyMatch(other -> TypedValue.isRenewal(other.value())

@@ -3,27 +3,19 @@ package dev.grapevine.crdt;
 import dev.grapevine.bytes.Bytes;
 
 /**
- * What a {@link SortedTree} knows of all entries below each of its nodes.
+ * Defines the per-entry values that a {@link SortedTree} aggregates in each of its nodes.
  *
  * @param <V> type of the values
  */
 @FunctionalInterface
 public interface Measure<V> {
 
-    /**
-     * The hash of an entry. The tree adds them up.
-     *
-     * @param key the key
-     * @param value what it holds
-     * @return always the same for the same content
-     */
+    /** Returns the hash of an entry, which must depend only on its content. The tree sums the hashes. */
     long hash(Bytes key, V value);
 
     /**
-     * When an entry is due. The tree finds the earliest.
-     *
-     * @param value what a key holds
-     * @return a time, always the same for the same value, or {@link Long#MAX_VALUE} for never
+     * Returns the time at which an entry is due, or {@link Long#MAX_VALUE} for never. It must depend only on the value.
+     * The tree tracks the minimum.
      */
     default long due(V value) {
         return Long.MAX_VALUE;

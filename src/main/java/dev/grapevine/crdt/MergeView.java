@@ -8,24 +8,24 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What readers are to see of a state that is being merged. It is put together in steps behind the merge, by leaving out what is not
- * to be seen; until all of it is there readers see what they saw.
+ * The view of a state that is being merged. It is built incrementally behind the merge by filtering out hidden values.
+ * Readers keep the previous view until it is complete.
  */
 final class MergeView {
 
     private final VisibleEntries shown;
     private final StateMerge merge;
 
-    /** Keys that will hold more than is shown. */
+    /** Keys that will have hidden values. */
     private final HiddenKeys hidden = new HiddenKeys();
 
-    /** Keys that may be seen otherwise than when they were looked at. */
+    /** Keys whose visibility may have changed since they were examined. */
     private final TreeSet<Bytes> changed = new TreeSet<>();
 
     /** Null until all keys are joined. */
     private @Nullable SortedTree<Siblings> entries;
 
-    /** The key to be looked at next; null if there is none. */
+    /** The next key to examine; null if there is none. */
     private @Nullable Bytes next;
 
     MergeView(VisibleEntries shown, StateMerge merge) {
@@ -41,7 +41,7 @@ final class MergeView {
         return entries == null ? merge.joined() : entries;
     }
 
-    /** An operation was applied to a key, or its values are seen otherwise. */
+    /** Records that an operation was applied to a key, or that the visibility of its values changed. */
     void changed(Bytes key) {
         if (entries != null) {
             changed.add(key);
@@ -49,10 +49,10 @@ final class MergeView {
     }
 
     /**
-     * Goes on.
+     * Advances the merge and the view.
      *
-     * @param candidates the keys that may hold more than is to be shown
-     * @param keys about how many may be joined
+     * @param candidates the keys that may have hidden values
+     * @param keys the approximate number of keys to join
      * @return whether the merge can be completed before the next operation is applied
      */
     boolean step(HiddenKeys candidates, int keys, long now) {

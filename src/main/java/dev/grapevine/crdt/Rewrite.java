@@ -9,25 +9,25 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a replica has to write anew when it takes over a past that it does not share: the others would never take the
- * operation by which it was made, or have forgotten who made it.
+ * An operation that a replica must reissue when it adopts a different pruned history. The other replicas have pruned
+ * the origin of the original operation, and would never accept it.
  *
  * @param key the key
- * @param lost a write of this replica's own that the others do not hold, or null to remove what was superseded here
+ * @param lost a write of this replica that the others lack, or null to remove what was superseded here
  * @param superseded writes of the key that the others hold and that were superseded here
  */
 public record Rewrite(Bytes key, @Nullable Sibling lost, List<Dot> superseded) {
 
     /**
-     * Compares a replica with the state whose past it takes over, before it joins it. What the replica holds of other origins
-     * that the state has forgotten was removed there: each member answers for its own writes, and only for those that no
-     * other has had.
+     * Computes the rewrites before a replica joins a state whose pruned history it adopts. Writes of other pruned
+     * origins that the state lacks count as removed there: each member reissues only its own writes, and only those
+     * that no other replica has received.
      *
-     * @param here the replica, which has {@linkplain DotSet#giveUpFloor() given up} its floor
-     * @param floor what that was
-     * @param heard the replica's last own write that another replica has had
+     * @param here the replica, which has {@linkplain DotSet#giveUpFloor() discarded} its floor
+     * @param floor the discarded floor
+     * @param heard the replica's last own write that another replica has received
      * @param there the state
-     * @return own writes and removals, in the order of the keys; none for a newcomer
+     * @return the writes and removals to reissue, each kind in key order; none for a new member
      */
     public static List<Rewrite> between(DotMap here, long floor, Dot heard, DotMap.Snapshot there) {
         DotSet theirs = DotSet.of(there.context());

@@ -3,9 +3,9 @@ package dev.grapevine.crdt;
 import dev.grapevine.bytes.Bytes;
 
 /**
- * Something to do with a key at a time.
+ * A scheduled check of a key.
  *
- * @param at milliseconds of the wall clock
+ * @param at the wall-clock time, in milliseconds
  * @param key the key
  */
 record ScheduledCheck(long at, Bytes key) implements Comparable<ScheduledCheck> {

@@ -10,10 +10,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One write that nothing has superseded yet, and as such all that its key holds, unless there are concurrent ones.
+ * A write that has not been superseded. Without concurrent writes, it serves as its key's entire {@link Siblings}.
  *
- * <p>A store holds one of these for each entry, so it is laid out for memory: what dot, stamp and value are made of stands
- * in fields, 48 bytes with compressed references, and the accessors make the objects.
+ * <p>A store holds one instance per entry, so the layout is optimized for memory: dot, timestamp and value are
+ * flattened into fields (48 bytes with compressed references), and the accessors create the objects on demand.
  */
 public final class Sibling extends Siblings {
 
@@ -24,13 +24,7 @@ public final class Sibling extends Siblings {
     private final byte[] value;
     private final long hash;
 
-    /**
-     * A write.
-     *
-     * @param dot its name
-     * @param stamp when it was made
-     * @param value what was written
-     */
+    /** Creates a write from its dot, HLC timestamp and value. */
     public Sibling(Dot dot, HybridTimestamp stamp, Bytes value) {
         this.origin = dot.origin();
         this.counter = dot.counter();
@@ -40,34 +34,22 @@ public final class Sibling extends Siblings {
         this.hash = ContentHash.of(dot, stamp, value);
     }
 
-    /**
-     * Its name.
-     *
-     * @return the dot
-     */
+    /** Returns the dot that identifies this write. */
     public Dot dot() {
         return new Dot(origin, counter);
     }
 
-    /**
-     * When it was made.
-     *
-     * @return the stamp
-     */
+    /** Returns the HLC timestamp of this write. */
     public HybridTimestamp stamp() {
         return new HybridTimestamp(stampMillis, stampCounter);
     }
 
-    /**
-     * What was written.
-     *
-     * @return the value
-     */
+    /** Returns the written value. */
     public Bytes value() {
         return Bytes.wrap(value);
     }
 
-    /** Whether this is shown rather than the other: the later stamp, on a tie the greater dot. */
+    /** Returns whether this write wins over another: the later timestamp wins, and on a tie the greater dot. */
     boolean beats(Sibling other) {
         int byStamp = stamp().compareTo(other.stamp());
         return byStamp != 0 ? byStamp > 0 : dot().compareTo(other.dot()) > 0;

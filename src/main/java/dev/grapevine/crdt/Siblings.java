@@ -9,23 +9,18 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The concurrent writes that a key holds, none of which superseded another. Immutable, never empty, in the order of the
- * dots. Nearly every key holds a single write, which is its own {@link Sibling}.
+ * The concurrent writes of a key, none of which supersedes another. Immutable, never empty and ordered by dot. Nearly
+ * every key holds a single write, which is represented by its {@link Sibling} alone.
  *
- * <p>The losers of last-writer-wins are kept too. Dropping them at a merge would make the state depend on the order of
- * arrival: a removal that saw only the winner would leave nothing where the loser had been dropped, and the loser where
- * it had not yet arrived.
+ * <p>The losers of last-writer-wins are retained. Dropping them on merge would make the state depend on the order of
+ * arrival: a removal that observed only the winner would leave nothing on replicas that had dropped the loser, and the
+ * loser on replicas where it had not arrived yet.
  */
 public abstract sealed class Siblings permits Sibling, ConcurrentSiblings {
 
     Siblings() {}
 
-    /**
-     * The siblings given.
-     *
-     * @param siblings writes with dots of their own, in any order
-     * @return the siblings, or null if there are none
-     */
+    /** Returns the siblings for writes with distinct dots, given in any order; null if the list is empty. */
     public static @Nullable Siblings of(List<Sibling> siblings) {
         if (siblings.size() < 2) {
             return siblings.isEmpty() ? null : siblings.get(0);
@@ -43,7 +38,7 @@ public abstract sealed class Siblings permits Sibling, ConcurrentSiblings {
         return new ConcurrentSiblings(List.copyOf(sorted), best, hash, deadline);
     }
 
-    /** These and one more: a copy of the references, but no comparison with each. */
+    /** Returns these siblings plus one. Copies the references, but avoids comparing with each. */
     Siblings with(Sibling added) {
         List<Sibling> all = all();
         int index = indexOf(added.dot());
@@ -58,7 +53,7 @@ public abstract sealed class Siblings permits Sibling, ConcurrentSiblings {
                 Math.min(deadline(), added.deadline()));
     }
 
-    /** Where a dot is, or where it would have to be inserted, as {@link Collections#binarySearch} gives it. */
+    /** Returns the position or insertion point of a dot, encoded as by {@link Collections#binarySearch}. */
     private int indexOf(Dot dot) {
         List<Sibling> all = all();
         int low = 0;
@@ -75,18 +70,13 @@ public abstract sealed class Siblings permits Sibling, ConcurrentSiblings {
         return -low - 1;
     }
 
-    /**
-     * All writes.
-     *
-     * @return unmodifiable, in the order of the dots
-     */
+    /** Returns all writes, unmodifiable and ordered by dot. */
     public abstract List<Sibling> all();
 
     /**
-     * The writes from a dot on.
+     * Returns the writes from a dot onwards, unmodifiable and ordered by dot.
      *
-     * @param first the first dot wanted, which need not be here, or null for all
-     * @return unmodifiable, in the order of the dots
+     * @param first the lower bound, which need not be present, or null for all writes
      */
     public List<Sibling> from(@Nullable Dot first) {
         List<Sibling> all = all();
@@ -97,49 +87,31 @@ public abstract sealed class Siblings permits Sibling, ConcurrentSiblings {
         return all.subList(index < 0 ? -index - 1 : index, all.size());
     }
 
-    /**
-     * All writes, that first which is shown.
-     *
-     * @return a list in the order of the stamps, the latest first
-     */
+    /** Returns all writes in descending timestamp order, so that the winner is first. */
     public List<Sibling> latestFirst() {
         List<Sibling> sorted = new ArrayList<>(all());
         sorted.sort((one, other) -> one.beats(other) ? -1 : other.beats(one) ? 1 : 0);
         return sorted;
     }
 
-    /**
-     * The write whose value is shown.
-     *
-     * @return the one with the latest stamp
-     */
+    /** Returns the write with the latest timestamp, whose value readers see. */
     public abstract Sibling winner();
 
-    /** The hashes of all writes, added modulo 2^64. */
+    /** Returns the sum of the writes' hashes modulo 2^64. */
     abstract long hash();
 
     /**
-     * When the {@linkplain TypedValue#timeToLive time to live} of the first of these is over, or {@link TypedValue#FOR_EVER}. Means
-     * nothing where values are not typed.
+     * Returns the time at which the first {@linkplain TypedValue#timeToLive time to live} expires, or
+     * {@link TypedValue#FOR_EVER}. Meaningless for untyped values.
      */
     abstract long deadline();
 
-    /**
-     * Whether a write is among these.
-     *
-     * @param dot its name
-     * @return true if it is
-     */
+    /** Returns whether one of the writes has the given dot. */
     public boolean contains(Dot dot) {
         return indexOf(dot) >= 0;
     }
 
-    /**
-     * Whether these are the same writes.
-     *
-     * @param other other siblings
-     * @return true if the dots are equal
-     */
+    /** Returns whether both have the same dots. */
     public boolean sameDots(Siblings other) {
         List<Sibling> all = all();
         List<Sibling> others = other.all();
@@ -154,14 +126,14 @@ public abstract sealed class Siblings permits Sibling, ConcurrentSiblings {
         return true;
     }
 
-    /** The siblings that satisfy a condition, these themselves if all do, or null if none does. */
+    /** Returns the matching siblings: this instance if all match, or null if none does. */
     abstract @Nullable Siblings filter(Predicate<Sibling> condition);
 
     /**
-     * The writes whose {@linkplain TypedValue#timeToLive time to live} has not passed.
+     * Returns the writes whose {@linkplain TypedValue#timeToLive time to live} has not expired.
      *
-     * @param now milliseconds of the wall clock
-     * @return the same if these are all, or null if none is left
+     * @param now the wall-clock time, in milliseconds
+     * @return this instance if none has expired, or null if all have
      */
     public final @Nullable Siblings lasting(long now) {
         return filter(sibling -> sibling.deadline() > now);

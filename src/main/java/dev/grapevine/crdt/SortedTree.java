@@ -9,13 +9,12 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable map in the order of its keys, as a tree whose versions share all but one path. Holding an old version is
- * what makes the state of one moment free to take, and to hand over in chunks while writes go on. Reads and changes take
- * logarithmic time.
+ * A persistent sorted map, implemented as a path-copying B+ tree. Versions are immutable and share structure, so a
+ * snapshot is free and can be transferred in chunks while writes continue. Reads and updates take logarithmic time.
  *
- * <p>Each node also knows the sum of the hashes of all entries below it, so it is a Merkle tree over the data itself. The
- * sum of the same entries is the same however the tree has grown. And it knows when the first of them is due, so those that are
- * due are found without a look at the others.
+ * <p>Each node stores the sum of the hashes of all entries below it, which makes this a Merkle tree over the data
+ * itself. Equal entries have an equal sum regardless of the tree's shape. Each node also stores the earliest due time
+ * below it, so that due entries are found without scanning the others.
  *
  * @param <V> type of the values
  */
@@ -31,61 +30,38 @@ public final class SortedTree<V> {
         this.measure = measure;
     }
 
-    /**
-     * The map without entries, whose versions all have the sum 0.
-     *
-     * @param <V> type of the values
-     * @return the map
-     */
+    /** Returns an empty map whose derived versions all have the hash sum 0. */
     @SuppressWarnings("unchecked") // it holds no value
     public static <V> SortedTree<V> empty() {
         return (SortedTree<V>) EMPTY;
     }
 
-    /**
-     * The map without entries, whose versions add up the hashes of their entries.
-     *
-     * @param measure gives the hash of a key and its value, and when it is due
-     * @param <V> type of the values
-     * @return the map
-     */
+    /** Returns an empty map whose derived versions aggregate their entries' hashes and due times with a measure. */
     public static <V> SortedTree<V> summing(Measure<V> measure) {
         return new SortedTree<>(TreeNode.empty(), measure);
     }
 
-    /**
-     * Number of entries.
-     *
-     * @return a count
-     */
+    /** Returns the number of entries. */
     public int size() {
         return root.size;
     }
 
     /**
-     * The hashes of all entries, added modulo 2<sup>64</sup>. Takes no time.
-     *
-     * @return the sum, 0 if there is no entry
+     * Returns the root hash in constant time: the sum of all entries' hashes modulo 2<sup>64</sup>, or 0 if there are
+     * none.
      */
     public long sum() {
         return root.sum;
     }
 
-    /**
-     * When the first entry is due. Takes no time.
-     *
-     * @return a time, or {@link Long#MAX_VALUE} if none ever is
-     */
+    /** Returns the earliest due time in constant time, or {@link Long#MAX_VALUE} if no entry is ever due. */
     public long earliest() {
         return root.earliest;
     }
 
     /**
-     * The entries that are due by a time, in the order of the keys. Takes time for these, however many there are.
-     *
-     * @param time the time
-     * @param most how many are wanted at most
-     * @return the first of them
+     * Returns, in key order, the first {@code most} entries that are due by a time. The cost depends on the size of the
+     * result, not of the map.
      */
     public List<Map.Entry<Bytes, V>> due(long time, int most) {
         List<Map.Entry<Bytes, V>> due = new ArrayList<>();
@@ -93,12 +69,7 @@ public final class SortedTree<V> {
         return due;
     }
 
-    /**
-     * The value of a key.
-     *
-     * @param key the key
-     * @return the value, or null if there is none
-     */
+    /** Returns the value of a key, or null if there is none. */
     public @Nullable V get(Bytes key) {
         byte[] wanted = KeptBytes.of(key);
         TreeNode<V> leaf = leafOf(wanted);
@@ -106,12 +77,7 @@ public final class SortedTree<V> {
         return index < 0 ? null : leaf.value(index);
     }
 
-    /**
-     * The entry of a key.
-     *
-     * @param key the key
-     * @return the value with the key as this map keeps it, or null if there is none
-     */
+    /** Returns the entry of a key, with the key instance that this map stores, or null if there is none. */
     public Map.@Nullable Entry<Bytes, V> entry(Bytes key) {
         byte[] wanted = KeptBytes.of(key);
         TreeNode<V> leaf = leafOf(wanted);
@@ -119,7 +85,7 @@ public final class SortedTree<V> {
         return index < 0 ? null : Map.entry(Bytes.wrap(leaf.keys[index]), leaf.value(index));
     }
 
-    /** The leaf that holds a key, if any does. */
+    /** Returns the only leaf that can contain a key. */
     private TreeNode<V> leafOf(byte[] key) {
         TreeNode<V> node = root;
         while (!node.isLeaf()) {
@@ -128,13 +94,7 @@ public final class SortedTree<V> {
         return node;
     }
 
-    /**
-     * This map with one key changed.
-     *
-     * @param key the key
-     * @param value its value, or null to leave it out
-     * @return the other map; this one stays as it is
-     */
+    /** Returns a version with one key set, or removed if the value is null. */
     public SortedTree<V> with(Bytes key, @Nullable V value) {
         if (value == null && get(key) == null) {
             return this;
@@ -146,82 +106,64 @@ public final class SortedTree<V> {
     }
 
     /**
-     * This map with many keys changed. Takes time for the changes and one path, so what comes in the order of the keys is put
-     * together at little cost.
+     * Returns a version with a batch of changes applied. Shared paths are copied once, so building a map from entries
+     * in key order is cheap.
      *
-     * @param changes the keys and what each holds {@linkplain TreeChange#after() afterwards}, in the order of the keys, each
-     *     key once; what they held before is not looked at
-     * @return the other map; this one stays as it is
+     * @param changes changes of distinct keys, in key order; only their {@linkplain TreeChange#after() new values} are
+     *     used
      */
     public SortedTree<V> withAll(List<TreeChange<V>> changes) {
         return changes.isEmpty() ? this : new SortedTree<>(new TreeEditor<>(measure).with(root, changes), measure);
     }
 
     /**
-     * The entries in the order of the keys.
-     *
-     * @param from first key wanted, or null from the beginning
-     * @return an iterator over this version
+     * Returns an iterator over this version in key order, starting at {@code from}, or at the first key if that is
+     * null.
      */
     public Iterator<Map.Entry<Bytes, V>> iterator(@Nullable Bytes from) {
         return new TreeCursor<>(root, from);
     }
 
-    /**
-     * How many keys are less than a key: the place where it stands, or would stand.
-     *
-     * @param key the key
-     * @return a place, counted from 0
-     */
+    /** Returns the rank of a key, which is the number of smaller keys. The key need not be present. */
     public int indexOf(Bytes key) {
         return TreeRanges.indexOf(root, KeptBytes.of(key));
     }
 
     /**
-     * The entry at a place in the order of the keys.
+     * Returns the entry at a zero-based index in key order.
      *
-     * @param index the place, counted from 0
-     * @return the entry
-     * @throws IndexOutOfBoundsException if there are not so many
+     * @throws IndexOutOfBoundsException if the index is out of range
      */
     public Map.Entry<Bytes, V> at(int index) {
         return TreeRanges.at(root, Objects.checkIndex(index, size()));
     }
 
     /**
-     * The hashes of the entries from one place up to before another, added modulo 2<sup>64</sup>.
-     *
-     * @param from first place
-     * @param to the place after the last
-     * @return the sum, 0 if there is no entry between them
+     * Returns the range hash of the entries from index {@code from}, inclusive, to {@code to}, exclusive: the sum of
+     * their hashes modulo 2<sup>64</sup>, or 0 if there are none.
      */
     public long sum(int from, int to) {
         return TreeRanges.sumBefore(root, to, measure) - TreeRanges.sumBefore(root, from, measure);
     }
 
     /**
-     * This map without the entries from one place up to before another, however many they are.
-     *
-     * @param from first place
-     * @param to the place after the last
-     * @return the other map; this one stays as it is
+     * Returns a version without the entries from index {@code from}, inclusive, to {@code to}, exclusive. The cost does
+     * not depend on their number.
      */
     public SortedTree<V> without(int from, int to) {
         return from >= to ? this : new SortedTree<>(new TreeEditor<>(measure).without(root, from, to), measure);
     }
 
     /**
-     * The keys that have another value here than in another version, by reference: versions share the values that did not
-     * change. Takes time for the changes, not for what the versions share.
-     *
-     * @param earlier the other version
-     * @return an iterator in the order of the keys
+     * Returns, in key order, the keys whose values differ from those in another version. Values are compared by
+     * reference, because versions share unchanged values. The cost depends on the number of changes, not on the shared
+     * content.
      */
     public Iterator<TreeChange<V>> changesSince(SortedTree<V> earlier) {
         return new TreeDiffIterator<>(earlier.root, root);
     }
 
-    /** The tree itself, for tests of its balance. */
+    /** Returns the root node, for tests of the tree's balance. */
     TreeNode<V> root() {
         return root;
     }

@@ -11,19 +11,19 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Joins another replica's state to a {@link DotMap} in steps, while operations go on being applied to the map.
+ * Joins another replica's state into a {@link DotMap} incrementally, while operations continue to be applied to the
+ * map.
  *
- * <p>It reads the two versions of the beginning in the order of the keys and puts the result together aside. The keys to
- * which operations were applied meanwhile are joined once more at the end, as the map then holds them. For all others it
- * does not matter that the map's context has grown: an operation says nothing about other keys than its own. Not
- * thread-safe.
+ * <p>It walks both initial versions in key order and builds the result separately. Keys that operations touched in the
+ * meantime are joined again at the end, with their current writes. For all other keys, the growth of the map's context
+ * is irrelevant, because an operation affects only its own key. Not thread-safe.
  */
 public final class StateMerge {
 
-    /** Joining a key once more takes about as long as this many keys in a row. */
+    /** The cost of joining one key again, relative to a key of the sequential pass. */
     static final int SINGLE_KEY = 8;
 
-    /** How many keys are joined once more in a step at least. */
+    /** Minimum number of touched keys that are joined again per step. */
     private static final int LEAST_SINGLE = 16;
 
     private final DotMap map;
@@ -34,7 +34,7 @@ public final class StateMerge {
     private Map.@Nullable Entry<Bytes, Siblings> mine;
     private Map.@Nullable Entry<Bytes, Siblings> theirs;
 
-    /** Whether the result is made of this map's tree; otherwise of the received one. Of the larger, so few nodes are new. */
+    /** Whether the result derives from this map's tree or the received one. Using the larger creates fewer nodes. */
     private final boolean ofMine;
 
     private SortedTree<Siblings> result;
@@ -49,7 +49,7 @@ public final class StateMerge {
         this.received = other.entries();
         this.applied = DotSet.of(other.context());
         SortedTree<Siblings> held = map.entries();
-        // Who has applied nothing takes the state as it is.
+        // A replica that has applied nothing adopts the state as it is.
         boolean isFirst = map.context().isEmpty() && added == null;
         this.ofMine = !isFirst && held.size() >= received.size();
         this.result = ofMine ? held : received;
@@ -63,16 +63,16 @@ public final class StateMerge {
         return entries.hasNext() ? entries.next() : null;
     }
 
-    /** An operation of a key was applied to the map. */
+    /** Records that an operation on a key was applied to the map. */
     void touched(Bytes key) {
         touched.add(key);
     }
 
     /**
-     * Goes on.
+     * Advances the merge.
      *
-     * @param keys about how many keys may be joined
-     * @return whether all have been, so that the merge can be completed before the next operation is applied
+     * @param keys the approximate number of keys to join
+     * @return whether all keys are joined, so that the merge can be completed before the next operation is applied
      */
     public boolean step(int keys) {
         int left = keys;
@@ -89,7 +89,7 @@ public final class StateMerge {
         return left > 0 && touched.isEmpty();
     }
 
-    /** Joins the next key; gives the number of its writes. */
+    /** Joins the next key and returns the number of its writes. */
     private int joinNext(List<TreeChange<Siblings>> changes) {
         Map.Entry<Bytes, Siblings> one = mine;
         Map.Entry<Bytes, Siblings> other = theirs;
@@ -116,7 +116,9 @@ public final class StateMerge {
                 + (come == null ? 0 : come.all().size());
     }
 
-    /** Joins keys that operations have touched: more than have been since the last step, so that it comes to an end. */
+    /**
+     * Joins touched keys again. The count exceeds the keys touched since the last step, so that the merge terminates.
+     */
     private void joinTouched(long count) {
         Iterator<Bytes> keys = touched.iterator();
         for (long left = count; left > 0 && keys.hasNext(); left--) {
@@ -135,7 +137,10 @@ public final class StateMerge {
         }
     }
 
-    /** One key: kept is what the other holds too or never heard of, added is what was never heard of here. */
+    /**
+     * Joins one key: keeps the local writes that the other side holds or has not seen, and adds the writes not seen
+     * here.
+     */
     private @Nullable Siblings joined(@Nullable Siblings held, @Nullable Siblings come) {
         if (held == come) {
             return held;
@@ -154,17 +159,17 @@ public final class StateMerge {
         return Siblings.of(both);
     }
 
-    /** What the map will hold, once the last step said that all is joined. */
+    /** Returns the result, which is valid once {@link #step} has returned true. */
     SortedTree<Siblings> joined() {
         return result;
     }
 
     /**
-     * Puts the result in the place of what the map held. To be called when the last step said so, before another operation
-     * is applied.
+     * Replaces the map's entries with the result. Must be called after {@link #step} returned true and before another
+     * operation is applied.
      *
-     * @return what the map held before
-     * @throws IllegalStateException if there is more to join
+     * @return the map's previous entries
+     * @throws IllegalStateException if keys remain to be joined
      */
     public SortedTree<Siblings> complete() {
         if (mine != null || theirs != null || !touched.isEmpty()) {
@@ -175,7 +180,7 @@ public final class StateMerge {
         return before;
     }
 
-    /** Gives the merge up: the map stays as it is. */
+    /** Abandons the merge and leaves the map unchanged. */
     public void abandon() {
         map.merged(null, applied);
     }

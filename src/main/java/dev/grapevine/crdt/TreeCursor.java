@@ -8,10 +8,10 @@ import java.util.Map;
 import java.util.NoSuchElementException;
 import org.jspecify.annotations.Nullable;
 
-/** A place in a tree that moves forward in the order of the keys, and can leave out a subtree without looking into it. */
+/** A forward cursor over a tree in key order, which can skip a subtree without opening it. */
 final class TreeCursor<V> implements Iterator<Map.Entry<Bytes, V>> {
 
-    /** A node that was looked into, and which of its items comes next. */
+    /** An opened node and the index of its next item. */
     private static final class Place<V> {
         final TreeNode<V> node;
         int next;
@@ -26,14 +26,14 @@ final class TreeCursor<V> implements Iterator<Map.Entry<Bytes, V>> {
         }
     }
 
-    /** From the top down to the node whose item comes next. At the end only the top is left. */
+    /** The path from the top to the current node. At the end of the iteration, only the top remains. */
     private final List<Place<V>> path = new ArrayList<>();
 
     private Place<V> place;
     private int opened;
 
     TreeCursor(TreeNode<V> root, @Nullable Bytes from) {
-        // As if a node above held the tree, so that all of it can be left out too.
+        // A virtual parent of the root allows the whole tree to be skipped too.
         TreeNode<V> above = new TreeNode<>(new byte[1][], new byte[1], new Object[] {root}, root.height + 1, 0, 0, 0);
         this.place = new Place<>(above, root.size == 0 ? 1 : 0);
         path.add(place);
@@ -55,12 +55,12 @@ final class TreeCursor<V> implements Iterator<Map.Entry<Bytes, V>> {
         }
     }
 
-    /** The subtree that comes next, or null if a single entry or nothing does. */
+    /** Returns the next subtree, or null if the cursor is at an entry or at the end. */
     @Nullable TreeNode<V> subtree() {
         return place.node.isLeaf() || place.isPast() ? null : place.node.child(place.next);
     }
 
-    /** Goes down into the subtree that comes next. */
+    /** Descends into the next subtree. */
     void open(TreeNode<V> next) {
         place.next++;
         place = new Place<>(next, 0);
@@ -68,22 +68,22 @@ final class TreeCursor<V> implements Iterator<Map.Entry<Bytes, V>> {
         opened++;
     }
 
-    /** How many nodes were looked into. */
+    /** Returns the number of nodes opened. */
     int opened() {
         return opened;
     }
 
-    /** The key of the entry that comes next when no subtree does, or null at the end. */
+    /** Returns the key of the next entry, or null at the end. The cursor must not be at a subtree. */
     byte @Nullable [] key() {
         return place.isPast() ? null : place.node.keys[place.next];
     }
 
-    /** The value of that entry. */
+    /** Returns the value of the next entry. */
     V value() {
         return place.node.value(place.next);
     }
 
-    /** Leaves out the subtree or the entry that comes next. */
+    /** Skips the next subtree or entry. */
     void skip() {
         place.next++;
         leavePast();

@@ -8,8 +8,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Walks through the keys that differ between two versions of a tree, in their order. Subtrees that both versions share are
- * left out unseen, so the time goes with the changes, not with the size.
+ * Iterates in key order over the keys that differ between two versions of a tree. Shared subtrees are skipped, so the
+ * cost depends on the number of changes, not on the size.
  */
 final class TreeDiffIterator<V> implements Iterator<TreeChange<V>> {
 
@@ -48,8 +48,8 @@ final class TreeDiffIterator<V> implements Iterator<TreeChange<V>> {
     }
 
     /**
-     * Goes on until a single entry comes next on both sides. The larger subtree is opened first, so that one which is shared
-     * comes next on both sides at the same time.
+     * Advances until both cursors are at an entry. The taller subtree is opened first, so that both cursors reach a
+     * shared subtree at the same time.
      */
     @SuppressWarnings("ReferenceEquality") // versions share the subtrees that did not change
     private void skipShared() {
@@ -69,7 +69,7 @@ final class TreeDiffIterator<V> implements Iterator<TreeChange<V>> {
         }
     }
 
-    /** How many nodes of both trees were looked into. */
+    /** Returns the number of nodes opened in both trees. */
     int visited() {
         return earlier.opened() + later.opened();
     }

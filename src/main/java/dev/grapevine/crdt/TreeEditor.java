@@ -5,10 +5,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes another version of a {@link SortedTree}, which shares all that does not change.
+ * Derives a new version of a {@link SortedTree} that shares all unchanged nodes.
  *
- * <p>Of each node none, one or several of its height are made, and the {@link TreeLevel} above joins those that are too narrow.
- * So a single write, a whole state and a removed range are balanced in one way.
+ * <p>Each affected node is replaced by zero or more nodes of the same height, and the {@link TreeLevel} that collects
+ * them merges underfull ones. Single writes, bulk loads and range removals are thus all rebalanced in the same way.
  */
 final class TreeEditor<V> {
 
@@ -18,7 +18,7 @@ final class TreeEditor<V> {
         this.measure = measure;
     }
 
-    /** The tree with an entry, or null if a leaf has no room for it: then {@link #with} makes two. */
+    /** Returns the tree with one entry set, or null if its leaf is full and must be split by {@link #with}. */
     @Nullable TreeNode<V> put(TreeNode<V> node, byte[] key, V value) {
         if (!node.isLeaf()) {
             int index = node.childOf(key);
@@ -35,7 +35,7 @@ final class TreeEditor<V> {
         return node.width() == TreeNode.MOST ? null : node.inserted(-found - 1, key, value, added, measure);
     }
 
-    /** The tree with changes, which are in the order of their keys. */
+    /** Returns the tree with the changes applied, which must be in key order. */
     TreeNode<V> with(TreeNode<V> root, List<TreeChange<V>> changes) {
         TreeLevel<V> level = new TreeLevel<>(measure);
         change(root, changes, 0, changes.size(), level);
@@ -69,7 +69,7 @@ final class TreeEditor<V> {
         below.addTo(out);
     }
 
-    /** The first change from an index on whose key is not less than another. */
+    /** Returns the index of the first change in the range whose key is not less than {@code key}. */
     private static int firstFrom(byte[] key, List<? extends TreeChange<?>> changes, int from, int to) {
         Bytes first = Bytes.wrap(key);
         int low = from;
@@ -84,8 +84,7 @@ final class TreeEditor<V> {
     }
 
     private void changeLeaf(TreeNode<V> leaf, List<TreeChange<V>> changes, int from, int to, TreeLevel<V> out) {
-        // Of a leaf with one change the heads and the sum need not be made anew from all its keys, which are far apart
-        // in memory.
+        // A single change avoids rebuilding the leaf's heads and sum from all its keys, which are scattered in memory.
         V only = to - from == 1 ? changes.get(from).after() : null;
         TreeNode<V> changed =
                 only == null ? null : put(leaf, KeptBytes.of(changes.get(from).key()), only);
@@ -115,7 +114,7 @@ final class TreeEditor<V> {
         out.add(keys, values, count + leaf.width() - read, 0);
     }
 
-    /** The tree without the entries from one place up to before another. */
+    /** Returns the tree without the entries from index {@code from}, inclusive, to {@code to}, exclusive. */
     TreeNode<V> without(TreeNode<V> root, int from, int to) {
         TreeLevel<V> level = new TreeLevel<>(measure);
         leaveOut(root, from, to, level);

@@ -5,7 +5,9 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Nodes of one height, in the order of their keys, of which a {@link SortedTree} is put together. None is too narrow but a single one. */
+/**
+ * A sequence of nodes of equal height in key order, from which a tree is assembled. Only a sole node may be underfull.
+ */
 final class TreeLevel<V> {
 
     private final Measure<V> measure;
@@ -15,7 +17,7 @@ final class TreeLevel<V> {
         this.measure = measure;
     }
 
-    /** Adds a node at the end. A narrow one, and one after it, is joined with the last. */
+    /** Appends a node, merging it with the last one if either is underfull. */
     void add(TreeNode<V> node) {
         TreeNode<V> last = nodes.isEmpty() ? null : nodes.get(nodes.size() - 1);
         if (node.width() == 0) {
@@ -33,21 +35,21 @@ final class TreeLevel<V> {
             node.copy(0, node.width(), keys, values, last.width());
             add(keys, values, keys.length, 0);
         } else {
-            TreeLevel<V> below = new TreeLevel<>(measure); // joins those that meet, of which one may be narrow too
+            TreeLevel<V> below = new TreeLevel<>(measure); // merges the adjacent children, which may be underfull too
             below.addBelow(last, 0, last.width());
             below.addBelow(node, 0, node.width());
             below.addTo(this);
         }
     }
 
-    /** Adds some of the nodes that a node holds. */
+    /** Appends a range of a node's children. */
     void addBelow(TreeNode<V> node, int from, int to) {
         for (int i = from; i < to; i++) {
             add(node.child(i));
         }
     }
 
-    /** Adds as few nodes as can hold so many items, all of about the same width. */
+    /** Appends the items as the fewest possible nodes, all of about equal width. */
     void add(byte[][] keys, Object[] items, int count, int height) {
         int parts = (count + TreeNode.MOST - 1) / TreeNode.MOST;
         for (int part = 0, from = 0; part < parts; part++) {
@@ -57,7 +59,7 @@ final class TreeLevel<V> {
         }
     }
 
-    /** Adds nodes to the next level that hold all of this one. */
+    /** Appends parents for all nodes of this level to the level above. */
     void addTo(TreeLevel<V> above) {
         if (!nodes.isEmpty()) {
             byte[][] keys = nodes.stream().map(node -> node.keys[0]).toArray(byte[][]::new);
@@ -65,7 +67,7 @@ final class TreeLevel<V> {
         }
     }
 
-    /** The node, if there is a single one that is not too narrow. */
+    /** Returns the sole node if it is not underfull, otherwise null. */
     @Nullable TreeNode<V> single() {
         return nodes.size() == 1 && nodes.get(0).width() >= TreeNode.LEAST ? nodes.get(0) : null;
     }
@@ -74,7 +76,7 @@ final class TreeLevel<V> {
         return nodes;
     }
 
-    /** The top of a tree that holds all of this level. */
+    /** Returns the root of a tree that contains all nodes of this level. */
     TreeNode<V> root() {
         if (nodes.size() > 1) {
             TreeLevel<V> above = new TreeLevel<>(measure);

@@ -6,44 +6,44 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A node of a {@link SortedTree}: a leaf with entries, or an inner node with the nodes below it. Immutable.
+ * An immutable node of a {@link SortedTree}: either a leaf with entries or an inner node with children.
  *
- * <p>The tree is a B+ tree (Bayer and McCreight, 1972; Comer, 1979): all leaves have the same depth. Wide nodes take less
- * memory and fewer cache misses than a node for each entry.
+ * <p>The tree is a B+ tree (Bayer and McCreight, 1972; Comer, 1979), so all leaves have the same depth. Wide nodes need
+ * less memory and cause fewer cache misses than one node per entry.
  */
 final class TreeNode<V> {
 
-    /** How many items a node holds at most. */
+    /** Maximum number of items per node. */
     static final int MOST = 32;
 
-    /** A node with fewer items is joined with the one beside it. */
+    /** A node with fewer items is merged with its neighbour. */
     static final int LEAST = MOST / 4;
 
     private static final TreeNode<?> EMPTY =
             new TreeNode<>(new byte[0][], KeyHeads.of(new byte[0][]), new Object[0], 0, 0, 0, Long.MAX_VALUE);
 
     /**
-     * Of a leaf those of its entries. Of an inner node each is greater than all keys before its item, and not greater than any
-     * below its item.
+     * In a leaf, the keys of its entries. In an inner node, separators: each is greater than all keys of the preceding
+     * children, and not greater than any key of its own child.
      */
     final byte[][] keys;
 
     /** The {@link KeyHeads} of the keys. */
     private final byte[] heads;
 
-    /** The values, or the nodes below. */
+    /** The values of a leaf, or the children of an inner node. */
     private final Object[] items;
 
     /** 0 for a leaf. */
     final int height;
 
-    /** Number of all entries below. */
+    /** The number of entries in this subtree. */
     final int size;
 
-    /** The hashes of all entries below, added modulo 2^64. */
+    /** The sum of the hashes of this subtree's entries, modulo 2^64. */
     final long sum;
 
-    /** When the first of all entries below is due. */
+    /** The earliest due time in this subtree. */
     final long earliest;
 
     TreeNode(byte[][] keys, byte[] heads, Object[] items, int height, int size, long sum, long earliest) {
@@ -56,13 +56,13 @@ final class TreeNode<V> {
         this.earliest = earliest;
     }
 
-    /** The leaf without entries. */
+    /** Returns the empty leaf. */
     @SuppressWarnings("unchecked") // it holds no value
     static <V> TreeNode<V> empty() {
         return (TreeNode<V>) EMPTY;
     }
 
-    /** A node that counts and adds up what it holds. */
+    /** Creates a node and computes its aggregates. */
     @SuppressWarnings("unchecked") // a leaf holds values, an inner node holds nodes
     static <V> TreeNode<V> of(byte[][] keys, Object[] items, int height, Measure<V> measure) {
         int size = height == 0 ? items.length : 0;
@@ -83,30 +83,30 @@ final class TreeNode<V> {
         return height == 0;
     }
 
-    /** How many items this node holds itself. */
+    /** Returns the number of items in this node. */
     int width() {
         return items.length;
     }
 
-    /** An entry's value, in a leaf. */
+    /** Returns a value of this leaf. */
     @SuppressWarnings("unchecked") // a leaf holds values
     V value(int index) {
         return (V) items[index];
     }
 
-    /** A node below, in an inner node. */
+    /** Returns a child of this inner node. */
     @SuppressWarnings("unchecked") // an inner node holds nodes
     TreeNode<V> child(int index) {
         return (TreeNode<V>) items[index];
     }
 
-    /** Copies the items from one up to before another, with their keys. */
+    /** Copies the items from index {@code from}, inclusive, to {@code to}, exclusive, with their keys. */
     void copy(int from, int to, byte[][] toKeys, Object[] toItems, int at) {
         System.arraycopy(keys, from, toKeys, at, to - from);
         System.arraycopy(items, from, toItems, at, to - from);
     }
 
-    /** This inner node with another version of a node below. */
+    /** Returns a copy of this inner node with one child replaced. */
     TreeNode<V> with(int index, TreeNode<V> before, TreeNode<V> after, Measure<V> measure) {
         boolean isNewLeast = index == 0 && Arrays.compareUnsigned(after.keys[0], keys[0]) < 0;
         byte[][] newKeys = isNewLeast ? keys.clone() : keys;
@@ -125,7 +125,7 @@ final class TreeNode<V> {
                 earliest(before.earliest, after.earliest, newItems, measure));
     }
 
-    /** When the first of all is due after one item has changed. They are only looked at if that was the first. */
+    /** Returns the earliest due time after one item changed. Rescans the items only if that one was the earliest. */
     private long earliest(long before, long after, Object[] newItems, Measure<V> measure) {
         return before > earliest || after <= earliest ? Math.min(earliest, after) : earliest(newItems, height, measure);
     }
@@ -139,7 +139,7 @@ final class TreeNode<V> {
         return earliest;
     }
 
-    /** This leaf with one more entry. */
+    /** Returns a copy of this leaf with one more entry. */
     TreeNode<V> inserted(int index, byte[] key, V value, long hash, Measure<V> measure) {
         byte[][] newKeys = new byte[keys.length + 1][];
         Object[] newItems = new Object[newKeys.length];
@@ -157,7 +157,7 @@ final class TreeNode<V> {
                 Math.min(earliest, measure.due(value)));
     }
 
-    /** This leaf with another value of a key. */
+    /** Returns a copy of this leaf with one value replaced. */
     TreeNode<V> replaced(int index, V value, long newSum, Measure<V> measure) {
         Object[] newItems = items.clone();
         newItems[index] = value;
@@ -165,7 +165,7 @@ final class TreeNode<V> {
         return new TreeNode<>(keys, heads, newItems, 0, size, newSum, newEarliest);
     }
 
-    /** Adds the entries that are due by a time, in the order of their keys, up to so many in all. */
+    /** Collects the entries that are due by a time, in key order, until the list has {@code most} elements. */
     void addDue(long time, int most, Measure<V> measure, List<Map.Entry<Bytes, V>> to) {
         for (int i = 0; i < items.length && earliest <= time && to.size() < most; i++) {
             if (!isLeaf()) {
@@ -176,12 +176,14 @@ final class TreeNode<V> {
         }
     }
 
-    /** Where a key is, or where it would have to be inserted, as {@link Arrays#binarySearch(Object[], Object)} gives it. */
+    /**
+     * Returns the position or insertion point of a key, encoded as by {@link Arrays#binarySearch(Object[], Object)}.
+     */
     int indexOf(byte[] key, int from) {
         return KeyHeads.indexOf(heads, keys, key, from);
     }
 
-    /** Which of the nodes below holds a key, if any does. */
+    /** Returns the index of the only child that can contain a key. */
     int childOf(byte[] key) {
         int index = indexOf(key, 1);
         return index < 0 ? -index - 2 : index;

@@ -4,23 +4,23 @@ import dev.grapevine.bytes.Bytes;
 import java.io.ByteArrayOutputStream;
 
 /**
- * A value of a typed store: what type it belongs to, how long it is shown, and what was written. All of it travels inside the
- * value's bytes, so members that know nothing of types keep such a value and hand it on.
+ * A value of a typed store, consisting of its data type, its time to live and its content. All of it is encoded in the
+ * value's bytes, so members without support for types store and replicate it unchanged.
  *
- * <p>The bytes are the type's number, one byte of flags, the time to live as an unsigned LEB128 number if there is one, and the
+ * <p>The encoding is the type number, one byte of flags, an optional time to live as an unsigned LEB128 number, and the
  * content.
  *
- * @param type number of the type; members of later versions may know more types than this one
- * @param isPresence whether the value is shown only while its writer is a member
- * @param timeToLive for how many milliseconds after its stamp it is shown, or {@link #FOR_EVER}
- * @param content what was written
+ * @param type the type number; later versions may define more types
+ * @param isPresence whether the value is visible only while its writer is a member
+ * @param timeToLive for how many milliseconds after its timestamp the value is visible, or {@link #FOR_EVER}
+ * @param content the application's value
  */
 public record TypedValue(int type, boolean isPresence, long timeToLive, Bytes content) {
 
-    /** The time to live of a value that has none. */
+    /** The time to live of a value that never expires. */
     public static final long FOR_EVER = Long.MAX_VALUE;
 
-    /** The longest time to live, some 35,000 years: with it no deadline runs over. */
+    /** The maximum time to live, about 35,000 years, with which a deadline cannot overflow. */
     public static final long LONGEST = (1L << 50) - 1;
 
     /** The type number of a map with a TTL. */
@@ -34,44 +34,28 @@ public record TypedValue(int type, boolean isPresence, long timeToLive, Bytes co
     private static final int EXPIRES = 1;
     private static final int PRESENCE = 2;
 
-    /** Most bytes of a number. */
+    /** Maximum length of a LEB128 number, in bytes. */
     private static final int MAX_NUMBER = 8;
 
     /**
-     * The store of a typed name. Members that know nothing of types show nothing of it, since nobody there asks for it.
-     *
-     * @param name what the user calls it
-     * @return the store's name
+     * Returns the name of the typed store for a user-facing name. Members without support for types never open such a
+     * store, and so expose none of its values.
      */
     public static String store(String name) {
         return MARK + name;
     }
 
-    /**
-     * Whether the values of a store are typed.
-     *
-     * @param store the store's name
-     * @return false for plain maps
-     */
+    /** Returns whether a store holds typed values; false for plain maps. */
     public static boolean isTyped(String store) {
         return store.startsWith(MARK);
     }
 
-    /**
-     * What the user calls a store.
-     *
-     * @param store the store's name
-     * @return its name without the mark of a typed one
-     */
+    /** Returns the user-facing name of a store, without the marker of a typed store. */
     public static String name(String store) {
         return isTyped(store) ? store.substring(MARK.length()) : store;
     }
 
-    /**
-     * The bytes of this value.
-     *
-     * @return as {@link #read} takes them
-     */
+    /** Encodes this value for {@link #read(Bytes)}. */
     public Bytes toBytes() {
         ByteArrayOutputStream out = new ByteArrayOutputStream(12 + content.length());
         out.write(type);
@@ -88,20 +72,16 @@ public record TypedValue(int type, boolean isPresence, long timeToLive, Bytes co
     }
 
     /**
-     * For how long after its stamp a value is shown.
-     *
-     * @param bytes a value, or anything
-     * @return milliseconds; {@link #FOR_EVER} if it says nothing of it
+     * Returns the time to live of an encoded value in milliseconds, or {@link #FOR_EVER} if it has none. Accepts
+     * arbitrary bytes.
      */
     public static long timeToLive(Bytes bytes) {
         return has(bytes, EXPIRES) ? read(bytes, 2) : FOR_EVER;
     }
 
     /**
-     * Whether a value is shown only while its writer is a member.
-     *
-     * @param bytes a value, or anything
-     * @return true if it says so
+     * Returns whether an encoded value is a presence entry, which is visible only while its writer is a member. Accepts
+     * arbitrary bytes.
      */
     public static boolean isPresence(Bytes bytes) {
         return has(bytes, PRESENCE);
@@ -111,7 +91,7 @@ public record TypedValue(int type, boolean isPresence, long timeToLive, Bytes co
         return bytes.length() >= 2 && (bytes.get(1) & ~(EXPIRES | PRESENCE)) == 0 && (bytes.get(1) & flag) != 0;
     }
 
-    /** An unsigned LEB128 number within the longest time to live, or {@link #FOR_EVER} if there is none. */
+    /** Reads an unsigned LEB128 number; returns {@link #FOR_EVER} if it is malformed or exceeds {@link #LONGEST}. */
     private static long read(Bytes bytes, int from) {
         long number = 0;
         for (int at = from; at < bytes.length() && at < from + MAX_NUMBER; at++) {
@@ -124,11 +104,9 @@ public record TypedValue(int type, boolean isPresence, long timeToLive, Bytes co
     }
 
     /**
-     * Reads a value.
+     * Decodes a value from untrusted bytes.
      *
-     * @param bytes anything: they come from the network
-     * @return the value
-     * @throws IllegalArgumentException if they are none, or of a later version that says more than this one understands
+     * @throws IllegalArgumentException if the bytes are malformed, or use flags of a later version
      */
     public static TypedValue read(Bytes bytes) {
         if (bytes.length() < 2 || (bytes.get(1) & ~(EXPIRES | PRESENCE)) != 0) {
@@ -149,26 +127,26 @@ public record TypedValue(int type, boolean isPresence, long timeToLive, Bytes co
                 bytes.get(0) & 0xff, isPresence(bytes), timeToLive, bytes.slice(content, bytes.length() - content));
     }
 
-    /** The store that holds a map's entries with a TTL if this one holds those without, and vice versa. */
+    /** Returns the name of a map's other store: that of the entries with a TTL for the one without, and vice versa. */
     public static String twin(String store) {
         return isTyped(store) ? name(store) : store(store);
     }
 
-    /** Whether the bytes are a well-formed value of a map with a TTL. */
+    /** Returns whether the bytes are a well-formed value of a map with a TTL. */
     public static boolean isMapValue(Bytes bytes) {
         return timeToLive(bytes) != FOR_EVER && bytes.get(0) == EXPIRING_MAP;
     }
 
     /**
-     * Whether a value is a renewal: a copy of a map value that counts only while its key holds the original. It is marked by a
-     * redundant zero byte at the end of its TTL, so 0.2.0 reads it as an ordinary value.
+     * Returns whether a value is a renewal: a copy of a map value that counts only while its key holds the original. It
+     * is marked by a redundant zero byte at the end of its TTL, so 0.2.0 reads it as an ordinary value.
      */
     public static boolean isRenewal(Bytes bytes) {
         int last = isMapValue(bytes) ? lastOfNumber(bytes) : 0;
         return last > 2 && bytes.get(last) == 0;
     }
 
-    /** The renewal of a map value. */
+    /** Returns the renewal of a map value. */
     public static Bytes renewal(Bytes value) {
         if (!isMapValue(value) || isRenewal(value)) {
             return value;
@@ -184,7 +162,7 @@ public record TypedValue(int type, boolean isPresence, long timeToLive, Bytes co
         return Bytes.wrap(marked);
     }
 
-    /** The value that a renewal extends; any other value unchanged. */
+    /** Returns the value that a renewal extends, or any other value unchanged. */
     public static Bytes original(Bytes value) {
         return isRenewal(value) ? read(value).toBytes() : value;
     }

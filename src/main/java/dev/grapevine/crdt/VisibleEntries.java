@@ -12,24 +12,24 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What readers see of a typed store. A value whose {@linkplain TypedValue#timeToLive time to live} has passed is hidden by every
- * member, and so is a {@linkplain TypedValue#isPresence presence} whose writer is no member. The store itself stays as the operations
- * have made it, so members that hide at other moments still hold the same.
+ * The view that readers have of a typed store. Every member hides values whose {@linkplain TypedValue#timeToLive time
+ * to live} has passed, and {@linkplain TypedValue#isPresence presence entries} whose writer is not a member. Hiding
+ * does not modify the store, so members that hide a value at different times still hold equal replicas.
  *
- * <p>What is hidden has to be removed in the end. The writer of an expired value does so at once, but in a map waits for
- * renewals that a stall or an undetected partition may delay. Others do so only when the writer is
- * gone, after a time of grace: a member whose clock is ahead hides too early, and must not remove for all. Times are milliseconds of the
- * wall clock.
+ * <p>Hidden values must eventually be removed. The writer removes an expired value immediately, except in a map, where
+ * it waits for renewals that a stall or an undetected partition may delay. Other members remove it only once the writer
+ * is gone, and after a grace period: a member whose clock is ahead hides values too early, and must not remove them
+ * cluster-wide. All times are wall-clock milliseconds.
  */
 public final class VisibleEntries {
 
-    /** By how many milliseconds the clock has to be set back for what is hidden to be looked at again. */
+    /** How far the clock must be set back, in milliseconds, to trigger a recheck of the hidden keys. */
     private static final long SET_BACK = 1000;
 
-    /** Most keys that are looked at in a row for one that is to be removed. */
+    /** Maximum number of keys examined in one search for a removable key. */
     private static final int MOST_LOOKS = 512;
 
-    /** A presence of this member that another one has removed, because it took this member for gone. */
+    /** A presence entry of this member that another member removed because it considered this one gone. */
     public record Lost(Bytes key, Bytes value) {}
 
     private final DotMap map;
@@ -40,35 +40,38 @@ public final class VisibleEntries {
     private boolean perSibling;
     private boolean knowsRule;
 
-    /** What is shown while something is hidden; otherwise the map's own tree is enough. */
+    /** The visible entries while any key is hidden; otherwise the map's own tree is used. */
     private final BufferedTree<Siblings> visible = new BufferedTree<>(DotMap.NOTHING);
 
-    /** Keys that hold more than is shown; while a state is merged also keys that may. */
+    /** Keys with hidden values. During a merge, also keys that may have some. */
     private HiddenKeys hidden = new HiddenKeys();
 
-    /** The next of them to be looked at since the clock was set back; null if none is. */
+    /**
+     * The next hidden key to recheck after the clock was set back or the expiry rule changed; null if there is none.
+     */
     private @Nullable Bytes again;
 
-    /** The keys of presences by the member that wrote them; to be looked at when it comes or goes. */
+    /** The keys of presence entries by writer, rechecked when that member joins or goes. */
     private final KeyGroups<MemberId> presences = new KeyGroups<>();
 
     private final List<Lost> lost = new ArrayList<>();
     private @Nullable MergeView merge;
 
-    /** The latest time at which something was hidden. */
+    /** The time of the last call of {@link #proceed}. */
     private long latest;
 
-    /** The time of the last step of a merge. */
+    /** The time of the last merge step. */
     private long mergedAt;
 
     /**
-     * Shows an empty store.
+     * Creates the view of an empty store.
      *
-     * @param map what the store holds
+     * @param map the store's content
      * @param self this member
-     * @param isPresent whether an origin is a member, this one included
-     * @param grace after how many milliseconds this member removes what another one should have removed; not the same at all members
-     * @param mayRemove whether a hidden value may be removed yet
+     * @param isPresent tests whether an origin is a member, including this one
+     * @param grace milliseconds after which this member removes values that another should have removed; differs
+     *     between members
+     * @param mayRemove tests whether a hidden value may be removed yet
      */
     public VisibleEntries(
             DotMap map, Origin self, Predicate<Origin> isPresent, long grace, Predicate<Sibling> mayRemove) {
@@ -79,11 +82,7 @@ public final class VisibleEntries {
         this.grace = grace;
     }
 
-    /**
-     * What readers see.
-     *
-     * @return a version that does not change
-     */
+    /** Returns the visible entries as an immutable version. */
     public SortedTree<Siblings> entries() {
         return hidden.isEmpty() ? map.entries() : visible.version();
     }
@@ -102,13 +101,13 @@ public final class VisibleEntries {
     }
 
     /**
-     * An operation was applied to the map.
+     * Updates the view after an operation was applied to the map.
      *
-     * @param key its key
-     * @param before what the key held before
-     * @param by who made the operation
-     * @param now the time
-     * @return the change of what is shown, or null if the same is shown as before
+     * @param key the operation's key
+     * @param before the key's previous writes
+     * @param by the operation's origin
+     * @param now the current time
+     * @return the visible change, or null if there is none
      */
     public @Nullable KeyChange applied(Bytes key, @Nullable Siblings before, Origin by, long now) {
         Siblings after = map.get(key);
@@ -124,7 +123,7 @@ public final class VisibleEntries {
         return show(key, hidden.isEmpty() ? before : visible.get(key), now);
     }
 
-    /** Whether this member wrote as an origin: as itself, or as the next one after it had been forgotten. */
+    /** Returns whether an origin is this member, or the successor that it adopted after being pruned. */
     private boolean isOwn(Origin writer) {
         return writer.id().equals(self.id()) && writer.epoch() >= self.epoch();
     }
@@ -135,7 +134,7 @@ public final class VisibleEntries {
         }
     }
 
-    /** Notes whose presences a key holds. */
+    /** Indexes a key's presence entries by writer. */
     private void enter(Bytes key, Siblings held) {
         for (Sibling sibling : held.all()) {
             if (isPresence(sibling)) {
@@ -159,7 +158,7 @@ public final class VisibleEntries {
                 && (!isPresence(sibling) || isPresent.test(sibling.dot().origin()));
     }
 
-    /** What is to be seen now of what a key holds; the same if that is all. */
+    /** Returns the writes that are visible now; {@code held} itself if all are. */
     @Nullable Siblings visible(@Nullable Siblings held, long now) {
         if (held != null && isOfMap(held)) {
             return MapExpiry.live(held, perSibling, now);
@@ -171,7 +170,7 @@ public final class VisibleEntries {
         return TypedValue.isMapValue(held.winner().value());
     }
 
-    /** The values of a key that are neither shown nor needed by a renewal. */
+    /** Returns the values of a key that are neither visible nor needed by a renewal. */
     private List<Sibling> obsolete(Siblings held, long now) {
         Siblings live = visible(held, now);
         return held.all().stream()
@@ -182,7 +181,7 @@ public final class VisibleEntries {
                 .toList();
     }
 
-    /** When this member looks whether it has to remove what is hidden of a key: its own at once. */
+    /** Returns when to check a key's hidden values for removal: immediately for own values, except in a map. */
     long removal(Siblings held, long now) {
         if (isOfMap(held)) {
             return now + grace;
@@ -195,7 +194,7 @@ public final class VisibleEntries {
         return now + grace;
     }
 
-    /** Shows of a key what is to be seen of it now, in place of what was. */
+    /** Recomputes the visible writes of a key and returns the change from {@code before}. */
     private @Nullable KeyChange show(Bytes key, @Nullable Siblings before, long now) {
         Siblings held = map.get(key);
         Siblings after = visible(held, now);
@@ -230,25 +229,17 @@ public final class VisibleEntries {
         }
     }
 
-    /**
-     * A member came or went; what that changes comes with {@link #proceed}.
-     *
-     * @param member which
-     */
+    /** Records that a member joined or went. The view is updated by {@link #proceed}. */
     public void memberChanged(MemberId member) {
         presences.changed(member);
     }
 
-    /** Whether {@link #proceed} has something to do by now. */
+    /** Returns whether {@link #proceed} has work to do. */
     public boolean isUnfinished(long now) {
         return !presences.isLookedAt() || again != null || entries().earliest() <= now;
     }
 
-    /**
-     * When something is to be done next.
-     *
-     * @return a time, which may have passed, or {@link Long#MAX_VALUE}
-     */
+    /** Returns the time at which work is next due, which may be in the past, or {@link Long#MAX_VALUE}. */
     public long next() {
         if (!presences.isLookedAt() || again != null || !lost.isEmpty()) {
             return 0;
@@ -258,11 +249,12 @@ public final class VisibleEntries {
     }
 
     /**
-     * Hides what is over by now, and what belongs to members that have gone; shows again what belongs to those that are back.
+     * Hides expired values and the presence entries of absent members, and restores those of members that have
+     * returned.
      *
-     * @param now the time
-     * @param most how many keys may be looked at
-     * @return what is shown instead
+     * @param now the current time
+     * @param most the maximum number of keys to examine
+     * @return the visible changes
      */
     public List<KeyChange> proceed(long now, int most) {
         if (now < latest - SET_BACK && !hidden.isEmpty()) {
@@ -291,7 +283,7 @@ public final class VisibleEntries {
         return changes;
     }
 
-    /** A state that was merged may have taken the presence away. */
+    /** Drops a key from the presence index if a merged state has removed the entry. */
     private void forgetPresence(MemberId writer, Bytes key) {
         Siblings held = map.get(key);
         if (merge == null
@@ -309,13 +301,13 @@ public final class VisibleEntries {
             changes.add(change);
         }
         if (merge != null) {
-            hide(key, now + grace); // another value may come with the state, and be looked at then
+            hide(key, now + grace); // the merged state may bring another value, which is checked then
         }
     }
 
-    /** The next key of which something is to be removed for good by this member by now, each once; null if there is none. */
+    /** Returns the next key with values that this member must remove now, each key once; null if there is none. */
     public @Nullable Bytes nextRemoval(long now) {
-        // Of a state that is being merged nothing can be removed yet.
+        // Nothing can be removed while a state is being merged.
         for (int looks = merge == null ? MOST_LOOKS : 0; looks > 0; looks--) {
             ScheduledCheck due = hidden.first();
             if (due == null || due.at() > now) {
@@ -329,19 +321,13 @@ public final class VisibleEntries {
             if (visible(held, now) == held) {
                 unhide(key);
             } else {
-                hidden.putOff(key, now + Math.max(1, grace)); // its writer may go without having removed it
+                hidden.putOff(key, now + Math.max(1, grace)); // the writer may leave without removing it
             }
         }
         return null;
     }
 
-    /**
-     * The writes of a key that are not shown, and that are this member's to remove.
-     *
-     * @param key the key
-     * @param now the time
-     * @return what a removal may supersede
-     */
+    /** Returns the dots of a key's hidden writes that this member is responsible for removing. */
     public List<Dot> removable(Bytes key, long now) {
         Siblings held = map.get(key);
         if (held == null) {
@@ -351,7 +337,7 @@ public final class VisibleEntries {
         if (!obsolete.stream().allMatch(mayRemove) || (isOfMap(held) && mayBeLive(key, held, now))) {
             return List.of();
         }
-        // An expired key goes in one operation, or a losing value would be left as the winner.
+        // An expired key is removed in one operation, or a losing value would be left as the winner.
         boolean whole = isOfMap(held) && visible(held, now) == null;
         return obsolete.stream()
                 .filter(sibling -> isToRemove(whole ? held.winner() : sibling))
@@ -359,7 +345,10 @@ public final class VisibleEntries {
                 .toList();
     }
 
-    /** Whether an expiry has yet to start its grace period, or the rule of the map's users is unknown and might keep a value. */
+    /**
+     * Returns whether an expiry has yet to start its grace period, or the map's expiry rule is unknown and might keep a
+     * value.
+     */
     private boolean mayBeLive(Bytes key, Siblings held, long now) {
         Siblings shown = shown(key);
         return (shown != null && shown.deadline() <= now) || (!knowsRule && MapExpiry.live(held, true, now) != null);
@@ -370,19 +359,14 @@ public final class VisibleEntries {
         return isOwn(writer) || !isPresent.test(writer);
     }
 
-    /**
-     * This member's user removes a key that holds nothing: what others have removed of it is not to be written again.
-     *
-     * @param key the key
-     */
+    /** Records that the application removed an absent key, so that an entry that others removed is not restored. */
     public void removed(Bytes key) {
         lost.removeIf(one -> one.key().equals(key));
     }
 
     /**
-     * Presences of this member that others have removed since this was last asked.
-     *
-     * @return what is to be written again, unless the key holds something
+     * Returns this member's presence entries that others have removed since the last call. The caller must write them
+     * again unless the key holds a value.
      */
     public List<Lost> takeLost() {
         List<Lost> taken = List.copyOf(lost);
@@ -390,12 +374,7 @@ public final class VisibleEntries {
         return taken;
     }
 
-    /**
-     * Begins to merge a state.
-     *
-     * @param other the state
-     * @return the merge, which goes on by {@link #step} and ends with {@link #merged} or {@link #abandoned}
-     */
+    /** Starts a merge, which is advanced by {@link #step} and ended by {@link #merged} or {@link #abandoned}. */
     public StateMerge merge(DotMap.Snapshot other) {
         StateMerge joined = map.merge(other, (key, held) -> {
             enter(key, held);
@@ -407,13 +386,16 @@ public final class VisibleEntries {
         return joined;
     }
 
-    /** The merge makes a step of about so many keys: whether it can be completed before the next operation is applied. */
+    /**
+     * Advances the merge by about {@code keys} keys; returns whether it can be completed before the next operation is
+     * applied.
+     */
     public boolean step(int keys, long now) {
         mergedAt = now;
         return merge != null && merge.step(hidden, keys, now);
     }
 
-    /** The merge was completed; before, the map held this. */
+    /** Switches to the view of the completed merge; {@code before} is the map's previous content. */
     public void merged(SortedTree<Siblings> before) {
         MergeView whole = Objects.requireNonNull(merge);
         merge = null;
@@ -422,7 +404,7 @@ public final class VisibleEntries {
         findLost(before);
     }
 
-    /** The merge was given up. */
+    /** Discards the view of an abandoned merge. */
     public void abandoned() {
         merge = null;
     }

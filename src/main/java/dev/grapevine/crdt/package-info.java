@@ -1,5 +1,6 @@
 /**
- * Conflict-free replicated data types over dots and one causal context per store.
+ * Internal: the delta-state CRDT map behind all replicated data types, with its causal context, its Merkle tree and the
+ * expiry of its values.
  */
 @NullMarked
 package dev.grapevine.crdt;

@@ -5,18 +5,18 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A comparison tells how much this member and a peer lacked of a map when they last compared it.
+ * The result of the latest anti-entropy comparison of a map between this member and a peer.
  *
- * <p>Times are by this member's clock.
+ * <p>All times are read from this member's clock.
  *
  * @param map the map's name
  * @param peer the peer
- * @param at when they compared
- * @param missingHere how many writes and removals only the peer had applied; they may have been on their way
- * @param missingThere how many writes and removals only this member had applied
- * @param differsSince since when something has been missing on either side; null if nothing was. Writes that had come by the next
- *     comparison do not count
- * @param equalAt when both were last equal; null if they were not since their link opened
+ * @param at the time of the comparison
+ * @param missingHere the number of writes and removals that only the peer had applied; they may have been in flight
+ * @param missingThere the number of writes and removals that only this member had applied
+ * @param differsSince the time since which either side has been missing an operation, or null if nothing was missing.
+ *     Writes that arrived by the next comparison do not count
+ * @param equalAt the last time both replicas were equal, or null if they have not been equal since the link opened
  */
 public record Comparison(
         String map,

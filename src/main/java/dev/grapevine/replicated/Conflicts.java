@@ -4,10 +4,10 @@ import java.util.function.BinaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A rule for conflicts says which value a key shows that several members wrote at the same time.
+ * A conflict resolution policy, which selects the value to read when several members wrote a key concurrently.
  *
- * <p>The map holds all of these values until a write that has seen them replaces them. The rule decides what is read at this
- * member only.
+ * <p>The map retains all concurrent values (siblings) until a write that has observed them replaces them. The policy
+ * only affects reads on this member.
  *
  * @param <V> type of the values
  */
@@ -27,10 +27,10 @@ public final class Conflicts<V> {
     }
 
     /**
-     * Shows the latest write. This is the default.
+     * Returns the last-writer-wins policy, which is the default.
      *
      * @param <V> type of the values
-     * @return the rule
+     * @return the policy
      */
     @SuppressWarnings("unchecked") // it holds no value
     public static <V> Conflicts<V> latest() {
@@ -38,12 +38,12 @@ public final class Conflicts<V> {
     }
 
     /**
-     * Shows the latest write, and lets {@link ReplicatedMap#changes()} also tell of the values beside it.
+     * Returns a last-writer-wins policy under which {@link ReplicatedMap#changes()} also reports the losing values.
      *
-     * <p>{@link MapChange#siblings()} has these values.
+     * <p>They are available from {@link MapChange#siblings()}.
      *
      * @param <V> type of the values
-     * @return the rule
+     * @return the policy
      */
     @SuppressWarnings("unchecked") // it holds no value
     public static <V> Conflicts<V> kept() {
@@ -51,40 +51,40 @@ public final class Conflicts<V> {
     }
 
     /**
-     * Shows what a function makes of the values. All members have to use the same function, or they show different values.
+     * Returns a policy that merges concurrent values with a function. All members must use the same function, or they
+     * will read different values.
      *
-     * @param merge makes one value of two, and does not change either. The result must not depend on the order of the values, nor
-     *     on how often one is given (associative, commutative and idempotent). If it throws, the latest value is shown, and {@code
-     *     MERGE_FAILED} is counted
+     * @param merge combines two values without modifying either. It must be associative, commutative and idempotent. If
+     *     it throws, the latest value is used and {@code MERGE_FAILED} is counted
      * @param <V> type of the values
-     * @return the rule
+     * @return the policy
      */
     public static <V> Conflicts<V> merged(BinaryOperator<V> merge) {
         return new Conflicts<>(merge, true, false);
     }
 
     /**
-     * Returns this rule with a check of its function, for tests.
+     * Returns a copy of this policy that verifies its merge function. Intended for tests.
      *
-     * <p>Each merge is made in another order too. If the results differ, that is logged and counted as {@code MERGE_FAILED}.
+     * <p>Each merge is repeated in a different order. A differing result is logged and counted as {@code MERGE_FAILED}.
      *
-     * @return a rule that checks its function
+     * @return a policy that verifies its merge function
      */
     public Conflicts<V> checked() {
         return new Conflicts<>(merge, isTold, true);
     }
 
     /**
-     * Returns the function that merges two values.
+     * Returns the merge function.
      *
-     * @return the function, or null if the latest is shown
+     * @return the function, or null for last-writer-wins
      */
     public @Nullable BinaryOperator<V> merge() {
         return merge;
     }
 
     /**
-     * Tells whether subscribers are told of concurrent writes that are not the latest.
+     * Returns whether subscribers are notified of concurrent writes that are not the latest.
      *
      * @return false for {@link #latest}
      */
@@ -93,9 +93,9 @@ public final class Conflicts<V> {
     }
 
     /**
-     * Tells whether the function is checked.
+     * Returns whether the merge function is verified.
      *
-     * @return true after {@link #checked}
+     * @return true for a policy returned by {@link #checked}
      */
     public boolean isChecked() {
         return isChecked;

@@ -7,8 +7,9 @@ import reactor.core.publisher.Mono;
 /**
  * Many short-lived counters in one store, for example the requests per user and minute.
  *
- * <p>The first addition to a key opens a window of the configured time to live. Later additions do not extend it. When it ends, the
- * key counts from zero again and takes no memory. Concurrent additions at different members all count.
+ * <p>The first addition to a key opens a fixed window of the configured time to live, which later additions do not
+ * extend. When the window ends, the key counts from zero again and its memory is freed. Concurrent additions on
+ * different members all count.
  *
  * @param <K> type of the keys
  */
@@ -18,41 +19,43 @@ public interface KeyedCounters<K> extends Replicated {
      * Adds to the counter of a key.
      *
      * @param key the key
-     * @param amount what to add; may be negative
-     * @return adds on subscription, once the node is bound, and emits the new value as this member knows it. Fails as {@link
-     *     ReplicatedMap#put(Object, Object)} does, and with {@link ArithmeticException} on overflow
+     * @param amount the amount to add; may be negative
+     * @return a {@code Mono} that adds on subscription, once the node is bound, and emits the new local value. It fails
+     *     like {@link ReplicatedMap#put(Object, Object)}, and with {@link ArithmeticException} on overflow
      */
     Mono<Long> add(K key, long amount);
 
     /**
-     * Subtracts all additions that this member knows of. Concurrent additions still count, and the window keeps its end.
+     * Subtracts all additions that this member has observed. Concurrent additions still count, and the window ends at
+     * the same time.
      *
      * @param key the key
-     * @return resets on subscription; completes and fails as {@link ReplicatedMap#put(Object, Object)} does
+     * @return a {@code Mono} that resets on subscription; it completes and fails like {@link ReplicatedMap#put(Object,
+     *     Object)}
      */
     Mono<Void> reset(K key);
 
     /**
-     * Returns the value of a key at this member, without waiting.
+     * Returns the local value of a key without blocking.
      *
      * @param key the key
      * @return the sum in the current window, or 0 if there is none
-     * @throws ArithmeticException if concurrent additions overflow together
+     * @throws ArithmeticException if the sum of concurrent additions overflows
      */
     long value(K key);
 
     /**
-     * Copies the counters that are not zero.
+     * Returns a copy of the non-zero counters.
      *
      * @return the values by key
      */
     Map<K, Long> snapshot();
 
     /**
-     * Streams the value of a key and then each later one. A slow subscriber gets the latest.
+     * Emits the current value of a key and then each later one. A slow subscriber receives only the latest value.
      *
      * @param key the key
-     * @return a stream of its own for each subscriber, as {@link ReplicatedMap#changes()}
+     * @return an independent stream per subscriber, like {@link ReplicatedMap#changes()}
      */
     Flux<Long> changes(K key);
 }

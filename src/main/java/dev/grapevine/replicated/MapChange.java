@@ -5,15 +5,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A change tells the new value of one key of a replicated map, or that the key is gone.
+ * An update or removal of one key of a replicated map.
  *
- * <p>A subscription begins with one for each key that is there.
+ * <p>A subscription starts with one change per existing key.
  *
  * @param key the key
  * @param value the value, or null if the key was removed
- * @param writer the member that wrote or removed it
- * @param siblings the other values that were written at the same time, the latest first. Only maps with {@link Conflicts#kept}
- *     tell of a change of these alone
+ * @param writer the member that wrote or removed the key
+ * @param siblings the other concurrently written values, latest first. Only maps with {@link Conflicts#kept} emit a
+ *     change when nothing but the siblings changed
  * @param <K> type of the keys
  * @param <V> type of the values
  */
@@ -31,7 +31,7 @@ public record MapChange<K, V>(K key, @Nullable V value, Origin writer, List<V> s
     }
 
     /**
-     * Tells whether the key is gone.
+     * Returns whether the key was removed.
      *
      * @return true for a removal
      */

@@ -4,26 +4,27 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * These options give a map a time to live, a rule for conflicts, and limits.
+ * Options of a replicated map: time to live (TTL), conflict resolution and size limits.
  *
  * <pre>{@code
  * grapevine.map("sessions", Codecs.utf8(), json, MapOptions.<Session>defaults().withTimeToLive(Duration.ofHours(1)));
  * }</pre>
  *
- * @param conflicts which value a key shows that members wrote at the same time; default {@link Conflicts#latest}
- * @param timeToLive how long an entry is shown, unless {@link ReplicatedMap#put(Object, Object, Duration)} says otherwise; null, the
- *     default, for ever. Members that open a map with and without one share its entries
- * @param maxEntries at how many entries this member refuses to write more; default {@link Integer#MAX_VALUE}
- * @param maxBytes at how many bytes of keys and values this member refuses to write more; default {@link Long#MAX_VALUE}
+ * @param conflicts how concurrent writes of a key are resolved; default {@link Conflicts#latest}
+ * @param timeToLive how long an entry is visible, unless overridden by {@link ReplicatedMap#put(Object, Object,
+ *     Duration)}; default null, for no expiry. Members that open a map with and without a TTL share its entries
+ * @param maxEntries the number of entries at which this member refuses to write more; default {@link Integer#MAX_VALUE}
+ * @param maxBytes the total size of keys and values, in bytes, at which this member refuses to write more; default
+ *     {@link Long#MAX_VALUE}
  * @param <V> type of the values
  */
 public record MapOptions<V>(
         Conflicts<V> conflicts, @Nullable Duration timeToLive, int maxEntries, long maxBytes) {
 
     /**
-     * Checks the bounds.
+     * Validates the options.
      *
-     * @throws IllegalArgumentException if one is not positive
+     * @throws IllegalArgumentException if a limit is not positive, or the TTL is shorter than a millisecond
      */
     public MapOptions {
         if (timeToLive != null && timeToLive.compareTo(Duration.ofMillis(1)) < 0) {
@@ -38,47 +39,47 @@ public record MapOptions<V>(
      * Returns the default options.
      *
      * @param <V> type of the values
-     * @return options that change nothing
+     * @return options with last-writer-wins, no expiry and no limits
      */
     public static <V> MapOptions<V> defaults() {
         return new MapOptions<>(Conflicts.latest(), null, Integer.MAX_VALUE, Long.MAX_VALUE);
     }
 
     /**
-     * Returns these options with another rule for conflicts.
+     * Returns a copy with the given conflict resolution policy.
      *
      * @param conflicts see {@link #conflicts()}
-     * @return a changed copy
+     * @return the modified copy
      */
     public MapOptions<V> withConflicts(Conflicts<V> conflicts) {
         return new MapOptions<>(conflicts, timeToLive, maxEntries, maxBytes);
     }
 
     /**
-     * Returns these options with a time to live.
+     * Returns a copy with the given time to live.
      *
      * @param timeToLive see {@link #timeToLive()}
-     * @return a changed copy
+     * @return the modified copy
      */
     public MapOptions<V> withTimeToLive(Duration timeToLive) {
         return new MapOptions<>(conflicts, timeToLive, maxEntries, maxBytes);
     }
 
     /**
-     * Returns these options with another limit of entries.
+     * Returns a copy with the given entry limit.
      *
      * @param maxEntries see {@link #maxEntries()}
-     * @return a changed copy
+     * @return the modified copy
      */
     public MapOptions<V> withMaxEntries(int maxEntries) {
         return new MapOptions<>(conflicts, timeToLive, maxEntries, maxBytes);
     }
 
     /**
-     * Returns these options with another limit of bytes.
+     * Returns a copy with the given size limit.
      *
      * @param maxBytes see {@link #maxBytes()}
-     * @return a changed copy
+     * @return the modified copy
      */
     public MapOptions<V> withMaxBytes(long maxBytes) {
         return new MapOptions<>(conflicts, timeToLive, maxEntries, maxBytes);

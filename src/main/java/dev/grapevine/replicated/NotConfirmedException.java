@@ -4,24 +4,24 @@ import dev.grapevine.membership.Member;
 import java.util.List;
 
 /**
- * This error says that too few members have confirmed in time.
+ * Signals that too few members acknowledged an operation before its timeout.
  *
- * <p>A write stands all the same: it is readable here, and spreads to all members within reach.
+ * <p>A write is not rolled back: it is readable locally and replicates to all reachable members.
  */
 public final class NotConfirmedException extends RuntimeException {
 
     private static final long serialVersionUID = 1;
 
     private final transient List<Member> confirmed;
-    /** How many members had to have it. */
+    /** The number of members required. */
     private final int needed;
 
     /**
-     * Creates the error.
+     * Creates the exception.
      *
-     * @param message for people
-     * @param confirmed the members that have confirmed, without this one
-     * @param needed how many were needed, this member included
+     * @param message the detail message
+     * @param confirmed the members that acknowledged, excluding this one
+     * @param needed the number of members required, including this one
      */
     public NotConfirmedException(String message, List<Member> confirmed, int needed) {
         super(message);
@@ -30,18 +30,18 @@ public final class NotConfirmedException extends RuntimeException {
     }
 
     /**
-     * Returns the members that have confirmed.
+     * Returns the members that acknowledged.
      *
-     * @return members other than this one, in order
+     * @return the members in order, excluding this one
      */
     public List<Member> confirmed() {
         return confirmed == null ? List.of() : confirmed;
     }
 
     /**
-     * Returns how many members were needed.
+     * Returns the number of members that were required.
      *
-     * @return a number, this member included
+     * @return the number, including this member
      */
     public int needed() {
         return needed;

@@ -6,81 +6,86 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * A presence says who or what is at which instance, such as connected users or running jobs.
+ * Tracks who or what is present on which instance, such as connected users or running jobs.
  *
- * <p>Each entry belongs to the member that entered it. It goes when that member leaves or dies, and returns with a member that was
- * only cut off.
+ * <p>Each entry belongs to the member that added it. It disappears when that member leaves or fails, and reappears if
+ * the member was only partitioned and returns.
  *
- * @param <K> type of the keys; several members may enter the same one
+ * @param <K> type of the keys; several members may add the same key
  * @param <V> type of the values
  */
 public interface Presence<K, V> extends Replicated {
 
     /**
-     * Enters something at this member, or changes its value.
+     * Adds an entry for this member, or updates its value.
      *
-     * @param key names it
-     * @param value what others are to know of it
-     * @return enters it on subscription; completes and fails as {@link ReplicatedMap#put(Object, Object)} does
+     * @param key the entry's key
+     * @param value the metadata to share with other members
+     * @return a {@code Mono} that adds the entry on subscription; it completes and fails like
+     *     {@link ReplicatedMap#put(Object, Object)}
      */
     Mono<Void> enter(K key, V value);
 
     /**
-     * Enters something and waits until a number of members have the entry.
+     * Adds an entry and waits until the given number of members have applied it.
      *
-     * @param key names it
-     * @param value what others are to know of it
-     * @param replicas how many members, this one included
-     * @param limit how long to wait for them
-     * @return as {@link ReplicatedMap#put(Object, Object, Replicas, Duration)}
+     * @param key the entry's key
+     * @param value the metadata to share with other members
+     * @param replicas the number of members, including this one
+     * @param limit the timeout
+     * @return a {@code Mono} that behaves like {@link ReplicatedMap#put(Object, Object, Replicas, Duration)}
      */
     default Mono<Void> enter(K key, V value, Replicas replicas, Duration limit) {
         throw new UnsupportedOperationException(getClass().getName() + " does not wait for other members");
     }
 
     /**
-     * Keeps an entry for as long as the result is subscribed to, for example with {@code events.takeUntilOther(track(user, device))}.
+     * Keeps an entry for as long as the returned {@code Mono} is subscribed to, for example with
+     * {@code events.takeUntilOther(track(user, device))}.
      *
-     * <p>Subscriptions for the same key at this member share one entry. It has the value of the newest, and is removed when the last
-     * is cancelled. Use either this method or {@link #enter(Object, Object)} and {@link #leave} for a key.
+     * <p>Subscriptions for the same key on this member share one entry. It has the value of the newest subscription and
+     * is removed when the last one is cancelled. Do not mix this method with {@link #enter(Object, Object)} and
+     * {@link #leave} for the same key.
      *
-     * @param key names it
-     * @param value what others are to know of it
-     * @return enters on subscription, and completes only when the node stops. Fails as {@link #enter(Object, Object)} does
+     * @param key the entry's key
+     * @param value the metadata to share with other members
+     * @return a {@code Mono} that adds the entry on subscription and completes only when the node stops. It fails like
+     *     {@link #enter(Object, Object)}
      */
     default Mono<Void> track(K key, V value) {
         throw new UnsupportedOperationException(getClass().getName() + " does not track subscriptions");
     }
 
     /**
-     * Looks up where a key is present, without waiting.
+     * Returns the entries of a key without blocking.
      *
      * @param key the key
-     * @return one entry for each member that has entered it, in the order of their ids; empty if there is none
+     * @return one entry per member that added the key, ordered by member id; empty if there is none
      */
     default List<Present<K, V>> get(K key) {
         return snapshot().stream().filter(entry -> entry.key().equals(key)).toList();
     }
 
     /**
-     * Removes this member's entry for a key. Entries of other members stay.
+     * Removes this member's entry for a key. Entries of other members are unaffected.
      *
      * @param key the key
-     * @return removes it on subscription; completes and fails as {@link ReplicatedMap#remove(Object)} does
+     * @return a {@code Mono} that removes the entry on subscription; it completes and fails like
+     *     {@link ReplicatedMap#remove(Object)}
      */
     Mono<Void> leave(K key);
 
     /**
-     * Copies all entries of present members.
+     * Returns a copy of the entries of all present members.
      *
-     * @return a copy, in the order of the members' ids
+     * @return the entries, ordered by member id
      */
     List<Present<K, V>> snapshot();
 
     /**
-     * Streams each entry that is there, and then every change. A slow subscriber gets the latest change of each entry.
+     * Emits each existing entry and then every change. A slow subscriber receives only the latest change of each entry.
      *
-     * @return a stream of its own for each subscriber, as {@link ReplicatedMap#changes()}
+     * @return an independent stream per subscriber, like {@link ReplicatedMap#changes()}
      */
     Flux<PresenceChange<K, V>> changes();
 }

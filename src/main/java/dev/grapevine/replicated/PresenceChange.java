@@ -4,22 +4,22 @@ import dev.grapevine.membership.MemberId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A change tells that an entry of a {@link Presence} came, has another value, or is gone.
+ * An addition, update or removal of an entry of a {@link Presence}.
  *
- * <p>A subscription begins with one for each entry that is there.
+ * <p>A subscription starts with one change per existing entry.
  *
  * @param key the entry's key
- * @param value its value, or null if it is gone
- * @param at id of the member that entered it
+ * @param value the entry's value, or null if the entry is gone
+ * @param at id of the member that added the entry
  * @param <K> type of the keys
  * @param <V> type of the values
  */
 public record PresenceChange<K, V>(K key, @Nullable V value, MemberId at) {
 
     /**
-     * Tells whether the entry is gone.
+     * Returns whether the entry is gone.
      *
-     * @return true if it was removed or its member is gone
+     * @return true if the entry was removed, or its member left or failed
      */
     public boolean isGone() {
         return value == null;

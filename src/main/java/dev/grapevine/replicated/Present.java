@@ -3,11 +3,11 @@ package dev.grapevine.replicated;
 import dev.grapevine.membership.MemberId;
 
 /**
- * An entry of a {@link Presence} says what is at an instance.
+ * An entry of a {@link Presence}.
  *
  * @param key the entry's key
- * @param value its value
- * @param at id of the member that entered it
+ * @param value the entry's value
+ * @param at id of the member that added the entry
  * @param <K> type of the keys
  * @param <V> type of the values
  */

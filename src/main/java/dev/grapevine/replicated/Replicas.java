@@ -2,7 +2,7 @@ package dev.grapevine.replicated;
 
 import java.util.function.IntBinaryOperator;
 
-/** This number says for how many members a call waits, the calling one included. */
+/** A consistency level: the number of members that a call waits for, including the calling member. */
 public final class Replicas {
 
     private static final Replicas ALL = new Replicas("all members", true, false, (present, expected) -> present);
@@ -22,10 +22,10 @@ public final class Replicas {
     }
 
     /**
-     * Waits for a fixed number of members.
+     * Returns a level that waits for a fixed number of members.
      *
-     * @param members at least 1, which is this member alone
-     * @return the number
+     * @param members the number of members; at least 1, which means this member alone
+     * @return the consistency level
      */
     public static Replicas to(int members) {
         if (members < 1) {
@@ -35,28 +35,29 @@ public final class Replicas {
     }
 
     /**
-     * Waits for more than half of the expected members, or of the present ones if they are more.
+     * Returns a level that waits for a majority quorum: more than half of the expected members, or of the present
+     * members if there are more of those.
      *
-     * <p>Two majorities have a member in common, so a member that {@linkplain ReplicatedMap#caughtUp catches up} with one sees what
-     * another has.
+     * <p>Any two majorities intersect, so a member that {@linkplain ReplicatedMap#caughtUp catches up} with one sees
+     * every write that another has applied.
      *
-     * @return a majority, which a node refuses if it was not told how many members are expected
+     * @return the consistency level; a node rejects it unless the expected number of members is configured
      */
     public static Replicas majority() {
         return MAJORITY;
     }
 
     /**
-     * Waits for all members that this one sees as present, until it has all answers.
+     * Returns a level that waits until every member that this one considers present has responded.
      *
-     * @return all of them
+     * @return the consistency level
      */
     public static Replicas all() {
         return ALL;
     }
 
     /**
-     * Tells whether the number depends on how many members there are.
+     * Returns whether the required number depends on the size of the cluster.
      *
      * @return false for {@link #to}
      */
@@ -65,7 +66,7 @@ public final class Replicas {
     }
 
     /**
-     * Tells whether the number depends on the expected size of the cluster.
+     * Returns whether the required number depends on the expected size of the cluster.
      *
      * @return true for {@link #majority}
      */
@@ -74,11 +75,11 @@ public final class Replicas {
     }
 
     /**
-     * Returns the number for a cluster.
+     * Returns the number of members required in a cluster of the given size.
      *
-     * @param present how many are present
-     * @param expected how many are expected, 0 if that is not known
-     * @return a number, this member included
+     * @param present the number of present members
+     * @param expected the number of expected members, or 0 if unknown
+     * @return the number, including this member
      */
     public int of(int present, int expected) {
         return count.applyAsInt(present, expected);

@@ -4,39 +4,42 @@ import java.time.Duration;
 import reactor.core.publisher.Mono;
 
 /**
- * Every member holds a replicated data type whole, reads and writes it locally and never waits for others.
+ * A conflict-free replicated data type (CRDT). Every member holds a full replica, and reads and writes it locally
+ * without waiting for other members.
  *
- * <p>Members that have heard the same changes hold the same, in whatever order they came. Calls that change it complete as {@link
- * ReplicatedMap#put(Object, Object)} does. {@link #caughtUp} waits for what others wrote.
+ * <p>Replicas are eventually consistent: members that have applied the same changes hold the same state, regardless of
+ * the order of delivery. Mutating calls complete like {@link ReplicatedMap#put(Object, Object)}. Use {@link #caughtUp}
+ * to wait for the writes of other members.
  */
 public interface Replicated {
 
     /**
-     * Returns the name under which it was opened.
+     * Returns the name under which this data type was opened.
      *
      * @return the name
      */
     String name();
 
     /**
-     * Waits until reads return here what a number of members have at the time of the call.
+     * Waits until local reads reflect everything that the given number of members had applied at the time of the call.
      *
-     * @param replicas how many members, this one included
-     * @param limit how long to wait
-     * @return asks them on subscription; fails as {@link ReplicatedMap#put(Object, Object, Replicas, Duration)} does. Members of
-     *     version 0.1.0 do not answer
+     * @param replicas the number of members, including this one
+     * @param limit the timeout
+     * @return a {@code Mono} that queries the members on subscription; it fails like {@link ReplicatedMap#put(Object,
+     *     Object, Replicas, Duration)}. Members running version 0.1.0 do not respond
      */
     default Mono<Void> caughtUp(Replicas replicas, Duration limit) {
         throw new UnsupportedOperationException(getClass().getName() + " does not wait for other members");
     }
 
     /**
-     * Waits until all present members hold what any of them holds at the time of the call.
+     * Waits until every present member has applied everything that any of them had applied at the time of the call.
      *
-     * <p>This is for tests, and for instances that are about to take traffic.
+     * <p>Intended for tests, and for instances that are about to accept traffic.
      *
-     * @param limit how long to wait
-     * @return compares on subscription; fails as {@link #caughtUp} does for {@link Replicas#all}
+     * @param limit the timeout
+     * @return a {@code Mono} that compares the replicas on subscription; it fails like {@link #caughtUp} with
+     *     {@link Replicas#all}
      */
     default Mono<Void> awaitConverged(Duration limit) {
         throw new UnsupportedOperationException(getClass().getName() + " does not compare itself with others");

@@ -4,42 +4,46 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * All members add to this number, and no addition is lost. It begins with 0.
+ * A replicated counter that all members can increment and decrement without losing updates. Its initial value is 0.
  *
- * <p>Each start of an instance that adds takes some 50 bytes at every member, as long as the counter is there.
+ * <p>Each start of an instance that adds to the counter costs about 50 bytes on every member for as long as the counter
+ * exists.
  */
 public interface ReplicatedCounter extends Replicated {
 
     /**
-     * Adds a number.
+     * Adds to the counter.
      *
-     * @param number what to add; may be negative
-     * @return adds on subscription; completes and fails as {@link ReplicatedMap#put(Object, Object)} does. Fails with {@link
-     *     ArithmeticException}, and changes nothing, if the sum of what this member has added would overflow
+     * @param number the amount to add; may be negative
+     * @return a {@code Mono} that adds on subscription; it completes and fails like {@link ReplicatedMap#put(Object,
+     *     Object)}. It fails with {@link ArithmeticException}, leaving the counter unchanged, if the sum of this
+     *     member's additions would overflow
      */
     Mono<Void> add(long number);
 
     /**
-     * Sets the counter back to 0, by taking away all that this member knows of.
+     * Resets the counter to 0 by subtracting all additions that this member has observed.
      *
-     * <p>What others add at the same time still counts. Several resets at the same time are as one.
+     * <p>Concurrent additions by other members still count. Concurrent resets have the effect of one.
      *
-     * @return resets on subscription; completes and fails as {@link ReplicatedMap#put(Object, Object)} does
+     * @return a {@code Mono} that resets on subscription; it completes and fails like {@link ReplicatedMap#put(Object,
+     *     Object)}
      */
     Mono<Void> reset();
 
     /**
-     * Returns the number as this member knows it.
+     * Returns the local value.
      *
-     * @return the number
-     * @throws ArithmeticException if the parts that members added overflow together; {@link #reset} mends it
+     * @return the value
+     * @throws ArithmeticException if the sum of all members' additions overflows; call {@link #reset} to recover
      */
     long value();
 
     /**
-     * Streams the number, and then each later one. A slow subscriber gets the latest.
+     * Emits the current value and then each later one. A slow subscriber receives only the latest value.
      *
-     * @return a stream of its own for each subscriber, as {@link ReplicatedMap#changes()}; it leaves out numbers that overflow
+     * @return an independent stream per subscriber, like {@link ReplicatedMap#changes()}; values that overflow are
+     *     skipped
      */
     Flux<Long> changes();
 }

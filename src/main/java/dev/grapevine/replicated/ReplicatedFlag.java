@@ -3,34 +3,39 @@ package dev.grapevine.replicated;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** Every member can turn this switch on and off. If two do both at the same time, it is on. It begins off. */
+/**
+ * A replicated enable-wins flag, initially disabled. If one member enables it while another concurrently disables it,
+ * it is enabled.
+ */
 public interface ReplicatedFlag extends Replicated {
 
     /**
-     * Turns the flag on.
+     * Enables the flag.
      *
-     * @return turns it on upon subscription; completes and fails as {@link ReplicatedMap#put(Object, Object)} does
+     * @return a {@code Mono} that enables the flag on subscription; it completes and fails like
+     *     {@link ReplicatedMap#put(Object, Object)}
      */
     Mono<Void> enable();
 
     /**
-     * Turns the flag off.
+     * Disables the flag.
      *
-     * @return turns it off upon subscription; completes and fails as {@link ReplicatedMap#remove(Object)} does
+     * @return a {@code Mono} that disables the flag on subscription; it completes and fails like
+     *     {@link ReplicatedMap#remove(Object)}
      */
     Mono<Void> disable();
 
     /**
-     * Tells whether the flag is on, as this member knows it.
+     * Returns whether the flag is enabled on this member.
      *
-     * @return true if it is
+     * @return true if it is enabled
      */
     boolean isEnabled();
 
     /**
-     * Streams whether the flag is on, and then every change. A slow subscriber gets the latest.
+     * Emits the current state and then every change. A slow subscriber receives only the latest state.
      *
-     * @return a stream of its own for each subscriber, as {@link ReplicatedMap#changes()}
+     * @return an independent stream per subscriber, like {@link ReplicatedMap#changes()}
      */
     Flux<Boolean> changes();
 }

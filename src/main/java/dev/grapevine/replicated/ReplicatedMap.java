@@ -10,15 +10,16 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * Every member holds this map whole, reads and writes it locally and never waits for others.
+ * An eventually consistent map (an observed-remove CRDT). Every member holds a full replica, and reads and writes it
+ * locally without waiting for other members.
  *
- * <p>Other members have a write a moment later. Members that have heard the same writes hold the same map, in whatever order
- * the writes came (strong eventual consistency).
+ * <p>Writes replicate asynchronously. Members that have applied the same writes hold the same map, regardless of the
+ * order of delivery (strong eventual consistency).
  *
- * <p>When members write a key at the same time, the latest write is shown, by hybrid logical time. A removal takes away what the
- * remover had seen, so a write that it had not seen survives. Removed entries never come back.
+ * <p>Among concurrent writes of a key, the latest by hybrid logical clock (HLC) wins. A removal deletes only the writes
+ * that the removing member had observed, so a concurrent write survives. Removed entries are never resurrected.
  *
- * <p>A map need not be closed. An empty one that nobody uses costs next to nothing. The manual has more: {@code docs/maps.md}.
+ * <p>A map does not need to be closed, and an empty, unused map costs almost nothing. See {@code docs/maps.md}.
  *
  * @param <K> type of the keys
  * @param <V> type of the values
@@ -34,7 +35,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
     String name();
 
     /**
-     * Returns the value of a key at this member, without waiting.
+     * Returns the local value of a key without blocking.
      *
      * @param key the key
      * @return the value, or null if there is none
@@ -42,29 +43,29 @@ public interface ReplicatedMap<K, V> extends Replicated {
     @Nullable V get(K key);
 
     /**
-     * Tells whether a key has a value at this member.
+     * Returns whether a key has a value on this member.
      *
      * @param key the key
-     * @return true if it has one, also if the codec cannot read it
+     * @return true if it has a value, even one that the codec cannot decode
      */
     default boolean containsKey(K key) {
         return get(key) != null;
     }
 
     /**
-     * Returns the number of entries at this member, including those that the codecs cannot read.
+     * Returns the number of local entries, including those that the codecs cannot decode.
      *
-     * @return a count
+     * @return the number of entries
      */
     default int size() {
         return snapshot().size();
     }
 
     /**
-     * Returns all values that members wrote to a key at the same time.
+     * Returns all concurrently written values of a key.
      *
      * @param key the key
-     * @return the latest first; empty if the key has no value
+     * @return the values, latest first; empty if the key has no value
      */
     default List<V> siblings(K key) {
         V value = get(key);
@@ -72,80 +73,80 @@ public interface ReplicatedMap<K, V> extends Replicated {
     }
 
     /**
-     * Returns the entries whose keys begin with a prefix, such as {@code "user/42/"}, without a look at the others.
+     * Returns the entries whose keys start with a prefix, such as {@code "user/42/"}, without scanning the others.
      *
-     * @param prefix the beginning, compared as bytes of the encoded keys; for text that is as it reads
-     * @return a copy, in the order of the keys' bytes
+     * @param prefix the prefix, matched against the bytes of the encoded keys; for text keys this is the textual prefix
+     * @return a copy of the entries, ordered by the bytes of their keys
      */
     default Map<K, V> startingWith(K prefix) {
         throw new UnsupportedOperationException(getClass().getName() + " does not know the order of its keys");
     }
 
     /**
-     * Copies the whole map as this member has it.
+     * Returns a copy of the local replica.
      *
-     * @return a copy
+     * @return a copy of all entries
      */
     Map<K, V> snapshot();
 
     /**
-     * Writes a key at this member, where {@link #get} returns the value at once, and sends it to the others.
+     * Writes a key locally, where {@link #get} returns the value immediately, and replicates it asynchronously.
      *
-     * <p>The result completes when there is room for more writes: usually at once, and after a second at most. So callers that
-     * wait for it, as {@code flatMap} does, write no faster than the others take it. Of more than 16 MiB that are under way, some
-     * may arrive later.
+     * <p>The returned {@code Mono} applies backpressure: it completes when there is capacity for more writes, usually
+     * immediately and after one second at most. Callers that wait for it, as {@code flatMap} does, therefore write no
+     * faster than the other members can receive. If more than 16 MiB are in flight, some writes may arrive later.
      *
-     * <p>A write before the node is bound completes at once. It is readable when the node is bound, and lost if it never is. Up
-     * to 65,536 such writes with 64 MiB are kept.
+     * <p>A write made before the node is bound completes immediately. It becomes readable when the node is bound, and
+     * is lost if the node never binds. Up to 65,536 such writes totalling 64 MiB are buffered.
      *
      * @param key the key
-     * @param value the value; null fails the call, {@link #remove} removes a key
-     * @return writes on subscription. Fails with {@link IllegalArgumentException} if key and value together are above the payload
-     *     limit, and with {@link IllegalStateException} if too many writes are under way, too many maps hold something, or the
-     *     node has stopped
+     * @param value the value; null fails the call, use {@link #remove} to remove a key
+     * @return a {@code Mono} that writes on subscription. It fails with {@link IllegalArgumentException} if key and
+     *     value together exceed the payload limit, and with {@link IllegalStateException} if too many writes are in
+     *     flight, too many maps are non-empty, or the node has stopped
      */
     Mono<Void> put(K key, V value);
 
     /**
-     * Writes a key that every member hides when a time has passed since the write.
+     * Writes a key that expires on every member when the given time has passed since the write.
      *
      * @param key the key
      * @param value the value
-     * @param timeToLive how long the entry is shown, in place of {@link MapOptions#timeToLive()}
-     * @return as {@link #put(Object, Object)}. Fails with {@link IllegalStateException} unless the map was opened with a time to
-     *     live
+     * @param timeToLive how long the entry is visible; overrides {@link MapOptions#timeToLive()}
+     * @return a {@code Mono} that behaves like {@link #put(Object, Object)}. It fails with
+     *     {@link IllegalStateException} unless the map was opened with a time to live
      */
     default Mono<Void> put(K key, V value, Duration timeToLive) {
         throw new UnsupportedOperationException(getClass().getName() + " has no time to live");
     }
 
     /**
-     * Restarts the time to live of an entry, with the entry's own duration. A concurrent removal or write of the key wins.
+     * Restarts an entry's time to live, using the entry's own duration. A concurrent removal or write of the key wins.
      *
      * @param key the key
-     * @return extends the entry on subscription, once the node is bound, and emits whether this member had it. Fails as {@link
-     *     #put(Object, Object, Duration)} does
+     * @return a {@code Mono} that extends the entry on subscription, once the node is bound, and emits whether this
+     *     member had the entry. It fails like {@link #put(Object, Object, Duration)}
      */
     default Mono<Boolean> touch(K key) {
         throw new UnsupportedOperationException(getClass().getName() + " has no time to live");
     }
 
     /**
-     * Writes many keys, each as {@link #put(Object, Object)} does.
+     * Writes several keys, each like {@link #put(Object, Object)}.
      *
-     * @param entries keys and values
-     * @return writes on subscription. Completes when all are written. Fails with the first write that fails; others may be
-     *     written then
+     * @param entries the keys and values
+     * @return a {@code Mono} that writes on subscription and completes when all entries are written. It fails with the
+     *     first failed write, in which case other entries may have been written
      */
     default Mono<Void> putAll(Map<? extends K, ? extends V> entries) {
         return putAll(Flux.fromIterable(entries.entrySet()));
     }
 
     /**
-     * Writes the entries of a stream, and asks it for no more than the other members take.
+     * Writes the entries of a stream with backpressure, requesting them no faster than the other members can receive.
      *
-     * @param entries keys and values; the later of two with the same key stays
-     * @return as {@link #putAll(Map)}
+     * @param entries the keys and values; of two entries with the same key, the later one wins
+     * @return a {@code Mono} that behaves like {@link #putAll(Map)}
      */
     default Mono<Void> putAll(Flux<? extends Map.Entry<? extends K, ? extends V>> entries) {
         return entries.flatMap(entry -> put(entry.getKey(), entry.getValue()), 256)
@@ -153,104 +154,110 @@ public interface ReplicatedMap<K, V> extends Replicated {
     }
 
     /**
-     * Replaces the value of a key by what a function makes of it. <b>This is atomic at this member only.</b>
+     * Replaces the value of a key with the result of a function. <b>This is atomic on this member only.</b>
      *
-     * <p>Other members may write the key at the same time; then one of the writes wins. A {@link ReplicatedCounter} or {@link
-     * ReplicatedSet} loses nothing there.
+     * <p>If other members write the key concurrently, one of the writes wins. Use a {@link ReplicatedCounter} or
+     * {@link ReplicatedSet} to avoid lost updates.
      *
      * <p>An entry with a time to live restarts its own duration. Returning an unchanged value is a {@link #touch}.
      *
      * @param key the key
-     * @param change takes the present value, or null, and returns the new one, or null to remove the key. It is called again if
-     *     the key has changed meanwhile. It must not wait for another update of this map, since these wait for each other
-     * @return changes the key on subscription, once the node is bound. Emits the new value, if there is one. Fails as {@link
-     *     #put(Object, Object)} does, with what the function throws, and with {@link IllegalStateException} if the codec cannot
-     *     read the present value
+     * @param change receives the current value, or null, and returns the new value, or null to remove the key. It is
+     *     retried if the key changes in the meantime. It must not wait for another update of this map, because updates
+     *     are serialized
+     * @return a {@code Mono} that updates the key on subscription, once the node is bound, and emits the new value, if
+     *     any. It fails like {@link #put(Object, Object)}, with any exception that the function throws, and with
+     *     {@link IllegalStateException} if the codec cannot decode the current value
      */
     default Mono<V> update(K key, Function<@Nullable V, @Nullable V> change) {
         throw new UnsupportedOperationException(getClass().getName() + " cannot update a value");
     }
 
     /**
-     * Removes a key, if it is there.
+     * Removes a key, if present.
      *
-     * <p>A write of another member that has not come here yet is not removed: it shows again.
+     * <p>Another member's write that has not arrived yet is not removed, and makes the key reappear.
      *
      * @param key the key
-     * @return removes on subscription; completes and fails as {@link #put(Object, Object)} does
+     * @return a {@code Mono} that removes the key on subscription; it completes and fails like {@link #put(Object,
+     *     Object)}
      */
     Mono<Void> remove(K key);
 
     /**
-     * Removes many keys, each as {@link #remove(Object)} does.
+     * Removes several keys, each like {@link #remove(Object)}.
      *
      * @param keys the keys
-     * @return removes on subscription; completes when all are removed
+     * @return a {@code Mono} that removes the keys on subscription and completes when all are removed
      */
     default Mono<Void> removeAll(Collection<? extends K> keys) {
         return Flux.fromIterable(keys).flatMap(this::remove, 256).then();
     }
 
     /**
-     * Writes a key and waits until a number of members have it.
+     * Writes a key and waits until the given number of members have applied the write.
      *
-     * <p>A write that a {@linkplain Replicas#majority majority} has confirmed is seen by every member that {@linkplain #caughtUp
-     * catches up} with a majority later, and takes effect after every such write or removal that completed before it began. It is
-     * no lock and no compare-and-set. {@code docs/maps.md#wait-for-other-members} has
-     * the limits.
+     * <p>A write acknowledged by a {@linkplain Replicas#majority majority} is visible to every member that later
+     * {@linkplain #caughtUp catches up} with a majority, and is ordered after every such write or removal that
+     * completed before it began. It is neither a lock nor a compare-and-set. See
+     * {@code docs/maps.md#wait-for-other-members} for the limits.
      *
      * @param key the key
      * @param value the value
-     * @param replicas how many members, this one included
-     * @param limit how long to wait for them
-     * @return writes on subscription. Fails with {@link NotConfirmedException} when the time is over; the write stands then, and
-     *     spreads. Fails as {@link #put(Object, Object)} does, and with {@link IllegalStateException} before the node is bound,
-     *     for a majority without an expected size, and for a majority or all members beyond a full mesh
+     * @param replicas the number of members, including this one
+     * @param limit the timeout
+     * @return a {@code Mono} that writes on subscription. It fails with {@link NotConfirmedException} on timeout, in
+     *     which case the write stays in effect and still replicates. It also fails like {@link #put(Object, Object)},
+     *     and with {@link IllegalStateException} if the node is not bound yet, if a majority is requested without an
+     *     expected cluster size, or if a majority or all members are requested in partial-view mode
      */
     default Mono<Void> put(K key, V value, Replicas replicas, Duration limit) {
         throw new UnsupportedOperationException(getClass().getName() + " does not wait for other members");
     }
 
     /**
-     * Removes a key and waits until a number of members have removed it.
+     * Removes a key and waits until the given number of members have applied the removal.
      *
      * @param key the key
-     * @param replicas how many members, this one included
-     * @param limit how long to wait for them
-     * @return as {@link #put(Object, Object, Replicas, Duration)}
+     * @param replicas the number of members, including this one
+     * @param limit the timeout
+     * @return a {@code Mono} that behaves like {@link #put(Object, Object, Replicas, Duration)}
      */
     default Mono<Void> remove(K key, Replicas replicas, Duration limit) {
         throw new UnsupportedOperationException(getClass().getName() + " does not wait for other members");
     }
 
     /**
-     * Returns this map with writes that fail with {@link MinorityException} on the smaller side of a split.
+     * Returns a view of this map whose writes fail with {@link MinorityException} on the minority side of a network
+     * partition.
      *
-     * <p>Reads and {@link #changes()} stay as they are. A member notices a split after some seconds, and writes until then.
+     * <p>Reads and {@link #changes()} are unaffected. A member takes some seconds to detect a partition, and accepts
+     * writes until then.
      *
-     * @return the same map
-     * @throws IllegalStateException if the node was not told how many members are expected
+     * @return a view of the same map
+     * @throws IllegalStateException if the expected number of members is not configured
      */
     default ReplicatedMap<K, V> majorityOnly() {
         throw new UnsupportedOperationException(getClass().getName() + " does not know who is present");
     }
 
     /**
-     * Streams each entry that is there, and then every change.
+     * Emits each existing entry and then every change.
      *
-     * <p>A slow subscriber may miss changes of a key, but never the latest one. Unbounded demand is fine.
+     * <p>Changes are conflated by key: a slow subscriber may miss intermediate changes, but never the latest one.
+     * Unbounded demand is safe.
      *
-     * @return a stream of its own for each subscriber. It calls subscribers on a delivery thread, where they may block. It leaves
-     *     out and counts entries that the codec cannot read; a key whose value it can no longer read is told as gone. It completes
-     *     when the node stops
+     * @return an independent stream per subscriber. Subscribers are called on a delivery thread, where they may block.
+     *     Entries that the codec cannot decode are skipped and counted; a key whose value becomes undecodable is
+     *     reported as removed. The stream completes when the node stops
      */
     Flux<MapChange<K, V>> changes();
 
     /**
-     * Streams the value of one key, if it has one, and then each of its changes.
+     * Emits the current value of one key, if any, and then each of its changes.
      *
      * @param key the key
-     * @return as {@link #changes()}
+     * @return a stream that behaves like {@link #changes()}
      */
     default Flux<MapChange<K, V>> changes(K key) {
         return changes().filter(change -> change.key().equals(key));

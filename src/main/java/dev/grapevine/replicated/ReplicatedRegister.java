@@ -6,45 +6,47 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * A register holds one value, or several if members set it at the same time, until it is set again.
+ * A replicated multi-value register. It holds one value, or after concurrent writes several, until it is set again.
  *
  * @param <V> type of the value
  */
 public interface ReplicatedRegister<V> extends Replicated {
 
     /**
-     * Sets the value, in place of all values that this member knows.
+     * Sets the value, replacing all values that this member has observed.
      *
      * @param value the value
-     * @return sets it on subscription; completes and fails as {@link ReplicatedMap#put(Object, Object)} does
+     * @return a {@code Mono} that sets the value on subscription; it completes and fails like
+     *     {@link ReplicatedMap#put(Object, Object)}
      */
     Mono<Void> set(V value);
 
     /**
-     * Empties the register.
+     * Clears the register.
      *
-     * @return empties it on subscription; completes and fails as {@link ReplicatedMap#remove(Object)} does
+     * @return a {@code Mono} that clears the register on subscription; it completes and fails like
+     *     {@link ReplicatedMap#remove(Object)}
      */
     Mono<Void> clear();
 
     /**
-     * Returns the value that was set last.
+     * Returns the most recently set value.
      *
      * @return the value, or null if there is none
      */
     @Nullable V get();
 
     /**
-     * Returns all values that members set at the same time.
+     * Returns all concurrently set values.
      *
-     * @return the values, the one of {@link #get} first; empty if there is none
+     * @return the values, starting with that of {@link #get}; empty if there is none
      */
     List<V> siblings();
 
     /**
-     * Streams {@link #siblings}, and then every change. A slow subscriber gets the latest.
+     * Emits the current {@link #siblings} and then every change. A slow subscriber receives only the latest values.
      *
-     * @return a stream of its own for each subscriber, as {@link ReplicatedMap#changes()}
+     * @return an independent stream per subscriber, like {@link ReplicatedMap#changes()}
      */
     Flux<List<V>> changes();
 }

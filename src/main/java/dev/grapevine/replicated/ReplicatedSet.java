@@ -5,7 +5,8 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * Every member holds this set whole. An element stays that one member adds while another removes it.
+ * A replicated add-wins (observed-remove) set. Every member holds a full replica. If one member adds an element while
+ * another concurrently removes it, the element stays.
  *
  * @param <E> type of the elements
  */
@@ -15,46 +16,49 @@ public interface ReplicatedSet<E> extends Replicated {
      * Adds an element.
      *
      * @param element the element
-     * @return adds on subscription; completes and fails as {@link ReplicatedMap#put(Object, Object)} does
+     * @return a {@code Mono} that adds the element on subscription; it completes and fails like
+     *     {@link ReplicatedMap#put(Object, Object)}
      */
     Mono<Void> add(E element);
 
     /**
-     * Removes an element, if it is there.
+     * Removes an element, if present.
      *
-     * <p>An addition by another member that has not come here yet is not removed: the element shows again.
+     * <p>Another member's addition that has not arrived yet is not removed, and makes the element reappear.
      *
      * @param element the element
-     * @return removes on subscription; completes and fails as {@link ReplicatedMap#remove(Object)} does
+     * @return a {@code Mono} that removes the element on subscription; it completes and fails like
+     *     {@link ReplicatedMap#remove(Object)}
      */
     Mono<Void> remove(E element);
 
     /**
-     * Tells whether an element is in the set, as this member knows it.
+     * Returns whether the local replica contains an element.
      *
      * @param element the element
-     * @return true if it is
+     * @return true if the element is present
      */
     boolean contains(E element);
 
     /**
-     * Returns the number of elements, including those that the codec cannot read.
+     * Returns the number of elements, including those that the codec cannot decode.
      *
-     * @return a count
+     * @return the number of elements
      */
     int size();
 
     /**
-     * Copies the whole set as this member has it.
+     * Returns a copy of the local replica.
      *
-     * @return a copy
+     * @return a copy of all elements
      */
     Set<E> snapshot();
 
     /**
-     * Streams each element that is there, and then every change. A slow subscriber gets the latest change of each element.
+     * Emits each existing element and then every change. A slow subscriber receives only the latest change of each
+     * element.
      *
-     * @return a stream of its own for each subscriber, as {@link ReplicatedMap#changes()}
+     * @return an independent stream per subscriber, like {@link ReplicatedMap#changes()}
      */
     Flux<SetChange<E>> changes();
 }

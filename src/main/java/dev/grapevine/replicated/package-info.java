@@ -1,6 +1,4 @@
-/**
- * Replicated maps, sets, flags, counters, registers and presence.
- */
+/** Eventually consistent replicated data types (CRDTs): maps, sets, flags, counters, registers and presence. */
 @NullMarked
 package dev.grapevine.replicated;
 

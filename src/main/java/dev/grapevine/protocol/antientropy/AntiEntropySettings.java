@@ -4,27 +4,31 @@ import dev.grapevine.protocol.frame.AntiEntropyFrame;
 import java.time.Duration;
 
 /**
- * The bounds of replicated stores.
+ * Limits and timing of replicated stores and their anti-entropy protocol.
  *
- * @param maxEntryBytes longest key and value together, in bytes; more fails at the call; default 256 KiB
- * @param logBytes how much memory all stores together take for operations that are kept for exact repair; the oldest of the
- *     store with most of them give way, and who lacks older ones is sent the state; default 16 MiB
- * @param syncInterval how often a store is compared with a random peer while there are differences; default 1 s
- * @param maxSyncInterval to how much that backs off, doubling, while all is equal; default 10 s
+ * @param maxEntryBytes maximum combined size of a key and its value, in bytes; a larger write fails at the call;
+ *     default 256 KiB
+ * @param logBytes memory budget, shared by all stores, for the operation logs used for incremental repair. The oldest
+ *     operations of the largest log are evicted first, and a peer that lacks evicted operations receives a state
+ *     transfer; default 16 MiB
+ * @param syncInterval interval between comparisons of a store with a random peer while there are differences; default 1
+ *     s
+ * @param maxSyncInterval limit up to which that interval doubles while the replicas are equal; default 10 s
  * @param chunkBytes size of a chunk of operations or state; default 64 KiB
- * @param transferTimeout how long a state transfer may stand still before it is begun again; default 5 s
- * @param maxDrift how far the stamps of this member may run ahead of its wall clock after those of others; default 60 s
- * @param cloudDots most dots ahead of the runs that a store keeps, and most
- *     operations that wait for what they supersede; default 16,384, which is the most
- * @param maxStores most stores that hold something; default 1,024
- * @param handOverTimeout how long a member that leaves or stops waits until others have what only it holds; zero to wait
- *     for nobody; default 10 s
- * @param readyTimeout how long after joining a member may take to be filled before it counts as ready all the same;
- *     default 2 min
- * @param readyGracePeriod how long a starting node retries unreachable seeds before it concludes that it is the first instance;
- *     zero for a single attempt; default 5 s
- * @param readyWhenRefused whether a peer that refuses this node counts as merely unreachable, so that the node can become ready
- *     without the cluster's data; default false
+ * @param transferTimeout how long a state transfer may stall before it is restarted; default 5 s
+ * @param maxDrift how far remote timestamps may advance this member's hybrid logical clock beyond its wall clock;
+ *     default 60 s
+ * @param cloudDots maximum number of dots in a store's dot cloud (operations applied out of order), and maximum number
+ *     of operations buffered until the operations they supersede arrive; default and upper limit 16,384
+ * @param maxStores maximum number of non-empty stores; default 1,024
+ * @param handOverTimeout how long a leaving or stopping member waits for others to replicate the data that only it
+ *     holds; zero disables the wait; default 10 s
+ * @param readyTimeout how long the initial sync may take after joining before the member reports ready anyway; default
+ *     2 min
+ * @param readyGracePeriod how long a starting node retries unreachable seeds before it concludes that it is the first
+ *     instance; zero for a single attempt; default 5 s
+ * @param readyWhenRefused whether a peer that refuses this node counts as merely unreachable, so that the node can
+ *     become ready without the cluster's data; default false
  */
 public record AntiEntropySettings(
         int maxEntryBytes,
@@ -41,7 +45,7 @@ public record AntiEntropySettings(
         Duration readyGracePeriod,
         boolean readyWhenRefused) {
 
-    /** The defaults. */
+    /** The default settings. */
     public static final AntiEntropySettings DEFAULT = new AntiEntropySettings(
             256 << 10,
             16L << 20,
@@ -58,10 +62,11 @@ public record AntiEntropySettings(
             false);
 
     /**
-     * Checks the bounds.
+     * Validates the settings.
      *
-     * @throws IllegalArgumentException if one is not positive ({@code logBytes}, {@code maxDrift}, {@code readyGracePeriod} and {@code
-     *     handOverTimeout} may be 0), or the longest interval is shorter than the shortest
+     * @throws IllegalArgumentException if a value is not positive ({@code logBytes}, {@code maxDrift},
+     *     {@code readyGracePeriod} and {@code handOverTimeout} may be 0), {@code maxSyncInterval} is shorter than
+     *     {@code syncInterval}, or {@code cloudDots} exceeds its upper limit
      */
     public AntiEntropySettings {
         if (maxEntryBytes < 1 || logBytes < 0 || chunkBytes < 1 || cloudDots < 1 || maxStores < 1) {
@@ -85,7 +90,7 @@ public record AntiEntropySettings(
     }
 
     /**
-     * Settings with the default {@link #readyGracePeriod()} and {@link #readyWhenRefused()}.
+     * Creates settings with the default {@link #readyGracePeriod()} and {@link #readyWhenRefused()}.
      *
      * @param maxEntryBytes see {@link #maxEntryBytes()}
      * @param logBytes see {@link #logBytes()}
@@ -128,7 +133,7 @@ public record AntiEntropySettings(
     }
 
     /**
-     * Settings with the default {@link #handOverTimeout()} and {@link #readyTimeout()}.
+     * Creates settings with the default {@link #handOverTimeout()} and {@link #readyTimeout()}.
      *
      * @param maxEntryBytes see {@link #maxEntryBytes()}
      * @param logBytes see {@link #logBytes()}
@@ -169,10 +174,10 @@ public record AntiEntropySettings(
     }
 
     /**
-     * The same settings with another {@link #maxEntryBytes()}.
+     * Returns a copy with the given {@link #maxEntryBytes()}.
      *
-     * @param maxEntryBytes the value to use
-     * @return a changed copy
+     * @param maxEntryBytes the new value
+     * @return the modified copy
      */
     public AntiEntropySettings withMaxEntryBytes(int maxEntryBytes) {
         return new AntiEntropySettings(
@@ -192,10 +197,10 @@ public record AntiEntropySettings(
     }
 
     /**
-     * The same settings with another {@link #logBytes()}.
+     * Returns a copy with the given {@link #logBytes()}.
      *
-     * @param logBytes the value to use
-     * @return a changed copy
+     * @param logBytes the new value
+     * @return the modified copy
      */
     public AntiEntropySettings withLogBytes(long logBytes) {
         return new AntiEntropySettings(
@@ -215,10 +220,10 @@ public record AntiEntropySettings(
     }
 
     /**
-     * The same settings with another {@link #syncInterval()}.
+     * Returns a copy with the given {@link #syncInterval()}.
      *
-     * @param syncInterval the value to use
-     * @return a changed copy
+     * @param syncInterval the new value
+     * @return the modified copy
      */
     public AntiEntropySettings withSyncInterval(Duration syncInterval) {
         return new AntiEntropySettings(
@@ -238,10 +243,10 @@ public record AntiEntropySettings(
     }
 
     /**
-     * The same settings with another {@link #maxSyncInterval()}.
+     * Returns a copy with the given {@link #maxSyncInterval()}.
      *
-     * @param maxSyncInterval the value to use
-     * @return a changed copy
+     * @param maxSyncInterval the new value
+     * @return the modified copy
      */
     public AntiEntropySettings withMaxSyncInterval(Duration maxSyncInterval) {
         return new AntiEntropySettings(
@@ -261,10 +266,10 @@ public record AntiEntropySettings(
     }
 
     /**
-     * The same settings with another {@link #chunkBytes()}.
+     * Returns a copy with the given {@link #chunkBytes()}.
      *
-     * @param chunkBytes the value to use
-     * @return a changed copy
+     * @param chunkBytes the new value
+     * @return the modified copy
      */
     public AntiEntropySettings withChunkBytes(int chunkBytes) {
         return new AntiEntropySettings(
@@ -284,10 +289,10 @@ public record AntiEntropySettings(
     }
 
     /**
-     * The same settings with another {@link #transferTimeout()}.
+     * Returns a copy with the given {@link #transferTimeout()}.
      *
-     * @param transferTimeout the value to use
-     * @return a changed copy
+     * @param transferTimeout the new value
+     * @return the modified copy
      */
     public AntiEntropySettings withTransferTimeout(Duration transferTimeout) {
         return new AntiEntropySettings(
@@ -307,10 +312,10 @@ public record AntiEntropySettings(
     }
 
     /**
-     * The same settings with another {@link #maxDrift()}.
+     * Returns a copy with the given {@link #maxDrift()}.
      *
-     * @param maxDrift the value to use
-     * @return a changed copy
+     * @param maxDrift the new value
+     * @return the modified copy
      */
     public AntiEntropySettings withMaxDrift(Duration maxDrift) {
         return new AntiEntropySettings(
@@ -330,10 +335,10 @@ public record AntiEntropySettings(
     }
 
     /**
-     * The same settings with another {@link #cloudDots()}.
+     * Returns a copy with the given {@link #cloudDots()}.
      *
-     * @param cloudDots the value to use
-     * @return a changed copy
+     * @param cloudDots the new value
+     * @return the modified copy
      */
     public AntiEntropySettings withCloudDots(int cloudDots) {
         return new AntiEntropySettings(
@@ -353,10 +358,10 @@ public record AntiEntropySettings(
     }
 
     /**
-     * The same settings with another {@link #maxStores()}.
+     * Returns a copy with the given {@link #maxStores()}.
      *
-     * @param maxStores the value to use
-     * @return a changed copy
+     * @param maxStores the new value
+     * @return the modified copy
      */
     public AntiEntropySettings withMaxStores(int maxStores) {
         return new AntiEntropySettings(
@@ -376,10 +381,10 @@ public record AntiEntropySettings(
     }
 
     /**
-     * The same settings with another {@link #handOverTimeout()}.
+     * Returns a copy with the given {@link #handOverTimeout()}.
      *
-     * @param handOverTimeout the value to use
-     * @return a changed copy
+     * @param handOverTimeout the new value
+     * @return the modified copy
      */
     public AntiEntropySettings withHandOverTimeout(Duration handOverTimeout) {
         return new AntiEntropySettings(
@@ -399,10 +404,10 @@ public record AntiEntropySettings(
     }
 
     /**
-     * The same settings with another {@link #readyTimeout()}.
+     * Returns a copy with the given {@link #readyTimeout()}.
      *
-     * @param readyTimeout the value to use
-     * @return a changed copy
+     * @param readyTimeout the new value
+     * @return the modified copy
      */
     public AntiEntropySettings withReadyTimeout(Duration readyTimeout) {
         return new AntiEntropySettings(
@@ -422,10 +427,10 @@ public record AntiEntropySettings(
     }
 
     /**
-     * The same settings with another {@link #readyGracePeriod()}.
+     * Returns a copy with the given {@link #readyGracePeriod()}.
      *
-     * @param readyGracePeriod the value to use
-     * @return a changed copy
+     * @param readyGracePeriod the new value
+     * @return the modified copy
      */
     public AntiEntropySettings withReadyGracePeriod(Duration readyGracePeriod) {
         return new AntiEntropySettings(
@@ -445,10 +450,10 @@ public record AntiEntropySettings(
     }
 
     /**
-     * The same settings with another {@link #readyWhenRefused()}.
+     * Returns a copy with the given {@link #readyWhenRefused()}.
      *
-     * @param readyWhenRefused the value to use
-     * @return a changed copy
+     * @param readyWhenRefused the new value
+     * @return the modified copy
      */
     public AntiEntropySettings withReadyWhenRefused(boolean readyWhenRefused) {
         return new AntiEntropySettings(

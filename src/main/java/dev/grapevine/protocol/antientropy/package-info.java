@@ -1,4 +1,7 @@
-/** Settings of replicated stores, whose core is {@code dev.grapevine.protocol.stores}. */
+/**
+ * Internal except for {@link AntiEntropySettings}: the settings of replicated stores, whose protocol core is
+ * {@code dev.grapevine.protocol.stores}.
+ */
 @NullMarked
 package dev.grapevine.protocol.antientropy;
 

@@ -1,12 +1,14 @@
 package dev.grapevine.protocol.rumor;
 
-/** Which way rumors go in a contact (Demers et al. 1987, sections 1.3 and 1.4). */
+/** The direction in which rumors travel when one member contacts another (Demers et al. 1987, sections 1.3 and 1.4). */
 public enum Direction {
-    /** Who calls tells what it spreads. Best while few know: what is quiet costs nothing. */
+    /** The caller sends its active rumors. Best while few members have a rumor, and costs nothing when idle. */
     PUSH(true, false),
-    /** Who calls asks, and is told what the other spreads. Best while few are left that do not know; asks for ever. */
+    /**
+     * The caller requests the peer's active rumors. Best when few members still lack a rumor, but polls even when idle.
+     */
     PULL(false, true),
-    /** Both in one contact. */
+    /** Push and pull in one contact. */
     PUSH_PULL(true, true);
 
     private final boolean pushes;
@@ -18,7 +20,7 @@ public enum Direction {
     }
 
     /**
-     * Whether the caller tells.
+     * Returns whether the caller sends rumors.
      *
      * @return true for {@link #PUSH} and {@link #PUSH_PULL}
      */
@@ -27,7 +29,7 @@ public enum Direction {
     }
 
     /**
-     * Whether the caller asks.
+     * Returns whether the caller requests rumors.
      *
      * @return true for {@link #PULL} and {@link #PUSH_PULL}
      */

@@ -3,17 +3,17 @@ package dev.grapevine.protocol.rumor;
 import java.time.Duration;
 
 /**
- * The bounds and the pace of rumors.
+ * Limits and timing of the gossip that spreads writes as rumors.
  *
  * @param strategy how rumors spread and when they stop; default {@link Strategy#RUMOR_MONGERING}
- * @param fanout how many members each calls in a round; default 1
- * @param interval how long a round is; default 100 ms
- * @param restInterval how often a member that spreads nothing asks others, if its strategy asks; default 500 ms
- * @param maxRumors most rumors that are spread at a time; default 4,096. At the bound the one told longest ago gives way
- * @param maxBytes most bytes of these, each with {@value #OVERHEAD_BYTES} bytes of overhead; default 4 MiB. A rumor
- *     that is longer is refused
- * @param maxKnown most rumors remembered after interest in them is lost; default 65,536. What is forgotten is taken for new if
- *     it is heard again
+ * @param fanout number of peers that each member contacts per round; default 1
+ * @param interval duration of a round; default 100 ms
+ * @param restInterval how often a member without active rumors polls others, if its strategy pulls; default 500 ms
+ * @param maxRumors maximum number of active rumors; default 4,096. At the limit, the least recently sent one is evicted
+ * @param maxBytes maximum total size of the active rumors, counting {@value #OVERHEAD_BYTES} bytes of overhead for
+ *     each; default 4 MiB. A larger rumor is rejected
+ * @param maxKnown maximum number of inactive rumors remembered for deduplication; default 65,536. An evicted rumor is
+ *     treated as new if it is received again
  */
 public record RumorSettings(
         Strategy strategy,
@@ -24,21 +24,21 @@ public record RumorSettings(
         long maxBytes,
         int maxKnown) {
 
-    /** The defaults. */
+    /** The default settings. */
     public static final RumorSettings DEFAULT = new RumorSettings(
             Strategy.RUMOR_MONGERING, 1, Duration.ofMillis(100), Duration.ofMillis(500), 4_096, 4L << 20, 65_536);
 
-    /** What a rumor costs beside what it says, in bytes. */
+    /** The overhead accounted for each rumor in addition to its payload, in bytes. */
     public static final int OVERHEAD_BYTES = 128;
 
-    /** The highest {@link #fanout()}. */
+    /** The maximum {@link #fanout()}. */
     public static final int MOST_FANOUT = 16;
 
     /**
-     * Checks the bounds.
+     * Validates the settings.
      *
-     * @throws IllegalArgumentException if one is not positive, the fanout is above {@value #MOST_FANOUT}, or the rest interval is
-     *     shorter than the interval
+     * @throws IllegalArgumentException if a value is not positive, the fanout exceeds {@value #MOST_FANOUT}, or the
+     *     rest interval is shorter than the interval
      */
     public RumorSettings {
         check(fanout >= 1 && fanout <= MOST_FANOUT, "fanout is 1 to " + MOST_FANOUT, fanout);
@@ -56,70 +56,70 @@ public record RumorSettings(
     }
 
     /**
-     * The same settings with another {@link #strategy()}.
+     * Returns a copy with the given {@link #strategy()}.
      *
-     * @param strategy the value to use
-     * @return a changed copy
+     * @param strategy the new value
+     * @return the modified copy
      */
     public RumorSettings withStrategy(Strategy strategy) {
         return new RumorSettings(strategy, fanout, interval, restInterval, maxRumors, maxBytes, maxKnown);
     }
 
     /**
-     * The same settings with another {@link #fanout()}.
+     * Returns a copy with the given {@link #fanout()}.
      *
-     * @param fanout the value to use
-     * @return a changed copy
+     * @param fanout the new value
+     * @return the modified copy
      */
     public RumorSettings withFanout(int fanout) {
         return new RumorSettings(strategy, fanout, interval, restInterval, maxRumors, maxBytes, maxKnown);
     }
 
     /**
-     * The same settings with another {@link #interval()}.
+     * Returns a copy with the given {@link #interval()}.
      *
-     * @param interval the value to use
-     * @return a changed copy
+     * @param interval the new value
+     * @return the modified copy
      */
     public RumorSettings withInterval(Duration interval) {
         return new RumorSettings(strategy, fanout, interval, restInterval, maxRumors, maxBytes, maxKnown);
     }
 
     /**
-     * The same settings with another {@link #restInterval()}.
+     * Returns a copy with the given {@link #restInterval()}.
      *
-     * @param restInterval the value to use
-     * @return a changed copy
+     * @param restInterval the new value
+     * @return the modified copy
      */
     public RumorSettings withRestInterval(Duration restInterval) {
         return new RumorSettings(strategy, fanout, interval, restInterval, maxRumors, maxBytes, maxKnown);
     }
 
     /**
-     * The same settings with another {@link #maxRumors()}.
+     * Returns a copy with the given {@link #maxRumors()}.
      *
-     * @param maxRumors the value to use
-     * @return a changed copy
+     * @param maxRumors the new value
+     * @return the modified copy
      */
     public RumorSettings withMaxRumors(int maxRumors) {
         return new RumorSettings(strategy, fanout, interval, restInterval, maxRumors, maxBytes, maxKnown);
     }
 
     /**
-     * The same settings with another {@link #maxBytes()}.
+     * Returns a copy with the given {@link #maxBytes()}.
      *
-     * @param maxBytes the value to use
-     * @return a changed copy
+     * @param maxBytes the new value
+     * @return the modified copy
      */
     public RumorSettings withMaxBytes(long maxBytes) {
         return new RumorSettings(strategy, fanout, interval, restInterval, maxRumors, maxBytes, maxKnown);
     }
 
     /**
-     * The same settings with another {@link #maxKnown()}.
+     * Returns a copy with the given {@link #maxKnown()}.
      *
-     * @param maxKnown the value to use
-     * @return a changed copy
+     * @param maxKnown the new value
+     * @return the modified copy
      */
     public RumorSettings withMaxKnown(int maxKnown) {
         return new RumorSettings(strategy, fanout, interval, restInterval, maxRumors, maxBytes, maxKnown);

@@ -3,44 +3,47 @@ package dev.grapevine.protocol.rumor;
 import java.util.random.RandomGenerator;
 
 /**
- * When a member loses interest in a rumor. Whatever the rule, none keeps it for more than {@value #MOST_ROUNDS} rounds: a
- * rumor that nobody asks for would wait for ever, and a peer that lies could keep one alive.
+ * Decides when a member stops spreading a rumor. Every rule is capped at {@value #MOST_ROUNDS} rounds, because a rumor
+ * that is never pulled would otherwise stay active forever, and a dishonest peer could keep one active.
  */
 public sealed interface StopRule {
 
-    /** After so many rounds a member loses interest, whatever its rule says. */
+    /** The maximum number of rounds for which a member spreads a rumor, regardless of the rule. */
     int MOST_ROUNDS = 256;
 
-    /** The highest {@code k}: with it a coin leaves one rumor in three thousand to {@link #MOST_ROUNDS}. */
+    /**
+     * The maximum {@code k}. At this value, a {@link Coin} lets one rumor in three thousand reach {@link #MOST_ROUNDS}.
+     */
     int MOST_K = 32;
 
-    /** The highest {@code margin} of {@link Age}. */
+    /** The maximum {@code margin} of {@link Age}. */
     int MOST_MARGIN = 128;
 
     /**
-     * By the age that travels with the rumor (Karp et al., <em>Randomized rumor spreading</em>, 2000, section 2): all stop
-     * in the same round, that in which everybody is expected to know, and a few later. Simple epidemics stop so.
+     * Stops by the age that travels with the rumor (Karp et al., <em>Randomized rumor spreading</em>, 2000, section 2).
+     * All members stop in the same round, a few rounds after all are expected to have the rumor. Simple epidemics use
+     * this rule.
      *
-     * @param margin rounds beyond the expected ones, 0 to {@value #MOST_MARGIN}
+     * @param margin number of rounds beyond the expected number, 0 to {@value #MOST_MARGIN}
      */
     record Age(int margin) implements StopRule {
 
         /**
-         * Checks the margin.
+         * Validates the margin.
          *
-         * @throws IllegalArgumentException if it is out of its range
+         * @throws IllegalArgumentException if it is out of range
          */
         public Age {
             check(0, margin, MOST_MARGIN, "margin");
         }
 
         /**
-         * How old a rumor becomes.
+         * Returns the age at which a rumor stops.
          *
-         * @param direction which way it goes
-         * @param fanout how many members each calls in a round
-         * @param members how many there are
-         * @return rounds
+         * @param direction the direction in which the rumor travels
+         * @param fanout number of peers that each member contacts per round
+         * @param members size of the cluster
+         * @return the age in rounds
          */
         public int rounds(Direction direction, int fanout, int members) {
             return (int) Math.ceil(expectedRounds(direction, fanout, members)) + margin;
@@ -48,28 +51,29 @@ public sealed interface StopRule {
     }
 
     /**
-     * After {@code k} contacts that taught nobody (Demers et al. 1987, section 1.4). Judged by feedback, the contacts of one
-     * round count as one, and one that taught somebody begins the count anew; judged blindly, each contact counts.
+     * Stops after {@code k} unnecessary contacts, in which the peer already had the rumor (Demers et al. 1987, section
+     * 1.4). With feedback, the contacts of one round count as one, and a useful contact resets the count. Without
+     * feedback, every contact counts.
      *
-     * @param k how many, 1 to {@value #MOST_K}
+     * @param k the number of contacts, 1 to {@value #MOST_K}
      */
     record Counter(int k) implements StopRule {
 
         /**
-         * Checks the count.
+         * Validates {@code k}.
          *
-         * @throws IllegalArgumentException if it is out of its range
+         * @throws IllegalArgumentException if it is out of range
          */
         public Counter {
             check(1, k, MOST_K, "k");
         }
 
         /**
-         * The count after a round that was judged by feedback.
+         * Returns the count after a round with feedback.
          *
-         * @param count so far
-         * @param useful contacts of the round that taught somebody
-         * @param useless contacts of the round that taught nobody
+         * @param count the count before the round
+         * @param useful number of the round's contacts in which the peer did not have the rumor
+         * @param useless number of the round's contacts in which the peer already had the rumor
          * @return the new count
          */
         public int afterFeedback(int count, int useful, int useless) {
@@ -80,10 +84,10 @@ public sealed interface StopRule {
         }
 
         /**
-         * The count after a round that nobody judged.
+         * Returns the count after a round without feedback.
          *
-         * @param count so far
-         * @param contacts of the round
+         * @param count the count before the round
+         * @param contacts number of the round's contacts
          * @return the new count
          */
         public int afterBlind(int count, int contacts) {
@@ -91,10 +95,10 @@ public sealed interface StopRule {
         }
 
         /**
-         * Whether it is enough.
+         * Returns whether the count has reached {@code k}.
          *
          * @param count the count
-         * @return whether the member loses interest
+         * @return true if the member stops spreading the rumor
          */
         public boolean isOver(int count) {
             return count >= k;
@@ -102,28 +106,28 @@ public sealed interface StopRule {
     }
 
     /**
-     * With probability {@code 1/k} after each contact that taught nobody or, judged blindly, after each contact (Demers et
-     * al. 1987, section 1.4).
+     * Stops with probability {@code 1/k} after each unnecessary contact or, without feedback, after every contact
+     * (Demers et al. 1987, section 1.4).
      *
-     * @param k one in how many, 1 to {@value #MOST_K}
+     * @param k the inverse of the probability, 1 to {@value #MOST_K}
      */
     record Coin(int k) implements StopRule {
 
         /**
-         * Checks the odds.
+         * Validates {@code k}.
          *
-         * @throws IllegalArgumentException if they are out of their range
+         * @throws IllegalArgumentException if it is out of range
          */
         public Coin {
             check(1, k, MOST_K, "k");
         }
 
         /**
-         * Tosses once a contact.
+         * Tosses the coin once per contact.
          *
-         * @param contacts those that count
-         * @param random the source of chance
-         * @return whether the member loses interest
+         * @param contacts number of contacts that count
+         * @param random the source of randomness
+         * @return true if the member stops spreading the rumor
          */
         public boolean falls(int contacts, RandomGenerator random) {
             for (int i = 0; i < contacts; i++) {
@@ -136,14 +140,15 @@ public sealed interface StopRule {
     }
 
     /**
-     * In how many rounds everybody is expected to know: while few do, those who know multiply; then those who do not
-     * dwindle, by a constant factor if they are pushed to (Pittel, <em>On spreading a rumor</em>, 1987) and by squaring if
-     * they ask (Karp et al. 2000, section 1). Within half a round from 100 to 10,000 members without loss.
+     * Returns the expected number of rounds until all members have a rumor. At first the informed members grow
+     * exponentially. Then the uninformed fraction shrinks, by a constant factor under push (Pittel, <em>On spreading a
+     * rumor</em>, 1987) and by squaring under pull (Karp et al. 2000, section 1). Accurate to half a round for 100 to
+     * 10,000 members without message loss.
      *
-     * @param direction which way rumors go
-     * @param fanout how many members each calls in a round
-     * @param members how many there are
-     * @return rounds
+     * @param direction the direction in which rumors travel
+     * @param fanout number of peers that each member contacts per round
+     * @param members size of the cluster
+     * @return the number of rounds
      */
     static double expectedRounds(Direction direction, int fanout, int members) {
         double n = Math.max(2, members);

@@ -5,47 +5,49 @@ import dev.grapevine.protocol.rumor.StopRule.Counter;
 import java.util.List;
 
 /**
- * How a rumor spreads and when it stops. A simple epidemic ({@link #PUSH}, {@link #PULL}, {@link #PUSH_PULL}) goes on until
- * everybody is expected to know. Rumor mongering goes on for as long as it is worth it: each member loses interest by
- * itself, most of the traffic is saved, and now and then a few members never hear ({@code docs/benchmarks.md#rumors} shows how
- * many). Names for settings are those of {@link #name()}.
+ * Defines how a rumor spreads and when it stops. A simple epidemic ({@link #PUSH}, {@link #PULL}, {@link #PUSH_PULL})
+ * continues until all members are expected to have the rumor. In rumor mongering, each member decides independently
+ * when spreading is not worthwhile any more. This saves most of the traffic, but occasionally misses a few members (see
+ * {@code docs/benchmarks.md#rumors}). Configuration uses the names returned by {@link #name()}.
  *
- * @param direction which way rumors go in a contact
- * @param stop when a member loses interest
- * @param judgement whether the members told say if they knew already. A simple epidemic does not ask
- * @param minimisation if both sides of a contact know, whether only the one that has counted less counts it, or both if
- *     they are level (Demers et al. 1987, section 1.4); needs push-pull, a counter and feedback
+ * @param direction the direction in which rumors travel in a contact
+ * @param stop when a member stops spreading a rumor
+ * @param judgement whether recipients report if they already had the rumor. A simple epidemic does not use feedback
+ * @param minimisation whether, when both sides of a contact have the rumor, only the side with the lower counter
+ *     increments it, or both if they are equal (Demers et al. 1987, section 1.4); requires push-pull, a counter and
+ *     feedback
  */
 public record Strategy(Direction direction, StopRule stop, Judgement judgement, boolean minimisation) {
 
-    /** Whether it is asked for what a contact was good. */
+    /** The feedback mode, which determines whether the sender learns if a contact was useful. */
     public enum Judgement {
-        /** Whoever is told answers whether it knew before the round. */
+        /** The recipient reports whether it had the rumor before the round. */
         FEEDBACK,
-        /** Nobody answers. */
+        /** The recipient sends no feedback. */
         BLIND
     }
 
-    /** What chance and a lossy network cost beyond the expected rounds: 99 of 100 epidemics are over by then. */
+    /** Extra rounds that allow for randomness and message loss: 99% of epidemics complete within them. */
     private static final int MARGIN = 4;
 
-    /** Everybody who knows tells others, until everybody is expected to know. */
+    /** Informed members push the rumor until all members are expected to have it. */
     public static final Strategy PUSH = simple(Direction.PUSH);
 
-    /** Everybody asks others, until everybody is expected to know. */
+    /** All members pull until all are expected to have the rumor. */
     public static final Strategy PULL = simple(Direction.PULL);
 
-    /** Everybody asks and tells others, until everybody is expected to know. */
+    /** All members push and pull until all are expected to have the rumor. */
     public static final Strategy PUSH_PULL = simple(Direction.PUSH_PULL);
 
-    /** Push-pull with feedback, minimisation and a counter of 3: of 1,000 members hardly ever one is missed. */
+    /** Push-pull with feedback, minimisation and a counter of 3, which rarely misses even one of 1,000 members. */
     public static final Strategy RUMOR_MONGERING =
             rumorMongering(Direction.PUSH_PULL, new Counter(3), Judgement.FEEDBACK, true);
 
     /**
-     * Checks that the parts go together.
+     * Validates the combination.
      *
-     * @throws IllegalArgumentException if a simple epidemic asks for feedback, or there is nothing to minimise
+     * @throws IllegalArgumentException if a simple epidemic uses feedback, or minimisation is enabled without
+     *     push-pull, a counter and feedback
      */
     public Strategy {
         if (stop instanceof Age && judgement == Judgement.FEEDBACK) {
@@ -63,14 +65,14 @@ public record Strategy(Direction direction, StopRule stop, Judgement judgement, 
     }
 
     /**
-     * Rumor mongering.
+     * Returns a rumor mongering strategy.
      *
-     * @param direction which way rumors go
+     * @param direction the direction in which rumors travel
      * @param stop a counter or a coin
-     * @param judgement whether contacts are judged
-     * @param minimisation whether only the side counts that has counted less
+     * @param judgement the feedback mode
+     * @param minimisation whether only the side with the lower counter increments it
      * @return the strategy
-     * @throws IllegalArgumentException if the parts do not go together
+     * @throws IllegalArgumentException if the combination is invalid
      */
     public static Strategy rumorMongering(
             Direction direction, StopRule stop, Judgement judgement, boolean minimisation) {
@@ -81,11 +83,11 @@ public record Strategy(Direction direction, StopRule stop, Judgement judgement, 
     }
 
     /**
-     * The strategy of a name.
+     * Returns the predefined strategy with the given name.
      *
      * @param name {@code push}, {@code pull}, {@code push-pull} or {@code rumor-mongering}
      * @return {@link #PUSH}, {@link #PULL}, {@link #PUSH_PULL} or {@link #RUMOR_MONGERING}
-     * @throws IllegalArgumentException if there is none of that name
+     * @throws IllegalArgumentException if the name is unknown
      */
     public static Strategy named(String name) {
         for (Strategy strategy : List.of(PUSH, PULL, PUSH_PULL, RUMOR_MONGERING)) {
@@ -98,7 +100,7 @@ public record Strategy(Direction direction, StopRule stop, Judgement judgement, 
     }
 
     /**
-     * What this kind of strategy is called.
+     * Returns the name of this kind of strategy.
      *
      * @return {@code push}, {@code pull}, {@code push-pull} or {@code rumor-mongering}
      */

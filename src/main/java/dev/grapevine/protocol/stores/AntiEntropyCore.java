@@ -37,17 +37,18 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replicated stores: every member holds every store whole, writes locally, sends each write to every linked peer at once
- * and compares with a random peer from time to time, so that what was lost arrives all the same.
+ * The protocol core of replicated stores. Every member holds a full replica of every store, writes locally and pushes
+ * each write to all linked peers immediately. Periodic anti-entropy with a random peer repairs lost writes.
  *
- * <p>Members that have applied the same operations hold the same content (strong eventual consistency). A single-threaded
- * state machine: time and chance are arguments, effects are the result, and nothing that a peer sends makes it throw.
+ * <p>Members that have applied the same operations hold the same content (strong eventual consistency). This is a
+ * single-threaded state machine: time and randomness are arguments, effects are the result, and no input from a peer
+ * makes it throw.
  */
 public final class AntiEntropyCore {
 
     private static final long FORGET_NANOS = 1_000_000_000L;
 
-    /** Ticks come more often than this in any case. */
+    /** Ticks are always more frequent than this. */
     private static final long LONGEST_REST_MILLIS = 60_000;
 
     private final Origin self;
@@ -68,11 +69,11 @@ public final class AntiEntropyCore {
     private long forgotAt;
 
     /**
-     * A core without stores or links.
+     * Creates a core without stores or links.
      *
-     * @param self this member's origin; a restarted member is another origin
-     * @param settings the bounds
-     * @param random source of chance
+     * @param self this member's origin, which changes with each restart
+     * @param settings the limits and timing
+     * @param random the source of randomness
      */
     public AntiEntropyCore(
             Origin self,
@@ -83,7 +84,7 @@ public final class AntiEntropyCore {
         this(self, settings, OriginPruner.Limits.DEFAULT, random, now, capabilities);
     }
 
-    /** A core whose stores name as many origins as a test wants. */
+    /** Creates a core with custom pruning limits, for tests. */
     AntiEntropyCore(
             Origin self,
             AntiEntropySettings settings,
@@ -96,7 +97,7 @@ public final class AntiEntropyCore {
         this.random = random;
         this.forgotAt = now.nanos();
         HybridClock clock = new HybridClock(settings.maxDrift().toMillis());
-        // The first stamp is not before the start, whatever the first input brings.
+        // Ensures that no timestamp precedes the start, whatever the first input is.
         clock.now(now.wallMillis());
         this.writers = new WriterRegistry(self, absentees, now);
         this.recovery = new RecoveryTracker(writers);
@@ -119,9 +120,9 @@ public final class AntiEntropyCore {
     }
 
     /**
-     * Makes sure that a store is there. Stores that peers write to are there without it, within the limit of stores;
-     * those that this member opens or writes to do not count against the limit. Does not tell what the store holds
-     * already: each change was told when it happened.
+     * Opens a store if necessary. Stores that peers write to are opened implicitly, within the store limit; those that
+     * this member opens or writes to are exempt from the limit. Emits nothing for existing entries, because each change
+     * was emitted when it happened.
      */
     public void open(String name, Time now, Effects out) {
         stores.open(name, now).sync().tick(links, random, now, out);
@@ -137,30 +138,30 @@ public final class AntiEntropyCore {
     }
 
     /**
-     * How many open stores a member accepts from peers. Each member enforces {@code maxStores} only on its own writes, so
-     * concurrent writers and both sides of a partition together can exceed that.
+     * Returns how many open stores a member accepts from peers. Each member enforces {@code maxStores} only on its own
+     * writes, so concurrent writers, or both sides of a partition together, can exceed that.
      */
     public static long maxOpenStores(int maxStores) {
         return 64L * Math.max(maxStores, AntiEntropySettings.DEFAULT.maxStores());
     }
 
-    /** Sets the configured size of the cluster; 0 if there is none. */
+    /** Sets the expected size of the cluster; 0 if none is configured. */
     public void expect(int members) {
         writers.expect(members);
     }
 
-    /** This member joins: from now on it is to be filled with what others hold. */
+    /** Starts the initial sync when this member joins. */
     public void join(Time now) {
         readiness.join(now);
     }
 
     /**
-     * Writes or removes a key. Removing a key that is not there does nothing.
+     * Writes or removes a key. Removing an absent key does nothing.
      *
      * @param key the key
-     * @param value the value, or null to remove the key; key and value above the limit of an entry are rejected
-     * @param out effects: the change, and the operation to every linked peer
-     * @return the operation, or null if there was nothing to do or it was rejected
+     * @param value the value, or null to remove the key; an entry above the size limit is rejected
+     * @param out receives the change, and a send of the operation to every linked peer
+     * @return the operation, or null if there was nothing to do or the write was rejected
      */
     public @Nullable Operation write(String name, Bytes key, @Nullable Bytes value, Time now, Effects out) {
         List<Operation> made = write(name, List.of(new Input.Write(name, key, value)), now, out);
@@ -168,10 +169,10 @@ public final class AntiEntropyCore {
     }
 
     /**
-     * Writes or removes several keys, as {@link #write(String, Bytes, Bytes, Time, Effects)} does.
+     * Writes or removes several keys, like {@link #write(String, Bytes, Bytes, Time, Effects)}.
      *
-     * @param writes what to write to it, in this order
-     * @param out effects: the changes, and the operations to every linked peer
+     * @param writes the writes, which are applied in order
+     * @param out receives the changes, and sends of the operations to every linked peer
      * @return the operations
      */
     public List<Operation> write(String name, List<Input.Write> writes, Time now, Effects out) {
@@ -184,7 +185,7 @@ public final class AntiEntropyCore {
         return own.replacedInTwin(name, writes);
     }
 
-    /** Applies the confirmed writes that are still reading from their replicas. */
+    /** Applies the confirmed writes that are still in their read phase. */
     public void flushWrites() {
         confirmations.flush();
     }
@@ -194,14 +195,14 @@ public final class AntiEntropyCore {
         confirmations.beforeWrite(name, key);
     }
 
-    /** Whether no store is held, of this member's own or of a peer's. */
+    /** Returns whether no store is open, whether locally or on behalf of a peer. */
     public boolean isEmpty() {
         return stores.all().isEmpty();
     }
 
     /**
-     * A link to a peer is open: tells the peer which stores are held here, so that a newcomer knows what it waits for. To be
-     * called before {@link #linkUp}.
+     * Sends the list of stores to a newly linked peer, so that a joining member knows what to wait for. Must be called
+     * before {@link #linkUp}.
      */
     public void greet(Origin peer, Time now, Effects out) {
         readiness.linkUp(peer, now);
@@ -212,7 +213,7 @@ public final class AntiEntropyCore {
         return stores.list(readiness.filling().isReady(), readiness.isRefused());
     }
 
-    /** A link to a peer is open: tells the peer what every store has applied. */
+    /** Sends the digest of every store to a newly linked peer. */
     public void linkUp(Origin peer, Time now, Effects out) {
         int index = Collections.binarySearch(links, peer);
         if (index < 0) {
@@ -226,7 +227,7 @@ public final class AntiEntropyCore {
         }
     }
 
-    /** The link to a peer is gone: what was asked of it is asked of another. */
+    /** Handles a closed link. Requests in flight to that peer are retried with another. */
     public void linkDown(Origin peer, Time now, Effects out) {
         links.remove(peer);
         readiness.linkDown(peer, now);
@@ -239,23 +240,23 @@ public final class AntiEntropyCore {
         }
     }
 
-    /** A peer told which stores it holds. */
+    /** Handles a peer's list of stores. */
     public void receive(Origin from, StoreList list) {
         readiness.list(from, list);
     }
 
-    /** A frame arrived. One that a correct peer would not send is rejected whole, and changes nothing. */
+    /** Handles a frame. An invalid frame is rejected as a whole and has no effect on the state. */
     public void receive(Origin from, AntiEntropyFrame frame, Time now, Effects out) {
         frames.receive(from, frame, now, out);
         own.restorePresence(stores.get(frame.store()), now, out);
     }
 
     /**
-     * Begins to wait for members that have applied the same; ends with {@link Effect.Confirmed}.
+     * Starts to wait for acknowledgements from other members. The outcome is an {@link Effect.Confirmed}.
      *
-     * @param wanted what is waited for
-     * @param members all members, this one too
-     * @param isPartial whether there are links to a few of them only
+     * @param wanted the condition to wait for
+     * @param members all members, including this one
+     * @param isPartial whether the node is in partial-view mode
      */
     public void confirm(Input.Confirm wanted, Set<Origin> members, boolean isPartial, Time now, Effects out) {
         if (isPartial && wanted.ofAll()) {
@@ -265,7 +266,7 @@ public final class AntiEntropyCore {
         }
     }
 
-    /** Begins a confirmed write. {@code write} applies it, and is run exactly once, in this step or a later one. */
+    /** Starts a confirmed write. {@code write} applies it, and is run exactly once, in this step or a later one. */
     public void confirm(
             Input.ConfirmedWrite call, Runnable write, Set<Origin> members, boolean isPartial, Time now, Effects out) {
         if (isPartial && call.wanted().ofAll()) {
@@ -277,11 +278,11 @@ public final class AntiEntropyCore {
     }
 
     /**
-     * A peer has applied what it was asked for.
+     * Handles a peer's report of the operations that it has applied.
      *
-     * @param from who says so
-     * @param answer to which question
-     * @param members all members, this one too
+     * @param from the peer
+     * @param answer the response to a query
+     * @param members all members, including this one
      */
     public void receive(Origin from, Applied answer, Set<Origin> members, Time now, Effects out) {
         String problem = FrameValidator.problem(answer.context());
@@ -293,9 +294,9 @@ public final class AntiEntropyCore {
     }
 
     /**
-     * Looks whether what is waited for has come, or the time is over.
+     * Completes the waiting calls that are satisfied or have timed out.
      *
-     * @param members all members, this one too
+     * @param members all members, including this one
      */
     public void lookForConfirmations(Set<Origin> members, Time now, Effects out) {
         if (!confirmations.isEmpty()) {
@@ -303,20 +304,20 @@ public final class AntiEntropyCore {
         }
     }
 
-    /** Goes on with long work: the answer to {@link Effect.Unfinished}. */
+    /** Continues incremental work, in response to {@link Effect.Unfinished}. */
     public void proceed(Time now, Effects out) {
         own.restorePresence(stores.proceed(now, out), now, out);
     }
 
-    /** Whether an operation was applied here. */
+    /** Returns whether an operation was applied locally. */
     public boolean holds(String name, Dot dot) {
         return stores.holds(name, dot);
     }
 
     /**
-     * How long the next tick may take to come, as things stand: it is to come at once while this member is being filled,
-     * something is fetched or has changed, and when a value of a typed store is over. Rounds of stores that were equal when last
-     * compared need no tick of their own.
+     * Returns the time until the next tick is needed. That is immediately during the initial sync, while a fetch is in
+     * progress and after a change, and otherwise when a value of a typed store expires. Stores that were equal at their
+     * last comparison need no tick of their own.
      *
      * @return nanoseconds
      */
@@ -335,7 +336,7 @@ public final class AntiEntropyCore {
         return Math.min(Math.max(0, due - now.wallMillis()), LONGEST_REST_MILLIS) * 1_000_000;
     }
 
-    /** Time has passed: rounds that are due, and transfers that stand still. */
+    /** Runs the anti-entropy rounds that are due, and handles stalled transfers. */
     public void tick(Time now, Effects out) {
         writers.tick(now);
         inventories.tick(now, out);
@@ -350,20 +351,20 @@ public final class AntiEntropyCore {
         stores.letGo(links.isEmpty(), now);
     }
 
-    /** Whether this member has joined and is not ready yet. */
+    /** Returns whether the initial sync is in progress: this member has joined but is not ready yet. */
     public boolean isFilling() {
         return readiness.isUnderWay();
     }
 
-    /** Whether readiness is waiting for unreached peers, as of the latest {@link #fill}. */
+    /** Returns whether readiness is waiting for unreached peers, as of the latest {@link #fill}. */
     public boolean isInGracePeriod() {
         return readiness.isInGracePeriod();
     }
 
     /**
-     * Looks how far this member has been filled with what others hold, and tells if that has changed.
+     * Evaluates the progress of the initial sync, and emits an effect if it has changed.
      *
-     * @param knowsMembers whether all members that a peer knows are known here
+     * @param knowsMembers tests whether all members that a peer knows are known locally
      */
     public void fill(PeerSearch search, Predicate<Origin> knowsMembers, Time now, Effects out) {
         boolean wasRefused = readiness.isRefused();
@@ -384,18 +385,18 @@ public final class AntiEntropyCore {
         }
     }
 
-    /** How many stores are open. */
+    /** Returns the number of open stores. */
     int open() {
         return stores.all().size();
     }
 
-    /** How many origins a store names. */
+    /** Returns the number of origins in a store's causal context. */
     int named(String name) {
         Store store = stores.get(name);
         return store == null ? 0 : store.replica().map().context().origins();
     }
 
-    /** A member came, went or was lost. */
+    /** Handles a change of a member's status. */
     public void memberChanged(Origin member, MemberStatus status, Time now) {
         absentees.memberChanged(member, status, now);
         writers.memberChanged(member, status);
@@ -403,10 +404,10 @@ public final class AntiEntropyCore {
     }
 
     /**
-     * Forgets members that went for good where a store names too many, if all others are linked and agree. To be called from
-     * time to time in a full mesh.
+     * Prunes departed members from the stores that list too many origins, if all other members are linked and agree.
+     * Must be called periodically in a full mesh.
      *
-     * @param members all members, this one too
+     * @param members all members, including this one
      */
     public void forget(Set<Origin> members, Time now, Effects out) {
         boolean decides = members.stream().findFirst().filter(self::equals).isPresent();
@@ -431,10 +432,10 @@ public final class AntiEntropyCore {
     }
 
     /**
-     * How many operations of a snapshot would be lost with this member.
+     * Returns how many operations of a snapshot would be lost with this member, because no remaining linked peer is
+     * known to have applied them.
      *
-     * @param stays whether a peer stays in the cluster
-     * @return how many none of the linked peers that stay is known to have applied
+     * @param stays tests whether a peer remains in the cluster
      */
     public long heldAlone(Map<String, DotSet> snapshot, Predicate<Origin> stays) {
         return stores.heldAlone(snapshot, stays, true);
@@ -446,9 +447,10 @@ public final class AntiEntropyCore {
     }
 
     /**
-     * Asks peers what they have applied of stores of which this member holds something alone. Who lacks some of it asks for it.
+     * Exchanges digests with a remaining peer for each store with unreplicated operations, so that the peer fetches
+     * them.
      *
-     * @param stays whether a peer stays in the cluster
+     * @param stays tests whether a peer remains in the cluster
      */
     public void handOver(Map<String, DotSet> snapshot, Predicate<Origin> stays, Effects out) {
         List<Origin> staying = links.stream().filter(stays).toList();
@@ -464,27 +466,24 @@ public final class AntiEntropyCore {
     }
 
     /**
-     * Stores whose content differs from that of a peer, although both have applied the same operations.
-     *
-     * @return at most 16 names
+     * Returns the names of up to 16 stores whose content differs from a peer's although both have applied the same
+     * operations.
      */
     public List<String> diverged() {
         return stores.diverged();
     }
 
     /**
-     * Members whose clocks are ahead of this member's by more than stamps may be.
-     *
-     * @return those whose writes of late have shown it, in order
+     * Returns, in order, the members whose recent writes show that their clocks are ahead by more than the maximum
+     * drift.
      */
     public List<Origin> clocksAhead(Time now) {
         return clocks.members(now);
     }
 
     /**
-     * What readers see of a store, concurrent writes that lost included.
-     *
-     * @return a version that does not change; empty if there is no such store
+     * Returns the visible entries of a store, including losing concurrent writes, as an immutable version. It is empty
+     * if there is no such store.
      */
     public SortedTree<Siblings> entries(String name) {
         Store store = stores.get(name);
@@ -492,9 +491,9 @@ public final class AntiEntropyCore {
     }
 
     /**
-     * The visible entries of a store in the order of the keys; none if there is no such store.
+     * Visits the visible entries of a store in key order; none if there is no such store.
      *
-     * @param visitor takes key and value
+     * @param visitor receives each key and its winning value
      */
     public void forEachEntry(String name, BiConsumer<Bytes, Bytes> visitor) {
         entries(name)
@@ -504,10 +503,10 @@ public final class AntiEntropyCore {
     }
 
     /**
-     * A hash of all that a store holds, hidden concurrent writes included: the same at every member, in every process
-     * and on every platform for the same content. Takes no time.
+     * Returns the Merkle root hash of a store in constant time. It covers all writes, including hidden concurrent ones,
+     * and is the same for the same content on every member, process and platform.
      *
-     * @return the {@linkplain SortedTree#sum() sum} of its entries; 0 if it is empty or there is no such store
+     * @return the {@linkplain SortedTree#sum() sum} of the entries' hashes; 0 if the store is empty or does not exist
      */
     public long digest(String name) {
         Store store = stores.get(name);

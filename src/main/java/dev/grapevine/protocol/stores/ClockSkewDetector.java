@@ -7,15 +7,15 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * Members whose wall clocks are ahead of this member's, by the stamps of their writes. A stamp may follow those of others up to the
- * drift; one that is further ahead was made by a clock that is itself.
+ * Detects members whose wall clocks are ahead of this member's, from the timestamps of their writes. An HLC may follow
+ * other clocks up to the maximum drift, so a timestamp that is further ahead implicates the writer's own clock.
  */
 final class ClockSkewDetector {
 
-    /** For how long a clock counts as ahead after its last write that showed it. */
+    /** How long a member is reported after its last write that was too far ahead. */
     private static final long NANOS = 60_000_000_000L;
 
-    /** Most members that are remembered. */
+    /** Maximum number of members tracked. */
     private static final int MOST = 256;
 
     private final long driftMillis;
@@ -25,14 +25,16 @@ final class ClockSkewDetector {
         this.driftMillis = driftMillis;
     }
 
-    /** A member's write was stamped; writes that come late say nothing. */
+    /**
+     * Checks the timestamp of a received write. A timestamp in the past proves nothing, since writes can be delayed.
+     */
     void stamped(Origin writer, HybridTimestamp stamp, Time now) {
         if (stamp.millis() - now.wallMillis() > driftMillis && (seen.size() < MOST || seen.containsKey(writer))) {
             seen.put(writer, now.nanos());
         }
     }
 
-    /** Whose clocks are ahead, in order. */
+    /** Returns the members whose clocks are ahead, in order. */
     List<Origin> members(Time now) {
         if (seen.isEmpty()) {
             return List.of();

@@ -12,16 +12,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What comparisons of one store with the linked peers have shown: how many operations either side lacked, and for how long it has
- * lacked the oldest of them. Where much is written something is always on its way, so what had come by the next comparison does
- * not count as the same difference.
+ * Tracks the replication lag of one store per linked peer: how many operations each side was missing at the last
+ * comparison, and since when. Under heavy writes some operations are always in flight, so a difference that was
+ * resolved by the next comparison does not count as the same one.
  */
 final class ComparisonTracker {
 
     private final String store;
     private final Map<Origin, Seen> seen = new HashMap<>();
 
-    /** What either side had when one lacked something, and when that was. */
+    /** The contexts of both sides when a difference was first seen, and the time of that comparison. */
     private record Difference(DotSet here, DotSet there, long since) {}
 
     private record Seen(@Nullable Difference difference, long equalAt) {}
@@ -31,12 +31,12 @@ final class ComparisonTracker {
     }
 
     /**
-     * A peer has told what it has applied.
+     * Records a comparison with a peer's digest.
      *
-     * @param here what was applied here
-     * @param there what it told
-     * @param lacking what is missing here
-     * @param surplus what is missing there
+     * @param here the operations applied locally
+     * @param there the operations that the peer reported
+     * @param lacking the operations missing locally
+     * @param surplus the operations missing on the peer
      */
     void compared(
             Origin peer,

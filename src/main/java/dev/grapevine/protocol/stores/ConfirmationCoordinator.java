@@ -29,17 +29,21 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the calls that wait for other members.
+ * Coordinates the calls that wait for other members, such as quorum reads and writes.
  *
- * <p>A confirmed write has two phases, as in Attiya, Bar-Noy and Dolev (1995). It catches up with its replicas, so that it supersedes
- * every earlier confirmed write regardless of timestamps. Then it writes, and waits until the replicas have applied all that this
- * member had. Both phases ask peers for their causal context; concurrent calls share one query per peer and store.
+ * <p>A confirmed write has two phases, as in Attiya, Bar-Noy and Dolev (1995). It catches up with its replicas, so that
+ * it supersedes every earlier confirmed write regardless of timestamps. Then it writes, and waits until the replicas
+ * have applied all that this member had. Both phases ask peers for their causal context; concurrent calls share one
+ * query per peer and store.
  */
 final class ConfirmationCoordinator {
 
     private static final long RETRY_NANOS = 200_000_000L;
 
-    /** What a peer lacks is usually in flight, so it is asked again this often before backoff and repair begin. */
+    /**
+     * Operations that a peer lacks are usually in flight, so it is polled this many times before backoff and repair
+     * begin.
+     */
     private static final int QUICK_ANSWERS = 3;
 
     private static final int FEW_CALLS = 16;
@@ -172,7 +176,10 @@ final class ConfirmationCoordinator {
         checkAll(members, now, out);
     }
 
-    /** Time has passed, or something was applied here. With many calls most frames are skipped, or a burst would take quadratic time. */
+    /**
+     * Rechecks the calls after a tick or an applied frame. With many calls most checks are skipped, or a burst would
+     * take quadratic time.
+     */
     void look(Set<Origin> members, Time now, Effects out) {
         if (now.nanos() - checkedAt >= (calls.size() - FEW_CALLS) * CHECK_NANOS_PER_CALL) {
             checkAll(members, now, out);
@@ -183,7 +190,7 @@ final class ConfirmationCoordinator {
         checkedAt = now.nanos();
         inFlight.values().removeIf(query -> now.nanos() - query.sentAt >= RETRY_NANOS);
         calls.removeIf(call -> advance(call, members, now, out));
-        calls.forEach(call -> ask(call, now, out)); // behind all writes of this step
+        calls.forEach(call -> ask(call, now, out)); // after all writes of this step
     }
 
     /** Returns whether the call has ended. */
@@ -206,7 +213,7 @@ final class ConfirmationCoordinator {
             call.ordered = true;
             call.requireState(stores); // each peer must also get what the other peers had
         } else if (elapsed >= call.wanted.limit() / 2) {
-            write(call); // an unconfirmed write still stands, and the error names who has it
+            write(call); // an unconfirmed write stays in effect, and the error lists the members that have it
         }
         Set<Origin> by = call.peers(members, progress -> key == null ? call.isSatisfied(progress) : progress.stored);
         if (verdict == null && read && by.size() + 1 >= needed) {
@@ -231,7 +238,7 @@ final class ConfirmationCoordinator {
         if (call.peers(members, call::isRead).size() + (call.wanted.majority() ? self : 1) >= needed) {
             return true;
         }
-        // One slow member must not keep a write from all the others.
+        // One slow member must not delay a write for all the others.
         return call.key != null
                 && elapsed >= RETRY_NANOS
                 && call.peers(members, progress -> progress.caughtUp && progress.recovered)

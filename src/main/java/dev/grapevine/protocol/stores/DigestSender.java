@@ -20,13 +20,16 @@ import dev.grapevine.protocol.stores.replica.OperationLog;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What peers are told of one store, each as it can read it: what was applied here, and the operations that they lack. */
+/**
+ * Sends the digests of one store to peers, and the operations that they lack, in the format that each peer's version
+ * supports.
+ */
 final class DigestSender {
 
-    /** Most chunks of operations in one answer. */
+    /** Maximum number of chunks of operations per answer. */
     static final int ANSWER_CHUNKS = 16;
 
-    /** Contexts that name more origins are compared by their hash at first. */
+    /** Contexts with more origins are first compared by their hash. */
     private static final int SHORT_CONTEXT = 32;
 
     private final String name;
@@ -51,12 +54,12 @@ final class DigestSender {
         return capabilities.lacks(peer, Capability.COMPACT_SYNC) ? plain.of(map, context) : context;
     }
 
-    /** What was applied here, as a peer is told. */
+    /** Returns the local context as it is reported to a peer. */
     DotSet applied(Origin peer) {
         return capabilities.lacks(peer, Capability.COMPACT_SYNC) ? DotSet.of(context(peer)) : map.context();
     }
 
-    /** A chunk as the peer can read it, or null if it cannot. */
+    /** Returns a chunk in the peer's format, or null if that format cannot represent it. */
     @Nullable StateChunk chunk(Origin peer, StateChunk chunk) {
         if (!capabilities.lacks(peer, Capability.COMPACT_SYNC)) {
             return chunk;
@@ -67,12 +70,12 @@ final class DigestSender {
                 : null;
     }
 
-    /** Tells what was applied here. */
+    /** Sends the local digest. */
     void tell(Origin peer, Lane lane, Effects out) {
         send(peer, lane, false, out);
     }
 
-    /** Tells it, and asks for what is lacking here. */
+    /** Sends the local digest with a request for the operations missing here. */
     void ask(Origin peer, Lane lane, Effects out) {
         send(peer, lane, true, out);
     }
@@ -83,7 +86,7 @@ final class DigestSender {
         out.add(new Effect.Send(peer, lane, digest));
     }
 
-    /** Tells as much as a peer needs to see whether it has applied the same. */
+    /** Starts a comparison by sending a digest, or only its hash if the context is long. */
     void compare(Origin peer, Effects out) {
         if (map.context().origins() > SHORT_CONTEXT && capabilities.supports(peer, Capability.COMPACT_SYNC)) {
             StoreSummary summary =
@@ -94,7 +97,10 @@ final class DigestSender {
         }
     }
 
-    /** Sends what a peer lacks. What it lacks of origins that are forgotten here is not known: it needs the state. */
+    /**
+     * Sends the operations that a peer lacks. Offers the state instead if they are not in the log, or if they are
+     * unknown because their origins are pruned here.
+     */
     void answer(Origin to, List<DotRange> surplus, boolean forgotten, Effects out) {
         if (forgotten || (!surplus.isEmpty() && !log.holds(surplus))) {
             out.add(new Effect.Send(to, Lane.BULK, new StateOffer(name)));

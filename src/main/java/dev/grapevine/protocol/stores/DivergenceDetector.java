@@ -7,9 +7,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who holds other content than this member although both have applied the same operations. The difference of two sums stays the same while
- * other keys are written, so peers with the same difference agree with each other. If they are more than those that agree with this member,
- * it is this one that holds something wrong.
+ * Detects peers whose content differs from this member's although both have applied the same operations. The difference
+ * between two root hashes is unaffected by writes to other keys, so peers with the same difference agree with each
+ * other. If they outnumber the members that agree with this one, the local replica is the faulty one.
  */
 final class DivergenceDetector {
 
@@ -18,10 +18,10 @@ final class DivergenceDetector {
     private boolean isHealed;
 
     /**
-     * A peer was compared that has applied the same operations.
+     * Records a comparison with a peer that has applied the same operations.
      *
-     * @param difference of its sum and this member's
-     * @return whether that is news, and no good ones
+     * @param difference the peer's root hash minus the local one
+     * @return whether this is a newly detected divergence
      */
     boolean compared(Origin peer, long difference) {
         if (difference == 0) {
@@ -42,7 +42,10 @@ final class DivergenceDetector {
         return differences.isEmpty();
     }
 
-    /** Whether a peer's content is to be taken for right: two at least agree on it, and more than on this member's. Once only. */
+    /**
+     * Returns whether to adopt a peer's content: at least two peers agree on it, and more members than on the local
+     * content. Always false after one repair.
+     */
     boolean isRight(Origin peer) {
         @Nullable Long difference = differences.get(peer);
         long others = differences.values().stream()
@@ -51,7 +54,10 @@ final class DivergenceDetector {
         return !isHealed && difference != null && others >= 2 && others > agreeing.size() + 1;
     }
 
-    /** This member has taken over what others agree on, and gives who has to be told. If it differs again, that is for people to look at. */
+    /**
+     * Records that the local replica was repaired, and returns the peers to notify. A second divergence is left to the
+     * operator.
+     */
     List<Origin> healed() {
         List<Origin> told = List.copyOf(differences.keySet());
         isHealed = true;

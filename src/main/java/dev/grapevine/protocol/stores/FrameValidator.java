@@ -24,18 +24,18 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a frame of a correct peer always satisfies. Everything is checked before anything is applied, so a frame is taken
- * whole or refused whole, except that operations in this member's own name which it never made are left out alone: a
- * correct peer may have been told them by a liar.
+ * Validates anti-entropy frames. All checks run before anything is applied, so a frame is accepted or rejected as a
+ * whole. The exception is forged operations, which bear this member's origin but were never issued by it. They are
+ * dropped individually, because a correct peer may have received them from a dishonest one.
  */
 final class FrameValidator {
 
-    /** Far beyond what any origin reaches, and far below where arithmetic with counters could overflow. */
+    /** Far above any real counter, and far below the range where counter arithmetic could overflow. */
     static final long MAX_COUNTER = 1L << 48;
 
     private FrameValidator() {}
 
-    /** What is wrong with operations, or null. */
+    /** Returns why a frame of operations is invalid, or null if it is valid. */
     static @Nullable String problem(Operations frame) {
         if (frame.operations().isEmpty() || frame.operations().size() > AntiEntropyFrame.MAX_ENTRIES) {
             return frame.operations().size() + " operations";
@@ -53,7 +53,7 @@ final class FrameValidator {
         return null;
     }
 
-    /** What is wrong with a context, or null. */
+    /** Returns why a causal context is invalid, or null if it is valid. */
     static @Nullable String problem(CausalContext context) {
         if (context.runs().counters().size() + context.forgotten().spared().size() > AntiEntropyFrame.MAX_ORIGINS
                 || context.cloud().size() > AntiEntropyFrame.MAX_RANGES) {
@@ -73,7 +73,7 @@ final class FrameValidator {
         return null;
     }
 
-    /** What is wrong with a page of an inventory, or null. */
+    /** Returns why an inventory page is invalid, or null if it is valid. */
     static @Nullable String problem(Inventory page) {
         for (Inventory.Item item : page.items()) {
             String problem = problem(item.context());
@@ -85,7 +85,7 @@ final class FrameValidator {
         return next != null && next.compareTo(page.store()) <= 0 ? "a page that does not advance" : null;
     }
 
-    /** What is wrong with a chunk of a state, or null. */
+    /** Returns why a state chunk is invalid, or null if it is valid. */
     static @Nullable String problem(StateChunk chunk) {
         if (chunk.entries().size() > AntiEntropyFrame.MAX_ENTRIES) {
             return chunk.entries().size() + " entries";
@@ -94,7 +94,7 @@ final class FrameValidator {
         return inContext != null ? inContext : problemOfEntries(chunk);
     }
 
-    /** What is wrong with a question about ranges of a state, or null. */
+    /** Returns why a range query is invalid, or null if it is valid. */
     static @Nullable String problem(RangeQuery query) {
         long size = 0;
         for (Span span : query.spans()) {
@@ -130,14 +130,14 @@ final class FrameValidator {
         return from == null || compare(entry, from.key(), from.dot()) >= 0;
     }
 
-    /** Where an entry stands, beside a place among the entries. */
+    /** Compares an entry with a position, first by key and then by dot. */
     private static int compare(Entry entry, Bytes key, Dot dot) {
         int byKey = entry.key().compareTo(key);
         return byKey != 0 ? byKey : entry.dot().compareTo(dot);
     }
 
     private static boolean arePossible(List<Dot> dots) {
-        for (int i = 0; i < dots.size(); i++) { // for each operation, so without an iterator
+        for (int i = 0; i < dots.size(); i++) { // hot path: avoids an iterator
             if (!isPossible(dots.get(i))) {
                 return false;
             }
@@ -153,13 +153,13 @@ final class FrameValidator {
         return stamp.millis() >= 0 && stamp.counter() >= 0;
     }
 
-    /** Whether something names a dot of this member that it never gave. */
+    /** Returns whether a context contains a dot of this member that it never issued. */
     static boolean isForged(CausalContext context, Dot lastOwn) {
         return context.runs().get(lastOwn.origin()) > lastOwn.counter()
                 || context.cloud().stream().anyMatch(range -> isForged(new Dot(range.origin(), range.to()), lastOwn));
     }
 
-    /** A context without the dots of this member that it never gave. */
+    /** Returns a context without the dots of this member that it never issued. */
     static CausalContext withoutForged(CausalContext context, Dot lastOwn) {
         Origin self = lastOwn.origin();
         TreeMap<Origin, Long> runs = new TreeMap<>(context.runs().counters());
@@ -175,7 +175,7 @@ final class FrameValidator {
         return new CausalContext(VersionVector.of(runs), cloud, context.forgotten());
     }
 
-    /** A chunk with a smaller context, and without what that does not cover. */
+    /** Returns a chunk restricted to a smaller context and the entries that it covers. */
     static StateChunk within(StateChunk chunk, CausalContext context) {
         if (context.equals(chunk.context())) {
             return chunk;
@@ -187,10 +187,10 @@ final class FrameValidator {
         return new StateChunk(chunk.store(), chunk.session(), chunk.from(), chunk.to(), entries, context);
     }
 
-    /** Whether something names a dot of this member that it never gave. */
+    /** Returns whether an operation has or supersedes a dot of this member that it never issued. */
     static boolean isForged(Operation operation, Dot lastOwn) {
         List<Dot> superseded = operation.superseded();
-        for (int i = 0; i < superseded.size(); i++) { // for each operation, so without an iterator
+        for (int i = 0; i < superseded.size(); i++) { // hot path: avoids an iterator
             if (isForged(superseded.get(i), lastOwn)) {
                 return true;
             }

@@ -21,35 +21,37 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A state that is being fetched, chunk by chunk. Some are under way at once: each that comes lets the peer send another.
+ * The receiving side of a full state transfer. Several chunks are in flight at a time, and each received chunk lets the
+ * peer send another.
  *
- * <p>Nothing of it shows before all of it has come. Chunks applied one by one would show effects of operations that the
- * context may not name yet; if the sender then died and these operations with it, this member would differ from all
- * others for ever, with equal contexts. Values that are held here already are not kept twice.
+ * <p>The chunks are staged and become visible only when all have arrived. Applying them one by one would expose the
+ * effects of operations that the context may not contain yet. If the sender then failed and took those operations with
+ * it, this member would diverge from all others permanently despite equal contexts. Values that are already held
+ * locally are shared, not duplicated.
  */
 final class IncomingTransfer {
 
-    /** What a chunk did. */
+    /** The outcome of receiving a chunk. */
     enum Progress {
-        /** It had come before. */
+        /** The chunk is a duplicate. */
         REPEATED,
-        /** One before it has not come yet. */
+        /** The chunk arrived before one of its predecessors. */
         EARLY,
-        /** It belongs to another state than the chunks before: begin again. */
+        /** The chunk belongs to a different state than the earlier ones, so the transfer must restart. */
         BROKEN,
-        /** More is to come. */
+        /** More chunks are expected. */
         MORE,
-        /** All has come. */
+        /** All chunks have arrived. */
         COMPLETE
     }
 
-    /** How many chunks may be under way at once. */
+    /** Maximum number of chunks in flight. */
     private static final int CHUNKS = 16;
 
     private final Origin peer;
     private final long session;
     private SortedTree<Siblings> staged = DotMap.NOTHING;
-    /** Those that came before one that was lost, by their beginning. */
+    /** Out-of-order chunks by their start position. */
     private final Map<Cursor, StateChunk> early = new HashMap<>();
 
     private @Nullable CausalContext context;
@@ -76,7 +78,7 @@ final class IncomingTransfer {
         return peer.equals(from) && session == chunk.session();
     }
 
-    /** Whether no chunk has come yet. */
+    /** Returns whether no chunk has been accepted yet. */
     boolean isNew() {
         return context == null;
     }
@@ -107,10 +109,10 @@ final class IncomingTransfer {
     }
 
     /**
-     * What each key holds of a part of a state.
+     * Groups a part of a state by key.
      *
-     * @param staged what came before: that part may have ended inside the first key
-     * @param held values that need not be kept twice
+     * @param staged the earlier parts, the last of which may have ended within the first key
+     * @param held the local entries, which are shared instead of duplicated
      */
     static List<TreeChange<Siblings>> keys(
             List<Entry> entries, SortedTree<Siblings> staged, SortedTree<Siblings> held) {
@@ -142,7 +144,7 @@ final class IncomingTransfer {
         return new Sibling(entry.dot(), entry.stamp(), entry.value());
     }
 
-    /** The request for the next chunk. */
+    /** Returns the request for the next chunk. */
     StateRequest ask(String store, Time now) {
         askedAt = now.nanos();
         return new StateRequest(store, session, cursor, CHUNKS);
@@ -156,7 +158,7 @@ final class IncomingTransfer {
         return now.nanos() - askedAt >= nanos;
     }
 
-    /** The whole state, once complete. */
+    /** Returns the transferred state, which is valid once the transfer is complete. */
     DotMap.Snapshot state() {
         return new DotMap.Snapshot(context == null ? CausalContext.EMPTY : context, staged);
     }

@@ -20,25 +20,25 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether this member has taken in what others held when it joined.
+ * Tracks the initial sync, and decides when this member has the data that the others held when it joined.
  *
- * <p>It has when it has applied all that one peer had which is ready itself. Where no peer is, as when all members start at
- * once, it has to have applied what each linked peer had. A peer of the first release sends no
- * list of its stores: it counts as not ready, and what it told as complete a quiet second after its last digest.
+ * <p>The member is ready when it has applied everything that one ready peer had. If no peer is ready, as when all
+ * members start at the same time, it must have applied what each linked peer had. A peer of version 0.1.0 sends no list
+ * of its stores. It counts as not ready, and its digests count as complete one second after the last one.
  *
- * <p>Without a ready peer, an unreached address may hide the cluster: the node waits for a grace period, and for as long as it or a linked peer
- * is refused.
+ * <p>Without a ready peer, the cluster may be behind an unreached address. The node therefore waits for a grace period,
+ * and for as long as it or a linked peer is refused.
  */
 final class InitialSyncTracker {
 
     private static final long QUIET_NANOS = 1_000_000_000L;
 
-    /** What is here of the stores. */
+    /** The local state of the stores. */
     interface LocalState {
-        /** Whether all operations of a context were applied. */
+        /** Returns whether all operations of a context were applied. */
         boolean hasApplied(String store, CausalContext context);
 
-        /** How many entries have come. */
+        /** Returns the number of entries received. */
         long entries(String store);
     }
 
@@ -46,7 +46,7 @@ final class InitialSyncTracker {
     private final LocalState stores;
     private final TreeMap<Origin, Peer> peers = new TreeMap<>();
 
-    /** The peer whose stores are waited for: the first that was ready. */
+    /** The peer whose stores this member waits for: the first one that was ready. */
     private @Nullable Origin reference;
 
     private Filling filling = Filling.SEEKING;
@@ -57,9 +57,9 @@ final class InitialSyncTracker {
     private boolean ownDialsRefused;
     private boolean sawRefusal;
 
-    /** What a linked peer held when its link opened. */
+    /** The data that a linked peer held when its link opened. */
     private static final class Peer {
-        /** The context of each store that it told first: what is written later delays nothing. */
+        /** The first context that it reported for each store, so that later writes do not delay readiness. */
         private final Map<String, CausalContext> contexts = new TreeMap<>();
 
         private @Nullable StoreList list;
@@ -79,7 +79,7 @@ final class InitialSyncTracker {
         return filling;
     }
 
-    /** Whether it has joined and is not ready yet. */
+    /** Returns whether this member has joined and is not ready yet. */
     boolean isUnderWay() {
         return joined && !filling.isReady();
     }
@@ -88,7 +88,10 @@ final class InitialSyncTracker {
         return inGracePeriod;
     }
 
-    /** Whether refusals of its own dials keep it unready. Those of peers are not passed on, or nodes would wait for each other forever. */
+    /**
+     * Returns whether refusals of its own dials keep this node unready. Those of peers are not passed on, or nodes
+     * would wait for each other forever.
+     */
     boolean isRefused() {
         return ownDialsRefused;
     }
@@ -128,7 +131,7 @@ final class InitialSyncTracker {
         }
     }
 
-    /** A peer told what it has applied of a store. */
+    /** Records a peer's digest of a store. */
     void digest(Origin from, String store, CausalContext context, Time now) {
         Peer peer = peers.get(from);
         boolean counts = reference == null || from.equals(reference) || (peer != null && peer.list == null);
@@ -138,13 +141,13 @@ final class InitialSyncTracker {
     }
 
     /**
-     * Looks again how far this member is.
+     * Re-evaluates the progress of the initial sync.
      *
-     * @param search how far the search for peers has come
-     * @param knowsAllOf whether all members and stores that a peer knows are known here
-     * @param now the time
-     * @param ask is given a peer and a store of which the peer's digest does not come
-     * @return whether that has changed
+     * @param search the progress of peer discovery
+     * @param knowsAllOf tests whether all members and stores that a peer knows are known locally
+     * @param now the current time
+     * @param ask called with a peer and a store whose digest is overdue
+     * @return whether the progress has changed
      */
     boolean look(PeerSearch search, Predicate<Origin> knowsAllOf, Time now, BiConsumer<Origin, String> ask) {
         if (!joined || filling.isReady()) {
@@ -174,7 +177,7 @@ final class InitialSyncTracker {
         return !filling.equals(before);
     }
 
-    /** Its own refusals or, if there are none, the peers that report one. */
+    /** Returns this node's own refusals or, if there are none, the peers that report one. */
     private List<String> refusals(PeerSearch search) {
         Stream<String> refusals = search.refusals().isEmpty()
                 ? peers.entrySet().stream()
@@ -229,7 +232,7 @@ final class InitialSyncTracker {
     private void look(Peer peer, String store, long expected, Progress progress) {
         CausalContext context = peer.contexts.get(store);
         if (context != null && stores.hasApplied(store, context)) {
-            peer.contexts.put(store, CausalContext.EMPTY); // what was applied once stays so
+            peer.contexts.put(store, CausalContext.EMPTY); // applied operations stay applied, so skip further checks
         } else {
             progress.missing.add(TypedValue.name(store));
             progress.entries += stores.entries(store);
@@ -237,7 +240,7 @@ final class InitialSyncTracker {
         }
     }
 
-    /** What is missing, added up. */
+    /** The missing data, summed over all stores. */
     private static final class Progress {
         private final List<String> missing = new ArrayList<>();
         private long entries;

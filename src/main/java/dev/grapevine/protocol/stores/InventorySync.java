@@ -16,10 +16,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Pulls the list of all stores, empty ones included, from each newly linked peer, and fetches what is missing here.
+ * Pulls the list of all stores, including tombstones, from each newly linked peer, and fetches what is missing locally.
  *
- * <p>Peers are asked one at a time: after the first, the empty stores usually have the same hash and are not listed again. The
- * next page is requested when the previous one is applied, which bounds the memory.
+ * <p>Peers are queried one at a time: after the first, the tombstones usually have the same hash and are not listed
+ * again. The next page is requested when the previous one is applied, which bounds the memory.
  */
 final class InventorySync {
 
@@ -63,7 +63,7 @@ final class InventorySync {
         return scans.isEmpty();
     }
 
-    /** Whether some of what a peer held when its link opened may still be missing here. */
+    /** Returns whether some of the data that a peer held when its link opened may still be missing locally. */
     boolean isPending(Origin peer) {
         return scans.containsKey(peer);
     }

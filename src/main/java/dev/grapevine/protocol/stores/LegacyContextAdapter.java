@@ -14,9 +14,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Contexts for members of the first release, which know nothing of forgetting: whoever wrote what the store still holds is
- * named, with all that it could ever write. Nothing more is forgotten while such a member is there, so all peers tell it the
- * same.
+ * Converts causal contexts for members of version 0.1.0, which do not support pruning. Every pruned origin that still
+ * has entries in the store is listed with the maximum counter. Pruning is suspended while such a member is present, so
+ * all peers report the same context to it.
  */
 final class LegacyContextAdapter {
 
@@ -25,11 +25,12 @@ final class LegacyContextAdapter {
     private boolean whole = true;
 
     /**
-     * A context without forgotten origins.
+     * Returns an equivalent context without pruned origins.
      *
      * @param map the store
-     * @param context what it has applied, now or a moment ago
-     * @return the context, without those writers if it would name more than {@value AntiEntropyFrame#MAX_ORIGINS} origins
+     * @param context its current or a recent context
+     * @return the context; it omits the pruned writers if it would otherwise exceed
+     *     {@value AntiEntropyFrame#MAX_ORIGINS} origins
      */
     CausalContext of(DotMap map, CausalContext context) {
         if (context.forgotten().equals(Forgotten.NOTHING)) {
@@ -48,7 +49,7 @@ final class LegacyContextAdapter {
         return new CausalContext(VersionVector.of(runs), context.cloud());
     }
 
-    /** Whether the last context named all writers. A member of the first release refuses entries of others. */
+    /** Returns whether the last context listed all writers. Version 0.1.0 rejects entries of unlisted writers. */
     boolean isWhole() {
         return whole;
     }

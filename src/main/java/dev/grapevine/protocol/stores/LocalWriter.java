@@ -20,7 +20,7 @@ import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What this member writes: it is applied here, and sent to every linked peer at once. */
+/** Applies this member's writes locally and pushes them to every linked peer immediately. */
 final class LocalWriter {
 
     private final Origin self;
@@ -37,7 +37,7 @@ final class LocalWriter {
         this.links = links;
     }
 
-    /** Writes or removes keys of one store in their order; gives the operations. */
+    /** Writes or removes keys of one store in order, and returns the resulting operations. */
     List<Operation> write(String name, List<Input.Write> writes, Time now, Effects out) {
         List<Operation> made = new ArrayList<>(writes.size());
         for (Input.Write write : writes) {

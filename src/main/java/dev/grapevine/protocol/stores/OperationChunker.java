@@ -6,12 +6,12 @@ import dev.grapevine.protocol.frame.Operation;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Cuts operations into frames. */
+/** Splits a list of operations into frames. */
 final class OperationChunker {
 
     private OperationChunker() {}
 
-    /** Frames in the order of the operations, each of so many bytes at most, or of a single operation. */
+    /** Returns frames in the order of the operations, each with at most {@code chunkBytes} or a single operation. */
     static List<Operations> of(String store, List<Operation> operations, int chunkBytes) {
         List<Operations> chunks = new ArrayList<>();
         int first = 0;

@@ -13,23 +13,25 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a store forgets members that went for good. When it names too many origins, one member chooses those that started
- * longest ago, asks every other whether it has applied the same of them, and forgets them once all have. The others see that
- * in its context and follow.
+ * Prunes permanently departed members from a store's causal context. When the context lists too many origins, one
+ * member selects those with the oldest epochs, asks every other member whether it has applied the same operations of
+ * them, and prunes them once all agree. The others follow when they see its context.
  *
- * <p>Whoever comes back while it is named is known as if it had never been away, so many are kept.
+ * <p>A member that returns while it is still listed resumes as if it had never been away, so many origins are retained.
  */
 final class OriginPruner {
 
     /**
-     * How many origins a store names.
+     * The limits on listed origins.
      *
-     * @param most at more, some are forgotten
-     * @param fewest so many are kept
-     * @param emptied how many names of stores that hold nothing, and of origins in these, are kept together
+     * @param most the number of origins in a store above which pruning starts
+     * @param fewest the number of origins that pruning retains
+     * @param emptied the maximum total number of store names and origins in tombstones
      */
     record Limits(int most, int fewest, int emptied) {
-        /** Half of what a context can name, since it may take a while until all members are there and agree. */
+        /**
+         * Starts at half of a context's capacity, because it may take a while until all members are present and agree.
+         */
         static final Limits DEFAULT = new Limits(8192, 4096, 65_536);
 
         Limits(int most, int fewest) {
@@ -46,12 +48,12 @@ final class OriginPruner {
         this.limits = limits;
     }
 
-    /** Whether some should be forgotten. */
+    /** Returns whether a context needs pruning. */
     boolean isDue(DotSet context) {
         return context.origins() > limits.most;
     }
 
-    /** A peer told what it has applied. */
+    /** Records whether a peer's digest agrees on the selected origins. */
     void heard(Origin peer, DotSet here, DotSet there) {
         if (chosen.isEmpty()) {
             return;
@@ -59,7 +61,8 @@ final class OriginPruner {
         List<DotRange> lacking = there.minus(here);
         if (here.past(there) == DotSet.Past.SHARED && !concerns(here.minus(there)) && !concerns(lacking)) {
             agreed.add(peer);
-            lacking.forEach(range -> here.spare(range.origin())); // it writes, though nothing of it has arrived yet
+            lacking.forEach(
+                    range -> here.spare(range.origin())); // an active writer whose operations have not arrived yet
         } else {
             agreed.remove(peer);
         }
@@ -74,13 +77,13 @@ final class OriginPruner {
     }
 
     /**
-     * Goes on. To be called from time to time at one member while all members are linked to it.
+     * Advances the pruning. Must be called periodically on one member, while all members are linked to it.
      *
-     * @param context the operations applied here, which forgets what can be forgotten
+     * @param context the local causal context, which is pruned once all peers agree
      * @param present all members
-     * @param lost members that went without leaving, and may come back
-     * @param peers all members but this one
-     * @return a peer that is to be asked what it has applied, or null
+     * @param lost members that failed without leaving, and may return
+     * @param peers all members except this one
+     * @return a peer to request a digest from, or null
      */
     @Nullable Origin look(DotSet context, Collection<Origin> present, Set<Origin> lost, List<Origin> peers) {
         if (!isDue(context)) {
@@ -117,7 +120,7 @@ final class OriginPruner {
         agreed.clear();
     }
 
-    /** A member may have taken a later epoch for what it writes. */
+    /** Returns whether an origin belongs to a present member, which may be writing under a later epoch. */
     private static boolean isOfOne(Origin origin, NavigableSet<Origin> present) {
         Origin member = present.floor(origin);
         return member != null && member.id().equals(origin.id());

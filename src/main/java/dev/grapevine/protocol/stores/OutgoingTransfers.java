@@ -26,23 +26,23 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The states that a store is handing over, at most one to each linked peer. All chunks of a session are cut from the one
- * version of the state at its beginning, however long the peer takes and whatever is written meanwhile; a peer that is
- * silent for too long loses its session, and with it the memory that the old version holds.
+ * The sending side of a store's state transfers, with at most one session per linked peer. All chunks of a session come
+ * from the snapshot taken at its start, regardless of its duration and of concurrent writes. An idle session expires,
+ * which releases the snapshot.
  *
- * <p>As many chunks are under way as the peer allows, and no more than a MiB. Each of its requests tells how far all has
- * come, so the next chunk follows; one that comes twice asks for the chunk that was lost.
+ * <p>The window of chunks in flight is limited by the peer's request and to 1 MiB. Each request is a cumulative
+ * acknowledgement that advances the window, and a duplicate request triggers retransmission of the lost chunk.
  */
 final class OutgoingTransfers {
 
     private static final int MAX_BYTES_UNDER_WAY = 1 << 20;
 
-    /** Less than a wire frame, of which a context that names as many origins as it can takes most. */
+    /** Below the wire frame limit, most of which a context with the maximum number of origins takes up. */
     private static final int MAX_CHUNK_BYTES = 900 << 10;
 
     private static final int LONG_CONTEXT_BYTES = 32 << 10;
 
-    /** So many times the usual size a chunk may have. */
+    /** Maximum size of a chunk, as a multiple of the configured size. */
     private static final int MOST_CHUNKS_IN_ONE = 4;
 
     private final Map<Origin, Session> sessions = new TreeMap<>();
@@ -56,7 +56,7 @@ final class OutgoingTransfers {
         private final long id;
         private final DotMap.Snapshot state;
 
-        /** What was sent and is not confirmed, in its order. */
+        /** Sent but unacknowledged chunks, in order. */
         private final ArrayDeque<StateChunk> underWay = new ArrayDeque<>();
 
         private long bytesUnderWay;
@@ -68,7 +68,7 @@ final class OutgoingTransfers {
             this.state = state;
         }
 
-        /** All before a place has come. */
+        /** Acknowledges all chunks before a position. */
         void confirm(@Nullable Cursor place) {
             while (!underWay.isEmpty() && !Objects.equals(underWay.element().from(), place)) {
                 bytesUnderWay -= underWay.remove().size();
@@ -86,8 +86,8 @@ final class OutgoingTransfers {
     }
 
     /**
-     * The chunks to send now. If the session is not known any more, they are cut from the state of now: the receiver sees by
-     * the context whether that fits with what it has.
+     * Returns the chunks to send now. If the session has expired, they come from the current state, and the receiver
+     * detects from the context whether that matches its earlier chunks.
      */
     List<StateChunk> answer(Origin peer, StateRequest request, DotMap map, Time now) {
         Session session = session(peer, request.session(), map, now);
@@ -117,9 +117,9 @@ final class OutgoingTransfers {
     }
 
     /**
-     * Tells of ranges of the state. If the session is not known any more, its later questions cannot be answered.
+     * Answers a range query. If the session has expired, its follow-up queries get an empty answer.
      *
-     * @return the answer, or null if the state has no such ranges
+     * @return the answer, or null if the ranges are outside the state
      */
     @Nullable RangeFrame answer(Origin peer, RangeQuery query, DotMap map, Time now) {
         Session known = sessions.get(peer);
@@ -129,14 +129,19 @@ final class OutgoingTransfers {
                 : RangeResponder.to(query, session(peer, query.session(), map, now).state, chunkBytes);
     }
 
-    /** How many bytes of values a chunk has: as many as a long context that goes with each, where there is room. */
+    /**
+     * Returns the bytes of values per chunk. Every chunk repeats the context, so with a long context the values get as
+     * many bytes as the context, if they fit.
+     */
     private long bytesOfValues(StateRequest request, CausalContext context) {
         int rest = new StateChunk(request.store(), request.session(), null, null, List.of(), context).size();
         long most = Math.min(MOST_CHUNKS_IN_ONE * (long) chunkBytes, MAX_CHUNK_BYTES - rest);
         return rest < LONG_CONTEXT_BYTES ? chunkBytes : Math.max(chunkBytes, Math.min(rest, most));
     }
 
-    /** Values from a place on up to the size of a chunk, but at least one. */
+    /**
+     * Returns the chunk that starts at a position. It contains at least one value, even if that exceeds the chunk size.
+     */
     private StateChunk cut(StateRequest request, @Nullable Cursor from, DotMap.Snapshot state) {
         Iterator<Map.Entry<Bytes, Siblings>> keys = state.entries().iterator(from == null ? null : from.key());
         List<Entry> entries = new ArrayList<>();

@@ -12,35 +12,35 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who has what of one store: the causal context last heard of each linked peer, with its time. A peer never takes back what
- * it has applied, so each is true from then on.
+ * The latest causal context that each linked peer reported for one store, with the time of receipt. Contexts only grow,
+ * so each remains a valid lower bound.
  *
- * <p>Bounded: the {@value #MOST_PEERS} peers heard last. Peers that have applied the same share one context here.
+ * <p>Bounded to the {@value #MOST_PEERS} peers that reported most recently. Equal contexts share one instance.
  */
 final class PeerContexts {
 
-    /** Most peers that are remembered. */
+    /** Maximum number of peers tracked. */
     static final int MOST_PEERS = 16;
 
     /**
-     * What a peer said.
+     * A peer's report.
      *
      * @param context the operations that it had applied
-     * @param at when that was heard, in nanoseconds
+     * @param at the time of receipt, in nanoseconds
      */
     record Heard(CausalContext context, long at) {}
 
-    /** The peer heard last stands last. */
+    /** Least recent report first. */
     private final Map<Origin, Heard> heard = new LinkedHashMap<>();
 
     /**
-     * A peer told what it has applied.
+     * Records a peer's report.
      *
-     * @param peer who
-     * @param context what it said
-     * @param operations the same as a set
-     * @param now the time
-     * @return false if it had said before that it has more: then nothing changes
+     * @param peer the peer
+     * @param context the reported context
+     * @param operations the same context as a set
+     * @param now the current time
+     * @return false if the report is stale, because an earlier one contained more, and was ignored
      */
     boolean heard(Origin peer, CausalContext context, DotSet operations, Time now) {
         Heard before = heard.get(peer);
@@ -68,18 +68,17 @@ final class PeerContexts {
     }
 
     /**
-     * How many operations of a set none of the peers of a kind is known to have applied.
+     * Returns how many operations of a set no matching peer is known to have applied.
      *
      * @param operations the set
-     * @param kind which peers count
-     * @return a count
+     * @param kind selects the peers that count
      */
     long missing(DotSet operations, Predicate<Origin> kind) {
         DotSet known = new DotSet();
         List<DotRange> missing = operations.minus(known);
         for (Map.Entry<Origin, Heard> peer : heard.entrySet()) {
             DotSet there = DotSet.of(peer.getValue().context);
-            // Who has forgotten a member that was away counts even that as applied which it never heard of.
+            // A peer that pruned an absent member counts its operations as applied, even those that it never received.
             if (!missing.isEmpty() && kind.test(peer.getKey()) && operations.past(there) != DotSet.Past.BEHIND) {
                 known.addAll(there);
                 missing = operations.minus(known);

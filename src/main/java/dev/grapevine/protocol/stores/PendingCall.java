@@ -19,9 +19,9 @@ final class PendingCall {
     /** One store at one peer. */
     record Place(Origin peer, String store) {}
 
-    /** What the call knows of a place. */
+    /** The call's progress with one store at one peer. */
     static final class Progress {
-        /** What the peer had applied after the call began. */
+        /** The operations that the peer reported after the call began. */
         @Nullable DotSet reported;
 
         boolean recovered;
@@ -46,7 +46,7 @@ final class PendingCall {
     /** The key of a write; null for other calls. */
     final @Nullable Bytes key;
 
-    /** What peers must apply, by store; empty until that is known. */
+    /** The operations that peers must apply, by store; empty until they are known. */
     final Map<String, DotSet> required = new HashMap<>();
 
     /** The write, until it is applied. */
@@ -100,7 +100,7 @@ final class PendingCall {
         });
     }
 
-    /** Whether a peer has done all that the call needs of it so far. */
+    /** Returns whether a peer has done all that the call needs of it so far. */
     boolean isSatisfied(Progress progress) {
         return (ordered || isRead(progress)) && (required.isEmpty() || progress.stored);
     }
@@ -109,7 +109,7 @@ final class PendingCall {
         return progress.caughtUp && (progress.recovered || !wanted.majority());
     }
 
-    /** The members for which a condition holds in all stores of the call. */
+    /** Returns the members for which a condition holds in all stores of the call. */
     Set<Origin> peers(Set<Origin> members, Predicate<Progress> condition) {
         Set<Origin> peers = new TreeSet<>();
         places.forEach((place, progress) -> {

@@ -26,36 +26,36 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a peer's state out of the one that is held here: compares the sums of ranges of keys, goes down where they differ, and
- * fetches the entries that do. (Meyer, "Range-based set reconciliation", 2023.)
+ * Reconstructs a peer's state from the local one by Merkle-style reconciliation: compares the hashes of key ranges,
+ * descends into those that differ, and fetches the differing entries (Meyer, "Range-based set reconciliation", 2023).
  *
- * <p>The ranges are cut by the peer, evenly, so a step divides the number of entries that may differ by 32, and the first
- * one by 512. Sums travel as four bytes. Two ranges that differ may look equal by them once in 2<sup>32</sup>, and a peer may
- * talk nonsense: so the sum of the whole decides in the end whether the result is the peer's state.
+ * <p>The peer splits each range evenly, so a step divides the number of candidate entries by 32, and the first step by
+ * 512. Range hashes are truncated to four bytes on the wire. Two differing ranges collide once in 2<sup>32</sup>, and a
+ * peer may send wrong data, so the result is finally verified against the peer's full root hash.
  */
 final class RangeReconciler {
 
-    /** What an answer did. */
+    /** The outcome of receiving an answer. */
     enum Progress {
-        /** It had come before. */
+        /** The answer is a duplicate. */
         REPEATED,
-        /** It makes no sense. */
+        /** The answer is invalid. */
         ABSURD,
-        /** The state cannot be fetched in this way. */
+        /** The state cannot be fetched by range reconciliation. */
         FAILED,
-        /** More is to come. */
+        /** More answers are expected. */
         MORE,
-        /** The peer's state is there. */
+        /** The peer's state is reconstructed. */
         COMPLETE
     }
 
-    /** How many questions may be under way at once. */
+    /** Maximum number of queries in flight. */
     private static final int QUESTIONS = 64;
 
-    /** A range that is cut into pieces counts as so many small ones: it takes either side longer. */
+    /** The weight of a range that must be split, relative to a small one. It costs both sides more time. */
     private static final int CUT = 2;
 
-    /** If this member holds more entries than this where the peer has a handful, they give way together. */
+    /** If more local entries than this fall into one of the peer's small ranges, they are dropped in bulk. */
     private static final int MOST_LISTED = 2 * RangeResponder.SINGLE;
 
     private final Origin peer;
@@ -64,7 +64,7 @@ final class RangeReconciler {
     private @Nullable StateOutline outline;
     private int numbers;
 
-    /** Ranges whose sums differ, the next one first. What is found in a range comes before its neighbours, so they stay few. */
+    /** Ranges whose hashes differ, next first. The traversal is depth-first, which keeps this queue short. */
     private final ArrayDeque<Range> differing = new ArrayDeque<>();
 
     /** Entries that this member lacks. */
@@ -77,18 +77,18 @@ final class RangeReconciler {
     /**
      * A range of the peer's entries.
      *
-     * @param from no key in it is less
-     * @param to all keys in it are less; null if it reaches the end
+     * @param from the lower bound of the keys, inclusive
+     * @param to the upper bound of the keys, exclusive; null if unbounded
      */
     private record Range(Bytes from, @Nullable Bytes to, Span span) {}
 
-    /** A question that is not answered, and the ranges that it is about if it asks for sums. */
+    /** An unanswered query and, if it asks for hashes, its ranges. */
     private record Question(RangeQuery query, List<Range> ranges) {}
 
     /**
-     * A comparison that has not begun.
+     * Creates a reconciliation that has not started.
      *
-     * @param held what is held here
+     * @param held the local entries
      */
     RangeReconciler(Origin peer, long session, SortedTree<Siblings> held, Time now) {
         this.peer = peer;
@@ -109,7 +109,7 @@ final class RangeReconciler {
         return peer.equals(from) && session == answer.session();
     }
 
-    /** The questions that can be asked now. */
+    /** Returns the queries that can be sent now. */
     List<RangeQuery> ask(String store, Time now) {
         List<RangeQuery> queries = new ArrayList<>();
         if (outline == null) {
@@ -153,7 +153,7 @@ final class RangeReconciler {
         return new Question(new RangeQuery(store, session, ++numbers, true, spans), List.of());
     }
 
-    /** What is under way once more, if nothing has come and nothing been asked for so long. */
+    /** Returns the queries in flight for retransmission, if nothing was received or sent for {@code nanos}. */
     List<RangeQuery> askAgain(String store, Time now, long nanos) {
         if (now.nanos() - progressAt < nanos || now.nanos() - askedAt < nanos) {
             return List.of();
@@ -223,7 +223,7 @@ final class RangeReconciler {
         return answered == 0 ? Progress.FAILED : Progress.MORE;
     }
 
-    /** Whether a range can be cut like this. */
+    /** Returns whether a split is valid for a range. */
     private static boolean fits(Range range, Cut cut) {
         int pieces = cut.sums().length() / Integer.BYTES;
         if (cut.sums().length() % Integer.BYTES != 0 || pieces > RangeFrame.MAX_PIECES) {
@@ -253,7 +253,7 @@ final class RangeReconciler {
         return Bytes.wrap(key);
     }
 
-    /** Looks for the pieces of ranges whose sums differ. */
+    /** Finds the subranges whose hashes differ. */
     private void compare(List<Range> ranges, List<Cut> cuts) {
         List<Range> found = new ArrayList<>();
         for (int i = 0; i < cuts.size(); i++) {
@@ -303,7 +303,7 @@ final class RangeReconciler {
                 | (sums.get(at + 3) & 0xff);
     }
 
-    /** Leaves out the entries that the peer does not hold, and notes those that are not held here. */
+    /** Drops the entries that the peer does not hold, and queues those that are missing locally. */
     private void compareEntries(Range range, Bytes sums) {
         int here = state.indexOf(range.from);
         int end = range.to == null ? state.size() : state.indexOf(range.to);
@@ -359,7 +359,7 @@ final class RangeReconciler {
         return keys.isEmpty() ? Progress.FAILED : Progress.MORE;
     }
 
-    /** The peer's state, once complete. */
+    /** Returns the peer's state, which is valid once the reconciliation is complete. */
     DotMap.Snapshot state() {
         return new DotMap.Snapshot(outline == null ? CausalContext.EMPTY : outline.context(), state);
     }

@@ -22,39 +22,41 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells a peer about ranges of one version of a state. (Range-based set reconciliation: Meyer, "Range-based set
- * reconciliation", 2023.)
+ * Answers a peer's range queries from one snapshot of a store, with range hashes or entries (Meyer, "Range-based set
+ * reconciliation", 2023).
  *
- * <p>An answer holds as much of what was asked for as fits a frame. One that holds nothing says that the state has to be fetched
- * whole, as when its keys are too long to be told as limits of ranges.
+ * <p>An answer covers as much of the query as fits in a frame. An empty answer makes the peer fall back to a full state
+ * transfer, for example when the keys are too long to serve as range boundaries.
  */
 final class RangeResponder {
 
-    /** Of a range up to this size the hashes of all entries are told. */
+    /** For a range of up to this size, the hash of each entry is sent. */
     static final int SINGLE = 64;
 
-    /** How many entries a piece of a larger range has on average at least. */
+    /** Minimum average number of entries per subrange of a larger range. */
     private static final int PIECE = SINGLE / 2;
 
-    /** Into how many pieces a range is cut, unless it is the whole state. */
+    /** Number of subranges into which a range is split, unless it is the whole state. */
     private static final int PIECES = 32;
 
-    /** What the keys of one cut may take: beside the longest context there is so much room in a frame. */
+    /**
+     * Maximum size of the boundary keys of one split, which is the space left in a frame beside the longest context.
+     */
     private static final int MAX_KEY_BYTES = 64 << 10;
 
-    /** Less than a wire frame. */
+    /** Below the wire frame limit. */
     private static final int MAX_ANSWER_BYTES = 900 << 10;
 
     private RangeResponder() {}
 
-    /** The answer that says nothing. */
+    /** Returns the empty answer. */
     static RangeFrame none(RangeQuery query) {
         return query.entries()
                 ? new RangeEntries(query.store(), query.session(), query.number(), List.of())
                 : new RangeSums(query.store(), query.session(), query.number(), List.of());
     }
 
-    /** The answer to a question that has been {@linkplain FrameValidator checked}, or null if the state has no such ranges. */
+    /** Answers a {@linkplain FrameValidator validated} query; returns null if the ranges are outside the state. */
     static @Nullable RangeFrame to(RangeQuery query, DotMap.Snapshot state, int bytes) {
         SortedTree<Siblings> entries = state.entries();
         if (query.number() == 0) {
@@ -112,7 +114,7 @@ final class RangeResponder {
         return new Cut(prefix, Collections.unmodifiableList(keys), Bytes.wrap(sums.array()));
     }
 
-    /** The shortest beginning of a key that is greater than the key before it. */
+    /** Returns the shortest prefix of a key that is greater than the preceding key. */
     private static Bytes limit(Bytes before, Bytes key) {
         return key.slice(0, shared(before, key) + 1);
     }

@@ -34,7 +34,7 @@ final class RecoveryTracker {
         this.writers = writers;
     }
 
-    /** The initial sync has ended, so the members are known. */
+    /** Records the end of the initial sync, after which the members are known. */
     void ready() {
         ready = true;
         evaluate();
@@ -56,7 +56,9 @@ final class RecoveryTracker {
         }
     }
 
-    /** The peers to sync with again, because this member recovers if enough of them have recovered meanwhile. */
+    /**
+     * Returns the peers to sync with again, because this member recovers if enough of them have recovered meanwhile.
+     */
     List<Origin> worthRescanning() {
         return recovered || !ready || synced.size() <= writers.clusterSize() - majority()
                 ? List.of()
@@ -71,7 +73,7 @@ final class RecoveryTracker {
         reportedMembers = recovered ? 0 : Math.max(reportedMembers, members);
     }
 
-    /** How many members may hold state: those present and those lost. */
+    /** Returns how many members may hold state, both present and lost. */
     int knownMembers() {
         return Math.max(writers.known(), reportedMembers);
     }

@@ -21,16 +21,17 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fetches a store's state from one peer at a time: asks again for a chunk that does not come, gives up a dead transfer.
+ * Fetches a store's state from one peer at a time, re-requesting lost chunks and abandoning stalled transfers.
  *
- * <p>Who holds much already compares ranges first and fetches what differs. If that leads to nothing, the whole state is fetched.
+ * <p>A replica that already holds many keys first tries range reconciliation, which fetches only the differences. If
+ * that fails, it falls back to a full state transfer.
  */
 final class StateFetcher {
 
-    /** Who holds fewer keys fetches the whole state: they would fit a chunk or two. */
+    /** A replica with fewer keys fetches the full state, since they would fit in a chunk or two. */
     static final int LEAST_COMPARED = 256;
 
-    /** A lost chunk is asked for again this often within the time that a transfer may stand still. */
+    /** Number of requests for a lost chunk within the transfer timeout. */
     private static final int ATTEMPTS = 4;
 
     private final String name;
@@ -40,12 +41,12 @@ final class StateFetcher {
     private @Nullable IncomingTransfer transfer;
     private @Nullable RangeReconciler comparison;
 
-    /** What was held when a comparison began that is to mend it, or null. */
+    /** The local state at the start of a divergence repair, or null if none is in progress. */
     private @Nullable Healing healing;
 
     private record Healing(DotMap.Snapshot held, Consumer<Effects> healed) {}
 
-    /** The session before, of which more may be under way. */
+    /** The previous session, whose frames may still be in flight. */
     private long lastSession;
 
     StateFetcher(String name, AntiEntropySettings settings, StoreReplica replica, RandomGenerator random) {
@@ -55,15 +56,15 @@ final class StateFetcher {
         this.timeout = settings.transferTimeout().toNanos();
     }
 
-    /** Whether a state is being fetched, or has come and is being merged. */
+    /** Returns whether a state is being fetched or merged. */
     boolean isActive() {
         return transfer != null || comparison != null || replica.isMerging();
     }
 
     /**
-     * Begins to fetch a peer's state.
+     * Starts to fetch a peer's state.
      *
-     * @param compares whether the peer answers questions about ranges, which those of the first release do not know
+     * @param compares whether the peer answers range queries, which version 0.1.0 does not
      */
     void begin(Origin peer, boolean compares, Time now, Effects out) {
         if (compares && replica.map().entries().size() >= LEAST_COMPARED) {
@@ -78,9 +79,9 @@ final class StateFetcher {
     }
 
     /**
-     * Begins to compare with a peer that has applied the same operations, to take over what it holds.
+     * Starts to repair a divergence by adopting the content of a peer that has applied the same operations.
      *
-     * @param healed called when that is done
+     * @param healed called when the repair is complete
      */
     void heal(Origin peer, Consumer<Effects> healed, Time now, Effects out) {
         end();
@@ -113,7 +114,7 @@ final class StateFetcher {
         out.add(new Effect.Send(transfer.peer(), Lane.BULK, transfer.ask(name, now)));
     }
 
-    /** Whether a transfer was given up, so that another peer should be found. */
+    /** Handles timeouts; returns whether a transfer was abandoned, so that another peer must be found. */
     boolean tick(Time now, Effects out) {
         RangeReconciler compared = comparison;
         if (compared != null && compared.isStale(now, timeout)) {
@@ -135,7 +136,7 @@ final class StateFetcher {
         return false;
     }
 
-    /** Whether the transfer came from this peer and is over with it. */
+    /** Handles a closed link; returns whether that ended a transfer from the peer. */
     boolean linkDown(Origin peer) {
         boolean over = (transfer != null && transfer.peer().equals(peer))
                 || (comparison != null && comparison.peer().equals(peer));
@@ -183,7 +184,7 @@ final class StateFetcher {
                 RejectReason.CONTEXT_OVERFLOW, from, name + ": a state of too many origins or ranges"));
     }
 
-    /** A peer told of ranges of its state. */
+    /** Handles a peer's answer to a range query. */
     void ranges(Origin from, RangeFrame answer, Time now, Effects out) {
         RangeReconciler current = comparison;
         if (current == null || !current.isOf(from, answer)) {
@@ -220,7 +221,7 @@ final class StateFetcher {
         }
     }
 
-    /** Ranges lead to nothing: the whole state may, but not where both have applied the same. */
+    /** Falls back to a full state transfer, except in a divergence repair, where merging the state would not help. */
     private void giveUp(RangeReconciler compared, Time now, Effects out) {
         if (healing == null) {
             beginWhole(compared.peer(), compared.session(), now, out);

@@ -29,7 +29,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes in what peers send of their stores. A frame that a correct peer would not send is rejected whole, and changes nothing.
+ * Validates and dispatches the anti-entropy frames of peers. An invalid frame is rejected as a whole and has no effect
+ * on the state.
  */
 final class StoreFrameHandler {
 
@@ -39,7 +40,7 @@ final class StoreFrameHandler {
     private final ConfirmationCoordinator confirmations;
     private final ClockSkewDetector clocks;
 
-    /** The linked peers, in their order. */
+    /** The linked peers, sorted. */
     private final List<Origin> links;
 
     StoreFrameHandler(
@@ -119,7 +120,7 @@ final class StoreFrameHandler {
         int fresh = 0;
         long lag = 0;
         for (Operation operation : frame.operations()) {
-            // A relay may have been lied to, and must not be cut off for it: what else it sends is taken.
+            // A relay may have received the forgery from another peer and must not be penalized: accept the rest.
             if (FrameValidator.isForged(operation, lastOwn)) {
                 reject(RejectReason.FORGED_ORIGIN, from, frame, operation.dot() + " that was never made", out);
             } else {
@@ -156,7 +157,7 @@ final class StoreFrameHandler {
         StoreDigest digest = new StoreDigest(frame.store(), context, frame.request(), frame.sum());
         if (stores.get(frame.store()) == null && holdsNothing(digest)) {
             readiness.digest(from, frame.store(), context, now);
-            stores.agree(from, digest, now, out); // that a peer has an empty store is no reason to open one here
+            stores.agree(from, digest, now, out); // a peer's empty store is no reason to open one here
             return;
         }
         Store store = storeOfPeer(from, frame, now, out);
@@ -172,8 +173,8 @@ final class StoreFrameHandler {
     }
 
     /**
-     * A context without the dots of this member that it never gave, which are counted. The peer may have been lied to: it
-     * must not be cut off for it.
+     * Returns a context without the dots of this member that it never issued, and reports them. The peer may have
+     * received them from another, so it must not be disconnected for them.
      */
     private CausalContext withoutForged(Origin from, AntiEntropyFrame frame, CausalContext context, Effects out) {
         Dot lastOwn = stores.lastOwn(frame.store());
@@ -186,7 +187,7 @@ final class StoreFrameHandler {
 
     private void request(Origin from, StateRequest frame, Time now, Effects out) {
         Store store = stores.known(frame.store(), now);
-        // Sessions end with their links, so without a link there must be none.
+        // Sessions end with their links, so none may be created without a link.
         if (store == null || Collections.binarySearch(links, from) < 0) {
             reject(RejectReason.INVALID_RANGE, from, frame, "a state that was never offered", out);
             return;
@@ -231,7 +232,10 @@ final class StoreFrameHandler {
         }
     }
 
-    /** What names forged operations may hold them too: it is not compared, but fetched whole and without them. */
+    /**
+     * A state whose context has forged dots may hold their entries too. It is therefore fetched in full and filtered,
+     * instead of being reconciled.
+     */
     private StateOutline withoutForged(Origin from, StateOutline frame, Effects out) {
         CausalContext context = withoutForged(from, frame, frame.context(), out);
         return context.equals(frame.context())

@@ -36,21 +36,21 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stores that a member holds, by name, and what is asked of all of them together. One that holds nothing is let go as soon
- * as a peer has applied the same, and opened again when somebody writes to it.
+ * Holds this member's stores by name, and runs the operations that span all of them. An empty store is compacted to a
+ * tombstone as soon as a peer has applied the same operations, and is reopened by the next write.
  */
 final class StoreRegistry implements InitialSyncTracker.LocalState {
 
-    /** Most stores that are named as diverged. */
+    /** Maximum number of stores reported as diverged. */
     private static final int MOST_NAMED = 16;
 
-    /** How long the writer of a value that is hidden has for removing it; then others do, one after the other by chance. */
+    /** The time that the writer of a hidden value has to remove it. After that, other members do, at random delays. */
     private static final long GRACE_MILLIS = 30_000;
 
     /**
-     * One store: what it holds, how it is kept equal to those of the peers, and what is being handed to them.
+     * An open store: its replica, its anti-entropy state and its outgoing state transfers.
      *
-     * @param since when it came to be here
+     * @param since when the store was first opened locally
      */
     record Store(StoreReplica replica, StoreSync sync, OutgoingTransfers transfers, long since) {}
 
@@ -64,7 +64,7 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
     private final PeerCapabilities capabilities;
     private final TreeMap<String, Store> byName = new TreeMap<>();
 
-    /** What this member writes as in stores that it opens from now on. */
+    /** The origin that this member writes as in stores opened from now on. */
     private Origin writer;
 
     private boolean proceeds;
@@ -74,7 +74,7 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
     /** At this many open stores the empty ones are compacted without waiting for a tick. */
     private long compactAt;
 
-    /** How this member's users have opened maps with a TTL, the least recently opened first. */
+    /** The expiry options of the maps opened locally with a TTL, least recently opened first. */
     private final Map<String, Input.Expiry> expiries = new LinkedHashMap<>();
 
     StoreRegistry(
@@ -98,12 +98,12 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
         this.capabilities = capabilities;
     }
 
-    /** A store that is open, or null. */
+    /** Returns an open store, or null. */
     @Nullable Store get(String name) {
         return byName.get(name);
     }
 
-    /** A store that was ever written to, or null. */
+    /** Returns a store, reopening it from its tombstone if necessary, or null if it is unknown. */
     @Nullable Store known(String name, Time now) {
         return emptied.get(name) == null ? get(name) : open(name, now);
     }
@@ -138,17 +138,17 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
         open(name, now).replica.expireSeparately(expiry.perSibling());
     }
 
-    /** The TTL with which this member has opened the map whose entries without a TTL are in this store. */
+    /** Returns the TTL with which this member has opened the map whose entries without a TTL are in this store. */
     Input.@Nullable Expiry addedExpiry(String name) {
         return expiries.isEmpty() ? null : expiries.get(TypedValue.store(name));
     }
 
-    /** The other store of a map, which members may write with or without a TTL; null for other types. */
+    /** Returns the other store of a map, which members may write with or without a TTL; null for other types. */
     @Nullable String twin(String name) {
         return TypedValue.isTyped(name) && !expiries.containsKey(name) ? null : TypedValue.twin(name);
     }
 
-    /** Whether a key holds a write that this member has not made since its start. */
+    /** Returns whether a key holds a write that this member has not made since its start. */
     boolean holdsForeignWrite(String name, Bytes key) {
         Store store = byName.get(name);
         Siblings held = store == null ? null : store.replica.shown().get(key);
@@ -157,7 +157,9 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
                         .allMatch(sibling -> writers.isOwn(sibling.dot().origin()));
     }
 
-    /** The reset time up to which abandoned counters are evicted, so that the latest {@code maxStores} remain. */
+    /**
+     * Returns the reset time up to which abandoned counters are evicted, so that the latest {@code maxStores} remain.
+     */
     long evictUpTo(Time now) {
         if (Math.abs(now.wallMillis() - evictionMillis) >= CounterLayout.QUIET_MILLIS) {
             evictionMillis = now.wallMillis();
@@ -172,14 +174,14 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
         return evictUpTo;
     }
 
-    /** Whether all these peers understand renewals. */
+    /** Returns whether all these peers support renewals. */
     boolean canRenew(Collection<Origin> peers) {
         return peers.stream().allMatch(peer -> capabilities.supports(peer, Capability.RENEWAL));
     }
 
     /**
-     * Whether a peer's frame may make another store. If there are many, those that hold nothing are let go at once: they take no
-     * place.
+     * Returns whether a peer's frame may open another store. If many are open, the empty ones are compacted first, so
+     * that they do not count.
      */
     boolean hasRoom(Time now) {
         if (byName.size() >= compactAt) {
@@ -189,7 +191,7 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
         return byName.size() < AntiEntropyCore.maxOpenStores(settings.maxStores());
     }
 
-    /** Lets go of the stores that hold nothing and of which peers have all that there is to have. */
+    /** Compacts the empty stores whose operations are sufficiently replicated. */
     void letGo(boolean alone, Time now) {
         letGo(store -> store.sync.isSettled(alone, now), now);
     }
@@ -215,8 +217,8 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
     }
 
     /**
-     * Nobody here knows any more which operations this member made in a store. A peer may, and would take the next one for one
-     * that it has: so this member goes on under another epoch.
+     * Handles an evicted tombstone, with which this member loses its last counter in that store. A peer may still know
+     * the counter and would discard a reused dot as a duplicate, so this member continues under a new epoch.
      */
     private void forgotten(CausalContext applied, Time now) {
         if (applied.runs().get(writer) > 0) {
@@ -224,7 +226,7 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
         }
     }
 
-    /** The last operation that this member has made in a store; counter 0 if none. */
+    /** Returns the last dot that this member issued in a store, with counter 0 if there is none. */
     Dot lastOwn(String name) {
         Store store = byName.get(name);
         StoreTombstones.Store before = emptied.get(name);
@@ -234,9 +236,9 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
     }
 
     /**
-     * A peer's store holds nothing, and neither does this member's, which is not open: what either has applied counts as applied.
+     * Joins the context of a peer's empty store into the tombstone of a store that is not open locally.
      *
-     * @param there what the peer told of it
+     * @param there the peer's digest
      */
     void agree(Origin peer, StoreDigest there, Time now, Effects out) {
         CausalContext here = mergeEmptied(there.store(), there.context(), now.wallMillis(), now);
@@ -258,7 +260,10 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
         return here;
     }
 
-    /** Merges a store of a peer's inventory if both sides have it in compact form; returns whether nothing is left to fetch. */
+    /**
+     * Merges a store of a peer's inventory if both sides have only a tombstone; returns whether nothing is left to
+     * fetch.
+     */
     boolean merge(Inventory.Item item, Time now) {
         if (item.emptiedAt() == 0 || byName.containsKey(item.name())) {
             return hasApplied(item.name(), item.context());
@@ -267,7 +272,7 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
         return true;
     }
 
-    /** The first store whose name is not less than {@code from}. */
+    /** Returns the first store whose name is not less than {@code from}. */
     Inventory.@Nullable Item item(String from, boolean withEmptied) {
         String open = byName.ceilingKey(from);
         StoreTombstones.Store compact = withEmptied ? emptied.ceiling(from) : null;
@@ -292,7 +297,9 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
         out.add(new Effect.Send(peer, Lane.BULK, new StoreDigest(name, applied, false, 0L)));
     }
 
-    /** A link to a peer is open. Older releases do not pull the inventory, so they are sent the empty stores that matter most. */
+    /**
+     * Handles a new link. Older releases do not pull the inventory, so they are sent the tombstones that matter most.
+     */
     void linkUp(Origin peer, Effects out) {
         byName.values().forEach(store -> store.sync.linkUp(peer, out));
         if (!capabilities.supports(peer, Capability.RENEWAL)) {
@@ -303,7 +310,7 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
         }
     }
 
-    /** Goes on with the first store that is taking in a state: one step at a time, however many stores do. Returns that store. */
+    /** Performs one step for the first store with unfinished work, however many have some, and returns that store. */
     @Nullable Store proceed(Time now, Effects out) {
         proceeds = false;
         Store next = byName.values().stream()
@@ -317,7 +324,7 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
         return next;
     }
 
-    /** Asks for another turn if there is long work left, unless one has been asked for. */
+    /** Requests another step if work remains and none has been requested yet. */
     void askToProceed(Effects out) {
         if (!proceeds && byName.values().stream().anyMatch(store -> store.replica.isUnfinished())) {
             proceeds = true;
@@ -341,12 +348,12 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
         return applied(name).contains(dot);
     }
 
-    /** Whether all that a member has written up to a dot was applied. */
+    /** Returns whether all operations of an origin up to a dot were applied. */
     boolean hasRun(String name, Dot upTo) {
         return applied(name).run(upTo.origin()) >= upTo.counter();
     }
 
-    /** What was applied of a store so far. */
+    /** Returns the causal context of a store. */
     CausalContext context(String name) {
         return applied(name).toContext();
     }
@@ -366,7 +373,7 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
         return store == null ? 0 : store.replica.map().entries().size();
     }
 
-    /** What a peer is told when its link opens. */
+    /** Returns the list of stores that is sent to a newly linked peer. */
     StoreList list(boolean ready, boolean refused) {
         List<StoreList.Held> held = new ArrayList<>();
         byName.forEach((name, store) -> {
@@ -386,8 +393,8 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
     }
 
     /**
-     * How many operations of a snapshot no peer of a kind is known to have applied. Presence entries end with their members, and do not
-     * count.
+     * Returns how many operations of a snapshot no matching peer is known to have applied. Presence entries end with
+     * their members, and do not count.
      */
     long heldAlone(Map<String, DotSet> snapshot, Predicate<Origin> kind, boolean withEmpty) {
         long alone = 0;
@@ -400,7 +407,7 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
         return alone;
     }
 
-    /** Names of the stores that hold other content than those of a peer that has applied the same operations. */
+    /** Returns the names of the stores whose content differs from that of a peer with the same applied operations. */
     List<String> diverged() {
         List<String> names = new ArrayList<>(0);
         byName.forEach((name, store) -> {

@@ -24,17 +24,16 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps one store equal to those of the peers. (Demers et al., "Epidemic algorithms for replicated database
- * maintenance", 1987, section 1.3; van Renesse et al., "Efficient reconciliation and flow control for anti-entropy
- * protocols", 2008.)
+ * Runs anti-entropy for one store (Demers et al., "Epidemic algorithms for replicated database maintenance", 1987,
+ * section 1.3; van Renesse et al., "Efficient reconciliation and flow control for anti-entropy protocols", 2008).
  *
  * <ol>
- *   <li>Each round tells a random peer what was applied here. A peer that lacks some of it asks; a peer that has more
- *       tells what it has; an equal peer says nothing.
- *   <li>Who lacks something asks one peer at a time, so that after a partition heals nobody is sent the same from all
- *       sides. An answer is a bounded number of operations in causal order, followed by a digest, which brings the next
- *       request as long as the answers bring something new.
- *   <li>What a log no longer holds is offered as state.
+ *   <li>Each round sends a digest to a random peer. A peer that lacks operations requests them, a peer that has more
+ *       replies with its own digest, and an equal peer does not reply.
+ *   <li>A replica requests from one peer at a time, so that it does not receive the same operations from all sides when
+ *       a partition heals. An answer is a bounded number of operations in causal order, followed by a digest, which
+ *       triggers the next request as long as the answers make progress.
+ *   <li>If the operations are not in the log, the peer offers a state transfer.
  * </ol>
  */
 final class StoreSync {
@@ -49,10 +48,10 @@ final class StoreSync {
     private long askedUntil;
     private long appliedWhenAsked;
 
-    /** The peer was asked since operations wait for one that was lost, and not for all that it has. */
+    /** Whether the request was triggered by buffered operations that wait for a lost one, rather than by a digest. */
     private boolean askedForLost;
 
-    /** Peers that hold other content although they have applied the same operations. */
+    /** Tracks the peers whose content differs although they have applied the same operations. */
     private final DivergenceDetector divergence = new DivergenceDetector();
 
     private final PeerContexts peers = new PeerContexts();
@@ -66,7 +65,7 @@ final class StoreSync {
     private long questionedAt;
     private @Nullable Doubt doubt;
 
-    /** What a peer has and this member had not when it looked; it may be on its way. */
+    /** A request that is deferred, because the operations that the peer reported may be in flight. */
     private record Doubt(Origin peer, DotSet there, long until) {}
 
     StoreSync(
@@ -90,34 +89,37 @@ final class StoreSync {
         this.questionedAt = now.nanos() - settings.syncInterval().toNanos();
     }
 
-    /** Something was written here or came in. */
+    /** Records a local or remote write. */
     void changed(Time now) {
         changedAt = now.nanos();
         rounds.quicken(now);
     }
 
-    /** Operations could not be kept: if they came because they were asked for, only the whole state can help. */
+    /**
+     * Handles operations that were dropped for lack of capacity. If they were requested, only a state transfer can
+     * help.
+     */
     void overflowed(Origin from, Time now, Effects out) {
         if (from.equals(asked) && !fetch.isActive()) {
             fetch.begin(from, capabilities.supports(from, Capability.COMPACT_SYNC), now, out);
         }
     }
 
-    /** Whether nothing is asked for or fetched, and nothing has changed since the last round. */
+    /** Returns whether no request or fetch is in progress and nothing has changed since the last round. */
     boolean isIdle() {
         return asked == null && doubt == null && !fetch.isActive() && rounds.isCalm() && !isEmptied();
     }
 
-    /** Whether nothing is held here, and nothing asked for. */
+    /** Returns whether the replica is empty and no request or fetch is in progress. */
     boolean isEmptied() {
         return replica.isEmptied() && asked == null && doubt == null && !fetch.isActive();
     }
 
     /**
-     * Whether a store that holds nothing need not be open any more: a peer has applied the same, so that no removal is lost with
-     * this member, or none has answered for long.
+     * Returns whether an empty store can be compacted: either a peer has applied the same operations, so that no
+     * removal can be lost with this member, or no peer has responded for a long time.
      *
-     * @param alone whether there is no peer
+     * @param alone whether there is no linked peer
      */
     boolean isSettled(boolean alone, Time now) {
         DotSet applied = replica.map().context();
@@ -128,8 +130,8 @@ final class StoreSync {
     }
 
     /**
-     * Operations wait for one that they supersede, which was lost on its way, or is on another peer's: it is asked for at once,
-     * since every later write of its key waits too.
+     * Handles operations that are waiting for one they supersede, which was lost or is in flight from another peer. It
+     * is requested immediately, because every later write of its key is blocked too.
      */
     void waits(Origin from, Time now, Effects out) {
         if (asked == null && !fetch.isActive()) {
@@ -138,29 +140,29 @@ final class StoreSync {
         }
     }
 
-    /** What each linked peer has applied. */
+    /** Returns the contexts that the linked peers have reported. */
     PeerContexts peers() {
         return peers;
     }
 
-    /** How many operations of an earlier state no peer of a kind is known to have applied. */
+    /** Returns how many operations of an earlier state no matching peer is known to have applied. */
     long heldAlone(DotSet earlier, Predicate<Origin> kind) {
         DotSet current = replica.map().context();
         // A member that its cluster has pruned reissues its writes, and the earlier state lacks their new dots.
         return peers.missing(earlier.past(current) == DotSet.Past.SHARED ? earlier : current, kind);
     }
 
-    /** Whether a peer holds other content although it has applied the same operations. */
+    /** Returns whether a peer's content differs although it has applied the same operations. */
     boolean isDiverged() {
         return !divergence.isEmpty();
     }
 
-    /** Asks a peer what it has applied, behind the operations that were sent to it. */
+    /** Requests a peer's digest, ordered after the operations that were pushed to it. */
     void question(Origin peer, Effects out) {
         reports.ask(peer, Lane.DATA, out);
     }
 
-    /** Tells a peer what was applied here, before what else is said on that lane. */
+    /** Sends the local digest to a peer, ahead of any later frame on the data lane. */
     void tellAll(Origin peer, Effects out) {
         reports.tell(peer, Lane.DATA, out);
     }
@@ -194,16 +196,16 @@ final class StoreSync {
         }
     }
 
-    /** Whether so many origins are named that some should be forgotten. */
+    /** Returns whether the context lists so many origins that it needs pruning. */
     boolean isForgetful() {
         return forgetting.isDue(replica.map().context());
     }
 
     /**
-     * Forgets members that went for good, as far as all agree.
+     * Prunes permanently departed members, once all members agree.
      *
      * @param members all members
-     * @param lost members that went without leaving, and may come back
+     * @param lost members that failed without leaving, and may return
      * @param links all other members
      */
     void forget(Collection<Origin> members, Set<Origin> lost, List<Origin> links, Effects out) {
@@ -288,7 +290,7 @@ final class StoreSync {
         }
     }
 
-    /** How what is forgotten here stands to what a peer has forgotten. If both know the same of it, it is forgotten here too. */
+    /** Compares the local pruned history with a peer's. If they match, prunes the origins that the peer has pruned. */
     private DotSet.Past past(Origin from, DotSet there, boolean ofFirstRelease, Effects out) {
         capabilities.infer(from, ofFirstRelease);
         if (ofFirstRelease) {
@@ -303,7 +305,9 @@ final class StoreSync {
         return past;
     }
 
-    /** Who has applied the same operations holds the same. If not, the peer is told, so that it finds out too. */
+    /**
+     * Checks that equal contexts have equal root hashes. On a mismatch, sends a digest so that the peer detects it too.
+     */
     private void compare(Origin peer, @Nullable Long sum, Time now, Effects out) {
         if (sum == null) {
             return;
@@ -321,14 +325,19 @@ final class StoreSync {
         }
     }
 
-    /** A peer has operations that are missing here. A running request is left alone, or they would be sent twice. */
+    /**
+     * Handles a peer that has operations missing here. A running request is left alone, or they would be sent twice.
+     */
     void lacks(Origin peer, DotSet there, Time now, Effects out) {
         if (asked == null) {
             askOrWait(peer, there, now, out);
         }
     }
 
-    /** While writes come in, what is lacking is likely in flight: asking at once would have it sent twice. */
+    /**
+     * While writes are arriving, missing operations are probably in flight, and an immediate request would duplicate
+     * them.
+     */
     private void askOrWait(Origin peer, DotSet there, Time now, Effects out) {
         if (peer.equals(asked) || now.nanos() - changedAt >= settleNanos) {
             ask(peer, now, out);
@@ -337,7 +346,10 @@ final class StoreSync {
         }
     }
 
-    /** Asks unless another peer is being asked, or this one was and what it sent since brought nothing new. */
+    /**
+     * Requests the missing operations, unless a request to another peer is in progress, or one to this peer has made no
+     * progress yet.
+     */
     private void ask(Origin peer, Time now, Effects out) {
         boolean fruitful = peer.equals(asked) && replica.applied() != appliedWhenAsked;
         if (fetch.isActive() || (asked != null && !fruitful)) {
@@ -350,12 +362,12 @@ final class StoreSync {
         reports.ask(peer, Lane.BULK, out);
     }
 
-    /** What peers are told. */
+    /** Returns the sender of this store's digests. */
     DigestSender reports() {
         return reports;
     }
 
-    /** A peer that was asked has only its state to offer. */
+    /** Handles a peer's offer of a state transfer in response to a request. */
     void offer(Origin from, Time now, Effects out) {
         if (from.equals(asked) && !fetch.isActive()) {
             fetch.begin(from, capabilities.supports(from, Capability.COMPACT_SYNC), now, out);
@@ -370,7 +382,7 @@ final class StoreSync {
         fetched(() -> fetch.ranges(from, answer, now, out), now);
     }
 
-    /** Goes on taking in a state that has come. */
+    /** Continues to merge a received state. */
     void proceed(Time now, Effects out) {
         fetched(() -> replica.proceed(now, out), now);
     }

@@ -13,27 +13,27 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The compact form of empty stores: only their causal contexts, which keep removed entries from returning. They are replicated
- * like any other state, by {@link InventorySync}.
+ * Keeps the tombstones of empty stores. A tombstone is just the store's causal context, which prevents removed entries
+ * from being resurrected. Tombstones are replicated like any other state, by {@link InventorySync}.
  *
- * <p>Bounded by the number of store names and origins. The oldest stores are evicted first, except those that a lost member may
- * still hold.
+ * <p>Bounded by the total number of store names and origins. The oldest tombstones are evicted first, except for stores
+ * whose entries a lost member may still hold.
  */
 final class StoreTombstones {
 
-    /** So long before its loss was noticed a member may have missed what the others heard. */
+    /** How long a member may have been missing operations before its loss was detected. */
     private static final long UNNOTICED_NANOS = 30_000_000_000L;
 
-    /** How many stores are passed over for one that nobody can bring back. */
+    /** Maximum number of tombstones skipped in the search for one that is safe to evict. */
     private static final int MOST_SPARED = 16;
 
     /**
-     * An empty store.
+     * The tombstone of an empty store.
      *
-     * @param applied the operations that it has applied
-     * @param since when it came to be here
-     * @param until when it was compacted here
-     * @param emptiedAt a wall-clock time that travels with it, so that all members evict in about the same order
+     * @param applied the operations applied to the store
+     * @param since when the store was first opened locally
+     * @param until when the store was compacted locally
+     * @param emptiedAt a replicated wall-clock time, so that all members evict in about the same order
      */
     record Store(String name, CausalContext applied, long since, long until, long emptiedAt) {
         private int names() {
@@ -58,7 +58,7 @@ final class StoreTombstones {
     private long sum;
     private CausalContext last = CausalContext.EMPTY;
 
-    /** Nothing yet; names as many stores and origins as are told. */
+    /** Creates an empty table that holds up to {@code most} store names and origins in total. */
     StoreTombstones(Absentees absentees, int most) {
         this.absentees = absentees;
         this.most = most;
@@ -68,13 +68,13 @@ final class StoreTombstones {
         return stores.get(name);
     }
 
-    /** The first store whose name is not less than this one. */
+    /** Returns the first tombstone whose name is not less than the given one. */
     @Nullable Store ceiling(String name) {
         Map.Entry<String, Store> entry = stores.ceilingEntry(name);
         return entry == null ? null : entry.getValue();
     }
 
-    /** A hash of all names and contexts. */
+    /** Returns a hash of all names and contexts. */
     long sum() {
         return sum;
     }
@@ -97,10 +97,10 @@ final class StoreTombstones {
         sum += store.hash();
     }
 
-    /** Adds or replaces a store, and passes the context of each evicted one to {@code evicted}. */
+    /** Adds or replaces a tombstone, and passes the context of each evicted one to {@code evicted}. */
     void add(
             String name, CausalContext applied, long since, long emptiedAt, Time now, Consumer<CausalContext> evicted) {
-        last = applied.equals(last) ? last : applied; // one map after the other is often used alike
+        last = applied.equals(last) ? last : applied; // consecutive maps often have equal contexts: share the instance
         put(new Store(name, last, since, now.nanos(), emptiedAt));
         while (names > most) {
             Store oldest = oldest(now);
@@ -109,7 +109,10 @@ final class StoreTombstones {
         }
     }
 
-    /** The first that no absent member can bring back, or the first if there are many; those passed over go to the end. */
+    /**
+     * Returns the oldest tombstone whose entries no absent member can resurrect, or simply the oldest after too many
+     * skips. Skipped tombstones move to the end.
+     */
     private Store oldest(Time now) {
         for (int i = 0; i < MOST_SPARED && mayComeBack(byAge.first()); i++) {
             Store spared = byAge.first();
@@ -122,7 +125,7 @@ final class StoreTombstones {
         return absentees.wasAnyLost(store.since, store.until + UNNOTICED_NANOS);
     }
 
-    /** The stores that an absent member may bring back. */
+    /** Visits the stores whose entries an absent member may resurrect. */
     void forEachThatMayComeBack(BiConsumer<String, Store> visitor) {
         if (!absentees.all().isEmpty()) {
             stores.forEach((name, store) -> {

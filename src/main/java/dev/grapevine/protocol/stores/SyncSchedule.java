@@ -4,7 +4,9 @@ import dev.grapevine.protocol.antientropy.AntiEntropySettings;
 import dev.grapevine.protocol.step.Time;
 import java.util.random.RandomGenerator;
 
-/** When a store is next compared with a peer: often while something changes, ever more seldom while nothing does. */
+/**
+ * Schedules the anti-entropy rounds of a store: frequent while it changes, with exponential backoff while it is idle.
+ */
 final class SyncSchedule {
 
     private final RandomGenerator random;
@@ -22,7 +24,7 @@ final class SyncSchedule {
         this.next = now.nanos();
     }
 
-    /** Whether nothing has happened since the last round. */
+    /** Returns whether nothing has changed since the last round. */
     boolean isCalm() {
         return !active;
     }
@@ -31,14 +33,14 @@ final class SyncSchedule {
         return now.nanos() - next >= 0;
     }
 
-    /** A round was made: the interval doubles if nothing has happened since the last. */
+    /** Records a round, and doubles the interval if nothing has changed since the previous one. */
     void made(Time now) {
         interval = active ? shortest : Math.min(longest, interval * 2);
         active = false;
         next = now.nanos() + jittered(interval);
     }
 
-    /** Something changed, or a difference was seen. */
+    /** Resets the backoff after a change or a detected difference. */
     void quicken(Time now) {
         active = true;
         if (next - now.nanos() > shortest + shortest / 4) {
@@ -46,13 +48,13 @@ final class SyncSchedule {
         }
     }
 
-    /** A difference is known and waits for nothing but a peer. */
+    /** Makes the next round due immediately, because a difference is known and only needs a peer. */
     void hasten(Time now) {
         active = true;
         next = now.nanos();
     }
 
-    /** Within a quarter of the interval, so that members which started together do not meet for ever. */
+    /** Adds up to 25% jitter in either direction, so that members that started together do not stay synchronized. */
     private long jittered(long nanos) {
         return nanos - nanos / 4 + random.nextLong(nanos / 2 + 1);
     }

@@ -1,5 +1,6 @@
 /**
- * Replicated stores as pure state machines: deltas, version-vector anti-entropy and state transfer.
+ * Internal: the replication protocol of stores as pure state machines, covering deltas, version-vector anti-entropy,
+ * Merkle range reconciliation, state transfer, initial sync and quorum calls.
  */
 @NullMarked
 package dev.grapevine.protocol.stores;

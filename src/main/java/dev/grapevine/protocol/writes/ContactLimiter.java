@@ -5,15 +5,18 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Who was spoken to in the present round and the one before: what others may say is bounded by what this member said to
- * them, so that nobody answers what was not asked, nor judges what it was not told.
+ * Accounts for the contacts of the current and the previous round. Limits how many contacts peers may initiate, and
+ * admits only the answers and feedback that this member requested.
  */
 final class ContactLimiter {
 
-    /** Most contacts that one member may begin in a round: a round here may last longer than its own, and messages bunch. */
+    /**
+     * Contacts that one peer may initiate per round. Its rounds may be shorter than ours, and messages arrive in
+     * bursts.
+     */
     static final int MOST_OF_ONE = 4;
 
-    /** Most contacts that all others may begin in a round. */
+    /** Contacts that all peers together may initiate per round. */
     static final int MOST = 256;
 
     private static final class Account {
@@ -22,23 +25,23 @@ final class ContactLimiter {
         int verdicts;
     }
 
-    /** Of whom nothing is due: nothing is ever taken from it or added to it. */
+    /** The account of a peer that owes nothing. Its counts always stay zero. */
     private static final Account NOBODY = new Account();
 
-    /** Never iterated, so that the order of hashes shows nowhere. */
+    /** Never iterated, so hash order cannot affect determinism. */
     private Map<Origin, Account> present = new HashMap<>();
 
     private Map<Origin, Account> before = new HashMap<>();
     private int begun;
 
-    /** A round ends. */
+    /** Ends the current round. */
     void turn() {
         before = present;
         present = new HashMap<>();
         begun = 0;
     }
 
-    /** A peer begins a contact. */
+    /** Records a contact initiated by a peer; returns false if it exceeds a limit. */
     boolean begin(Origin peer) {
         if (begun >= MOST) {
             return false;
@@ -52,19 +55,19 @@ final class ContactLimiter {
         return true;
     }
 
-    /** A peer was asked. */
+    /** Records a pull request sent to a peer. */
     void ask(Origin peer) {
         of(peer).answers++;
     }
 
-    /** A peer was told so many rumors and asked for its verdicts. */
+    /** Records that rumors were sent to a peer with a request for feedback. */
     void tell(Origin peer, int rumors) {
         if (rumors > 0) {
             of(peer).verdicts += rumors;
         }
     }
 
-    /** A peer answers. */
+    /** Records a peer's answer; returns false if it is unsolicited. */
     boolean answer(Origin peer) {
         Account old = before.getOrDefault(peer, NOBODY);
         Account account = old.answers > 0 ? old : present.getOrDefault(peer, NOBODY);
@@ -75,7 +78,7 @@ final class ContactLimiter {
         return true;
     }
 
-    /** A peer judges so many rumors. */
+    /** Records a peer's feedback on a number of rumors; returns false if that is more than was requested. */
     boolean judge(Origin peer, int rumors) {
         Account old = before.getOrDefault(peer, NOBODY);
         Account account = present.getOrDefault(peer, NOBODY);

@@ -11,8 +11,8 @@ import dev.grapevine.protocol.rumor.Strategy.Judgement;
 import java.util.random.RandomGenerator;
 
 /**
- * A rumor that a member spreads, and what its contacts of the present round came to. All contacts of a round are judged
- * together when it ends, so that their order does not matter (Demers et al. 1987, section 1.4, on pull).
+ * An active rumor and the outcome of its contacts in the current round. The contacts are evaluated together when the
+ * round ends, so that their order does not matter (Demers et al. 1987, section 1.4, on pull).
  */
 final class HotRumor {
 
@@ -20,7 +20,7 @@ final class HotRumor {
     final Operation operation;
     final long bytes;
 
-    /** The round in which it was heard. Before the next one it counts as not known: all hear of a round at its end. */
+    /** The round in which it was received. It counts as unknown until that round ends. */
     final long heardIn;
 
     private int count;
@@ -36,27 +36,30 @@ final class HotRumor {
         this.heardIn = heardIn;
     }
 
-    /** Its age in rounds, or how many contacts it has counted; as its strategy has it. */
+    /** Returns its age in rounds or its contact counter, depending on the stop rule. */
     int count() {
         return count;
     }
 
-    /** Somebody else tells that it is older. */
+    /** Adopts the age that a peer reports, if it is greater. */
     void learnAge(int age) {
         count = Math.max(count, age);
     }
 
-    /** It was told, or it was told to this member: a contact, whatever comes of it. */
+    /** Records a contact in which the rumor was sent or received, whatever the outcome. */
     void meet() {
         contacts++;
     }
 
-    /** Whoever was told did not know. */
+    /** Records a contact in which the peer did not have the rumor. */
     void teach() {
         useful++;
     }
 
-    /** Both sides knew; with minimisation the other one counts it alone if it has counted less. */
+    /**
+     * Records a contact in which both sides had the rumor. With minimisation, it is ignored if the peer's count is
+     * lower.
+     */
     void waste(int otherCount, boolean minimisation) {
         if (!minimisation || count <= otherCount) {
             useless++;
@@ -66,7 +69,7 @@ final class HotRumor {
     /**
      * Ends a round.
      *
-     * @return whether the member loses interest
+     * @return whether this member stops spreading the rumor
      */
     boolean endRound(Strategy strategy, int fanout, int members, long round, RandomGenerator random) {
         boolean over = endsBy(strategy, fanout, members, random);
@@ -86,7 +89,7 @@ final class HotRumor {
         if (rule instanceof Coin coin) {
             return coin.falls(blind ? contacts : useless, random);
         }
-        count++; // the number of the round in which it is told next
+        count++; // the number of the round in which it is sent next
         return rule instanceof Age age && count > age.rounds(strategy.direction(), fanout, members);
     }
 }

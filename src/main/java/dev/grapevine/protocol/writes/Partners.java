@@ -3,21 +3,21 @@ package dev.grapevine.protocol.writes;
 import dev.grapevine.membership.Origin;
 import java.util.List;
 
-/** Whom a member can call. */
+/** Selects random gossip peers. */
 public interface Partners {
 
     /**
-     * How many members the rumors are for, this one included.
+     * Returns the number of members that rumors must reach, including this one.
      *
-     * @return the count, at least 1
+     * @return at least 1
      */
     int members();
 
     /**
-     * Chooses by chance, each as likely as any other.
+     * Selects peers uniformly at random.
      *
-     * @param count how many
-     * @return so many distinct members other than this one, or all if there are fewer
+     * @param count the number of peers
+     * @return that many distinct members other than this one, or all if there are fewer
      */
     List<Origin> draw(int count);
 }

@@ -30,24 +30,25 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Spreads rumors by a {@link Strategy} (Demers et al. 1987, sections 1.3 and 1.4). In each round a member calls some others by
- * chance, tells them what it spreads and asks for what they spread, as the strategy has it. A rumor is spread from the
- * round after the one in which it was heard, and until then counts as not known, so that what a round comes to does not
- * depend on the order of its contacts.
+ * Spreads rumors according to a {@link Strategy} (Demers et al. 1987, sections 1.3 and 1.4). In each round a member
+ * contacts random peers to push its active rumors, pull theirs, or both. A rumor is spread from the round after it was
+ * received, and counts as unknown until then, so that the outcome of a round does not depend on the order of its
+ * contacts.
  *
- * <p>A member that spreads nothing tells nothing, and asks less often.
+ * <p>A member without active rumors pushes nothing and pulls less often.
  *
- * <p>A rumor that was told in a contact is not told back in it. Members need not agree on a strategy: each message says
- * what it wants in return.
+ * <p>A rumor is not echoed back within the same contact. Members may use different strategies, because each message
+ * states which response it expects.
  *
- * <p>A pure state machine: single-threaded, no clock, no chance of its own. Input from a peer never throws; what is not
- * acceptable becomes an {@link Effect.Rejected}. The bounds are those of {@link RumorSettings}, {@link EpidemicFrame#MAX_RUMORS}
- * rumors or 48 KiB a message, four contacts that one peer begins in a round, 256 that all begin; an answer or a verdict is
- * taken only from whom it was asked for, in the same round or the one before.
+ * <p>This is a pure, single-threaded state machine without a clock or randomness of its own. Invalid input from a peer
+ * never throws, but produces an {@link Effect.Rejected}. The limits are those of {@link RumorSettings},
+ * {@link EpidemicFrame#MAX_RUMORS} rumors or 48 KiB per message, and per round four incoming contacts from one peer and
+ * 256 in total. An answer or feedback is accepted only from a peer that was asked for it in the current or the previous
+ * round.
  */
 public final class RumorCore {
 
-    /** Most bytes of rumors in a message. A longer rumor travels alone. */
+    /** Maximum bytes of rumors per message. A larger rumor is sent alone. */
     static final int MESSAGE_BYTES = 48 * 1024;
 
     private final Strategy strategy;
@@ -62,17 +63,17 @@ public final class RumorCore {
     private long nextQuestion;
     private Pace pace;
 
-    /** Bytes since the last round was planned. */
+    /** Bytes sent since the last round was scheduled. */
     private long spent;
 
     /**
-     * A core that has heard nothing. Its first round begins with the first tick.
+     * Creates a core without rumors. Its first round begins with the first tick.
      *
-     * @param settings how rumors spread, the bounds and the pace
-     * @param partners whom to call
-     * @param hearer takes in what is heard
-     * @param random the source of chance
-     * @param now the time
+     * @param settings the strategy, limits and timing
+     * @param partners selects the peers to contact
+     * @param hearer applies received rumors
+     * @param random the source of randomness
+     * @param now the current time
      */
     public RumorCore(RumorSettings settings, Partners partners, RumorHearer hearer, RandomGenerator random, Time now) {
         this.strategy = settings.strategy();
@@ -87,32 +88,32 @@ public final class RumorCore {
     }
 
     /**
-     * The pace of rumors as it is set.
+     * Returns the configured gossip rate.
      *
-     * @param settings hold fanout and interval
-     * @return the pace until another is given
+     * @param settings the source of fanout and interval
+     * @return the rate that applies until {@link #pace} is called
      */
     public static Pace setPace(RumorSettings settings) {
         return Pace.of(settings.fanout(), settings.interval(), MESSAGE_BYTES);
     }
 
     /**
-     * Rumors go at another pace from the next round on.
+     * Sets the gossip rate from the next round on.
      *
-     * @param changed fanout, interval and most bytes a message; its budget is kept by putting rounds off, and what is sent in
-     *     answer counts too
+     * @param changed the fanout, interval and maximum bytes per message. Its bandwidth budget, which includes answers,
+     *     is enforced by delaying rounds
      */
     public void pace(Pace changed) {
         pace = changed;
     }
 
     /**
-     * Spreads an operation that this member made, or heard from its writer, from the next round on. Nothing happens if it is
-     * known.
+     * Starts to spread, from the next round on, an operation that this member made or received directly from its
+     * writer. Does nothing if the operation is already known.
      *
-     * @param store the store
+     * @param store the store's name
      * @param operation the operation
-     * @param out where a refusal goes if it is longer than all that may be spread
+     * @param out receives a rejection if the operation exceeds the byte limit for all active rumors
      */
     public void begin(String store, Operation operation, Effects out) {
         Name name = new Name(store, operation.dot());
@@ -121,41 +122,27 @@ public final class RumorCore {
         }
     }
 
-    /**
-     * Whether a rumor is remembered.
-     *
-     * @param name what it is known by
-     * @return whether it was heard and not forgotten
-     */
+    /** Returns whether a rumor is known, either active or remembered for deduplication. */
     public boolean knows(Name name) {
         return store.knows(name);
     }
 
-    /**
-     * Whether a rumor is spread by this member.
-     *
-     * @param name what it is known by
-     * @return whether it was heard and is still of interest
-     */
+    /** Returns whether this member is still spreading a rumor. */
     public boolean spreads(Name name) {
         return store.find(name) != null;
     }
 
-    /**
-     * How many rumors this member spreads.
-     *
-     * @return the count, at most {@link RumorSettings#maxRumors()}
-     */
+    /** Returns the number of active rumors, at most {@link RumorSettings#maxRumors()}. */
     public int spread() {
         return store.hot();
     }
 
     /**
-     * How long the next tick may take to come: until the next round while something is spread, else until others are to be
-     * asked again.
+     * Returns the time until the next tick is needed: the next round if rumors are active, otherwise the next idle
+     * pull.
      *
-     * @param now the time
-     * @return nanoseconds; {@link Long#MAX_VALUE} if nothing is to be done
+     * @param now the current time
+     * @return nanoseconds, or {@link Long#MAX_VALUE} if no tick is needed
      */
     public long untilTick(Time now) {
         if (store.hot() > 0) {
@@ -164,13 +151,7 @@ public final class RumorCore {
         return strategy.direction().pulls() ? Math.max(0, nextQuestion - now.nanos()) : Long.MAX_VALUE;
     }
 
-    /**
-     * Time has passed. If a round is over, the contacts of the last one are judged and those of the next begin. Rounds that
-     * were missed are not made up for.
-     *
-     * @param now the time
-     * @param out where effects go
-     */
+    /** Starts the next round if it is due, after evaluating the contacts of the last one. Missed rounds are skipped. */
     public void tick(Time now, Effects out) {
         if (now.nanos() - nextRound < 0) {
             return;
@@ -198,14 +179,7 @@ public final class RumorCore {
         }
     }
 
-    /**
-     * Somebody says something.
-     *
-     * @param from who
-     * @param frame what
-     * @param now the time
-     * @param out where effects go
-     */
+    /** Handles a frame from a peer. */
     public void receive(Origin from, EpidemicFrame frame, Time now, Effects out) {
         if (frame instanceof Offer offer) {
             offered(from, offer, now, out);
@@ -257,7 +231,7 @@ public final class RumorCore {
         return strategy.judgement() == Judgement.FEEDBACK;
     }
 
-    /** What is spread since an earlier round, but for these; each a contact of its rumor. */
+    /** Selects the active rumors of earlier rounds, other than the excluded ones, and records a contact for each. */
     private List<Told> tell(Set<Name> except, Origin to) {
         if (store.hot() == 0) {
             return List.of();
@@ -330,7 +304,7 @@ public final class RumorCore {
         }
         int count = held.count();
         if (strategy.direction() == Direction.PUSH_PULL) {
-            // Both sides of the contact would have told it.
+            // Both sides of the contact would have sent it.
             held.meet();
             held.waste(told.count(), strategy.minimisation());
         }

@@ -5,29 +5,29 @@ import dev.grapevine.protocol.frame.Operation;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.Time;
 
-/** Takes in what rumors say. */
+/** Receives the operations that rumors carry. */
 @FunctionalInterface
 public interface RumorHearer {
 
-    /** What became of a rumor. */
+    /** The outcome of delivering a rumor. */
     enum Reception {
-        /** It was taken in: it is spread from here too. */
+        /** The operation was applied, and this member spreads the rumor too. */
         NEW,
-        /** It had come some other way: it is remembered and not spread. */
+        /** The operation had arrived another way. The rumor is remembered but not spread. */
         KNOWN,
-        /** It could not be taken in: it is neither remembered nor spread. */
+        /** The operation could not be applied. The rumor is neither remembered nor spread. */
         REFUSED
     }
 
     /**
-     * A rumor was heard for the first time, or again after it was forgotten.
+     * Handles a rumor that was received for the first time, or again after its eviction.
      *
-     * @param from who told it
-     * @param store the store
-     * @param operation what it says
-     * @param now the time
-     * @param out where effects go
-     * @return what became of it
+     * @param from the sender
+     * @param store the store's name
+     * @param operation the operation
+     * @param now the current time
+     * @param out collects the effects
+     * @return the outcome
      */
     Reception heard(Origin from, String store, Operation operation, Time now, Effects out);
 }

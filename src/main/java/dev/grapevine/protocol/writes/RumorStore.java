@@ -11,8 +11,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a member has heard: rumors that it spreads, with what they say, and the names of those in which it has lost
- * interest. Both are bounded. Of what is spread the rumor told longest ago gives way, and of the names the oldest.
+ * Holds the active (hot) rumors with their operations, and the identifiers of inactive (cold) ones for deduplication.
+ * Both are bounded: the least recently sent hot rumor and the oldest identifier are evicted first.
  */
 final class RumorStore {
 
@@ -20,7 +20,7 @@ final class RumorStore {
     private final long maxBytes;
     private final int maxKnown;
 
-    /** Those told longest ago first. */
+    /** Least recently sent first. */
     private final LinkedHashMap<Name, HotRumor> hot = new LinkedHashMap<>();
 
     private final LinkedHashSet<Name> cold = new LinkedHashSet<>();
@@ -32,17 +32,17 @@ final class RumorStore {
         this.maxKnown = settings.maxKnown();
     }
 
-    /** How many rumors are spread. */
+    /** Returns the number of active rumors. */
     int hot() {
         return hot.size();
     }
 
-    /** Their bytes. */
+    /** Returns the total size of the active rumors. */
     long bytes() {
         return bytes;
     }
 
-    /** How many names are remembered of rumors that are not spread any more. */
+    /** Returns the number of remembered inactive rumors. */
     int cold() {
         return cold.size();
     }
@@ -51,7 +51,7 @@ final class RumorStore {
         return hot.containsKey(name) || cold.contains(name);
     }
 
-    /** A rumor that is spread, or null. */
+    /** Returns an active rumor, or null. */
     @Nullable HotRumor find(Name name) {
         return hot.get(name);
     }
@@ -61,9 +61,9 @@ final class RumorStore {
     }
 
     /**
-     * Spreads a rumor that is not known and fits.
+     * Activates an unknown rumor that {@linkplain #fits fits}.
      *
-     * @return how many others gave way
+     * @return the number of rumors evicted for it
      */
     int add(HotRumor rumor) {
         hot.put(rumor.name, rumor);
@@ -78,7 +78,7 @@ final class RumorStore {
         return displaced;
     }
 
-    /** Up to so many of those that are to be told, the ones told longest ago first; they are the last to be told next. */
+    /** Selects wanted rumors up to the limits, least recently sent first, and moves them to the end of the queue. */
     List<HotRumor> take(int most, long mostBytes, Predicate<HotRumor> isWanted) {
         List<HotRumor> taken = new ArrayList<>();
         long takenBytes = 0;
@@ -86,7 +86,7 @@ final class RumorStore {
             if (taken.size() >= most) {
                 break;
             }
-            // The first always fits, so that none is too long to be told.
+            // The first one always fits, so that no rumor is too large to be sent.
             boolean fits = taken.isEmpty() || takenBytes + rumor.bytes <= mostBytes;
             if (fits && isWanted.test(rumor)) {
                 taken.add(rumor);
@@ -102,7 +102,7 @@ final class RumorStore {
         return taken;
     }
 
-    /** Loses interest in those of which this says so; their names are kept. */
+    /** Deactivates the matching rumors and remembers their identifiers. */
     void coolIf(Predicate<HotRumor> isOver) {
         for (Iterator<HotRumor> rumors = hot.values().iterator(); rumors.hasNext(); ) {
             HotRumor rumor = rumors.next();
@@ -118,7 +118,7 @@ final class RumorStore {
         remember(rumor.name);
     }
 
-    /** Remembers the name of a rumor that is not spread. */
+    /** Remembers the identifier of an inactive rumor. */
     void remember(Name name) {
         cold.add(name);
         if (cold.size() > maxKnown) {

@@ -1,12 +1,12 @@
 /**
- * Spreads writes to stores beyond direct links. It is a pure state machine for epidemics by name: push, pull, push-pull and
- * rumor mongering (Demers et al., <em>Epidemic algorithms for replicated database maintenance</em>, 1987), each with a
- * declared stop rule.
+ * Internal: a pure state machine that gossips writes to stores beyond direct links. It implements push, pull, push-pull
+ * and rumor mongering (Demers et al., <em>Epidemic algorithms for replicated database maintenance</em>, 1987), each
+ * with an explicit stop rule.
  *
- * <p>Membership's own news is not kept here, though it stops by one of these rules (push, blind counter, section 1.4).
- * What it says of a member displaces what it said before, so its queue is kept by subject and not by rumor; it has no
- * contacts, but rides on frames that are sent anyway, so the queue is kept by how often each piece was sent; and nobody
- * answers, so there is nothing to judge. What the two have in common is one comparison.
+ * <p>Membership updates do not use this package, although they stop by one of its rules (push with a blind counter,
+ * section 1.4). An update supersedes the previous one about the same member, so their queue is keyed by member rather
+ * than by rumor. They are piggybacked on other frames instead of having contacts of their own, so the queue is ordered
+ * by transmission count. And they get no feedback. The two mechanisms share only one comparison.
  */
 @NullMarked
 package dev.grapevine.protocol.writes;

@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Members that went without leaving. They may have been cut off and come back, with writes that only they hold, so no store
- * forgets them. Bounded: the {@value #MOST} that went last.
+ * Tracks the members that were declared dead without leaving. They may only be partitioned and return with writes that
+ * no other member has, so no store prunes them. Bounded to the {@value #MOST} most recently lost members.
  */
 public final class Absentees {
 
@@ -19,7 +19,7 @@ public final class Absentees {
 
     private static final long HOUR_NANOS = 3_600_000_000_000L;
 
-    /** The member that went last stands last, each with the time. */
+    /** The lost members with the time of their loss, oldest first. */
     private final Map<Origin, Long> lost = new LinkedHashMap<>();
 
     private final Set<Origin> left = new LinkedHashSet<>();
@@ -41,17 +41,23 @@ public final class Absentees {
         return Collections.unmodifiableSet(lost.keySet());
     }
 
-    /** Whether an absent member may only be partitioned. One that was never seen counts as lost at {@code startedAt}. */
+    /**
+     * Returns whether an absent member may only be partitioned. One that was never seen counts as lost at
+     * {@code startedAt}.
+     */
     boolean wasLostWithinAnHour(Origin member, long startedAt, Time now) {
         return !left.contains(member) && now.nanos() - lost.getOrDefault(member, startedAt) < HOUR_NANOS;
     }
 
-    /** Whether a member that has not come back was lost between two times, in nanoseconds. */
+    /** Returns whether a member that is still absent was lost between two times, in nanoseconds. */
     public boolean wasAnyLost(long from, long to) {
         return lost.values().stream().anyMatch(at -> at - from >= 0 && at - to <= 0);
     }
 
-    /** Whether most members are here, so that it is not this one which is cut off. After an hour it goes on by itself. */
+    /**
+     * Returns whether more members are present than lost, so that this one is on the majority side of any partition.
+     * Members lost more than an hour ago do not count.
+     */
     public boolean areFewerThan(int present, Time now) {
         return lost.values().stream()
                         .filter(at -> now.nanos() - at < HOUR_NANOS)

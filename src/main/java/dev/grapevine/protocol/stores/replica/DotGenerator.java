@@ -7,21 +7,21 @@ import dev.grapevine.crdt.DotSet;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Time;
 
-/** The names of the operations that this member makes in one store. */
+/** Issues the dots of this member's operations in one store. */
 public final class DotGenerator {
 
-    /** What was applied to the store. */
+    /** The store's causal context. */
     private final DotSet context;
 
-    /** What this member writes as: another origin once its own has been forgotten. */
+    /** The origin that this member writes as. It changes when the current one has been pruned. */
     private Origin writer;
 
     private long counter;
 
-    /** How many of these operations peers had that have gone since. */
+    /** The highest counter that any since-disconnected peer had applied. */
     private long parted;
 
-    /** How many any other member had when this one was left alone. */
+    /** The highest counter that any other member had applied when this one lost its last link. */
     private long heard;
 
     DotGenerator(Origin self, long counter, DotSet context) {
@@ -34,12 +34,12 @@ public final class DotGenerator {
         return writer;
     }
 
-    /** The last one; counter 0 if none. */
+    /** Returns the last dot issued, with counter 0 if there is none. */
     public Dot last() {
         return new Dot(writer, counter);
     }
 
-    /** The last one that any other member had when this one was left alone. */
+    /** Returns the last dot that any other member had applied when this one lost its last link. */
     Dot lastHeard() {
         return new Dot(writer, heard);
     }
@@ -55,10 +55,10 @@ public final class DotGenerator {
     }
 
     /**
-     * The link to a peer is gone.
+     * Records a closed link.
      *
-     * @param applied what the peer had applied
-     * @param alone whether no other peer is left
+     * @param applied the operations that the peer had applied
+     * @param alone whether no linked peer remains
      */
     public void parted(CausalContext applied, boolean alone) {
         parted = Math.max(parted, applied.runs().get(writer));

@@ -4,17 +4,20 @@ import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.Set;
 
-/** What the logs of all stores may take together. The largest gives way, so a busy store does not take the log of a quiet one. */
+/**
+ * The memory budget shared by the operation logs of all stores. Eviction starts with the largest log, so that a busy
+ * store does not displace the log of a quiet one.
+ */
 public final class LogBudget {
 
-    /** The part of the budget that a log gives up at a time, so that the largest is seldom looked for. */
+    /** Each eviction frees one such part of the budget, so that the search for the largest log is rare. */
     private static final int PARTS = 16;
 
     private static final int MANY_LOGS = 1024;
 
     private final long maxBytes;
 
-    /** In the order in which they were opened, so that the same log gives way in each run. */
+    /** In opening order, so that eviction is deterministic. */
     private final Set<OperationLog> logs = new LinkedHashSet<>();
 
     private long bytes;
@@ -29,14 +32,14 @@ public final class LogBudget {
         return log;
     }
 
-    /** The log will not be used any more. */
+    /** Releases a log that will not be used again. */
     public void close(OperationLog log) {
         if (logs.remove(log)) {
             bytes -= log.bytes();
         }
     }
 
-    /** A log has grown. */
+    /** Accounts for the growth of a log, and evicts operations if the budget is exceeded. */
     void taken(long more) {
         bytes += more;
         while (bytes > maxBytes) {

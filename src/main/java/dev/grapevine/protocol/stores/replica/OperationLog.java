@@ -15,23 +15,23 @@ import java.util.PriorityQueue;
 import java.util.TreeMap;
 
 /**
- * The operations that a store can still hand on one by one. Bounded by the memory that the logs of all stores take: those
- * applied first give way. It has holes where operations were learnt only as part of a state; what falls into a hole is handed on
- * as state again.
+ * An in-memory cache of a store's recent operations, used for incremental repair. It is bounded by the
+ * {@link LogBudget} of all stores, and evicts in the order of application. Operations learned only through a state
+ * transfer leave gaps, and a peer that needs them receives a state transfer too.
  */
 public final class OperationLog {
 
     /**
-     * An operation's stamp is later than those of its origin's earlier operations and of everything that it supersedes,
-     * so in this order a receiver has to hold one back only where a clock was wrong.
+     * An operation's timestamp is later than those of its origin's earlier operations and of everything that it
+     * supersedes. In this order, a receiver has to buffer an operation only if a clock was wrong.
      */
     private static final Comparator<Operation> CAUSAL =
             Comparator.comparing(Operation::stamp).thenComparing(Operation::dot);
 
-    /** What an operation takes beside its key and value: its own object and arrays, and its places in the log. */
+    /** Overhead per operation in addition to its key and value: its object, its arrays and its slots in the log. */
     private static final int OPERATION_BYTES = 96;
 
-    /** What each superseded dot takes. */
+    /** Memory per superseded dot. */
     private static final int DOT_BYTES = 28;
 
     private final TreeMap<Origin, OriginLog> origins = new TreeMap<>();
@@ -43,7 +43,7 @@ public final class OperationLog {
         this.budget = budget;
     }
 
-    /** How much memory it takes. */
+    /** Returns the memory in use. */
     long bytes() {
         return bytes;
     }
@@ -66,7 +66,7 @@ public final class OperationLog {
         budget.taken(more);
     }
 
-    /** Forgets those applied first, at least one; gives the bytes that this frees. */
+    /** Evicts the oldest operations, at least one, and returns the bytes freed. */
     long giveWay(long atLeast) {
         long before = bytes;
         do {
@@ -84,7 +84,7 @@ public final class OperationLog {
         }
     }
 
-    /** Whether every dot of the ranges is here. */
+    /** Returns whether the log contains every dot of the ranges. */
     public boolean holds(List<DotRange> wanted) {
         long count = 0;
         for (DotRange range : wanted) {
@@ -101,7 +101,7 @@ public final class OperationLog {
         return held != null && held.within(range).count() == range.size();
     }
 
-    /** Operations of the ranges in causal order, up to a number of bytes but at least one if there is any. */
+    /** Returns operations of the ranges in causal order, up to a byte limit but at least one if there is any. */
     public List<Operation> take(List<DotRange> wanted, long maxTakenBytes) {
         PriorityQueue<Cursor> cursors = new PriorityQueue<>(Comparator.comparing(cursor -> cursor.head, CAUSAL));
         for (DotRange range : wanted) {

@@ -9,19 +9,19 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The operations of one origin that a log holds. They nearly always come in the order of their counters and without holes, so they
- * stand in pages, which take little memory beside them.
+ * The logged operations of one origin. They nearly always arrive in counter order and without gaps, so they are stored
+ * in pages, which have little overhead.
  */
 final class OriginLog {
 
-    /** What a page takes, its place among the pages included. */
+    /** Memory per page, including its entry in the page index. */
     static final int PAGE_BYTES = 232;
 
     private static final int SLOTS = 32;
 
     private final TreeMap<Long, Page> pages = new TreeMap<>();
 
-    /** The one to which an operation was added last. */
+    /** The page that was written last. */
     private @Nullable Page last;
 
     private static final class Page {
@@ -42,7 +42,7 @@ final class OriginLog {
         return pages.isEmpty();
     }
 
-    /** Adds an operation; gives the bytes that this takes beside its own. */
+    /** Adds an operation and returns the bytes of any page allocated for it. */
     long add(Operation operation) {
         long counter = operation.dot().counter();
         int pagesBefore = pages.size();
@@ -56,7 +56,7 @@ final class OriginLog {
         return (long) PAGE_BYTES * (pages.size() - pagesBefore);
     }
 
-    /** Leaves out an operation; gives the bytes that this frees beside its own. */
+    /** Removes an operation and returns the bytes of any page that this frees. */
     long remove(long counter) {
         Page page = pages.get(counter / SLOTS);
         if (page == null || page.at(counter) == null) {
@@ -72,7 +72,7 @@ final class OriginLog {
         return PAGE_BYTES;
     }
 
-    /** The operations of a range in the order of their counters. */
+    /** Returns the operations of a range in counter order. */
     Stream<Operation> within(DotRange range) {
         return pages.subMap(range.from() / SLOTS, true, range.to() / SLOTS, true).values().stream()
                 .flatMap(page -> Arrays.stream(page.slots))

@@ -10,13 +10,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Operations that arrived before something that they supersede. Bounded by number and bytes: the oldest give way, which
- * loses nothing, since anti-entropy offers again what was not applied.
+ * Buffers operations that arrived before an operation that they supersede. Bounded by count and bytes. Evicting the
+ * oldest loses no data, because anti-entropy redelivers every operation that was not applied.
  */
 final class PendingOperations {
 
     private final Map<Dot, Operation> held = new LinkedHashMap<>();
-    /** Only looked up, never walked through. */
+    /** Never iterated, so hash order cannot affect determinism. */
     private final Map<Dot, List<Operation>> byMissing = new HashMap<>();
 
     private final int maxOperations;
@@ -36,7 +36,7 @@ final class PendingOperations {
         return held.size();
     }
 
-    /** Keeps an operation until the missing dot has been applied; gives back those that gave way. */
+    /** Buffers an operation until the missing dot is applied, and returns the operations evicted for it. */
     List<Operation> add(Operation operation, Dot missing) {
         held.put(operation.dot(), operation);
         byMissing.computeIfAbsent(missing, dot -> new ArrayList<>(1)).add(operation);
@@ -64,7 +64,7 @@ final class PendingOperations {
         }
     }
 
-    /** Takes out what waited for a dot. It may be waiting for another one still. */
+    /** Removes and returns the operations that waited for a dot. They may still be waiting for other dots. */
     List<Operation> release(Dot applied) {
         List<Operation> waiting = byMissing.remove(applied);
         if (waiting == null) {
@@ -77,7 +77,7 @@ final class PendingOperations {
         return waiting;
     }
 
-    /** Takes out everything. */
+    /** Removes and returns all operations. */
     List<Operation> releaseAll() {
         List<Operation> all = new ArrayList<>(held.values());
         held.clear();

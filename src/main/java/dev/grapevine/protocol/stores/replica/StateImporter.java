@@ -21,10 +21,12 @@ import dev.grapevine.protocol.step.Time;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Takes another replica's whole state into a store, some keys at a time. Nothing of it shows before all of it does. */
+/**
+ * Merges another replica's full state into a store in bounded steps. The state becomes visible atomically at the end.
+ */
 final class StateImporter {
 
-    /** How many keys of a state are merged in a step: about a millisecond's work. */
+    /** Keys merged per step, which is about a millisecond of work. */
     private static final int STEP_KEYS = 4096;
 
     private final StoreReplica replica;
@@ -35,8 +37,8 @@ final class StateImporter {
     /**
      * A state that is being merged.
      *
-     * @param takesOver whether its past is taken over, as that of the members that this one comes to or comes back to
-     * @param floor what had been forgotten here before
+     * @param takesOver whether its pruned history is adopted, because this member is joining or rejoining its cluster
+     * @param floor the previous local floor of pruned origins
      */
     private record Incoming(Origin from, DotMap.Snapshot state, StateMerge merge, boolean takesOver, long floor) {}
 
@@ -46,7 +48,7 @@ final class StateImporter {
         this.clock = clock;
     }
 
-    /** Whether a state has come of which nothing shows yet. */
+    /** Returns whether a received state is still being merged. */
     boolean isUnderWay() {
         return incoming != null;
     }
@@ -55,7 +57,7 @@ final class StateImporter {
         DotSet context = replica.map().context();
         DotSet.Past past = context.past(DotSet.of(state.context()));
         if (past == DotSet.Past.AHEAD) {
-            return; // another state has been taken in since this one was asked for
+            return; // another state was merged since this one was requested
         }
         boolean takesOver = past == DotSet.Past.BEHIND;
         long floor = takesOver ? context.giveUpFloor() : 0;
@@ -63,7 +65,7 @@ final class StateImporter {
         incoming = new Incoming(from, state, merge, takesOver, floor);
     }
 
-    /** Makes a step, if there is one to make. */
+    /** Performs one step of the merge, if one is in progress. */
     void proceed(Time now, Effects out) {
         Incoming current = incoming;
         if (current != null
@@ -97,7 +99,10 @@ final class StateImporter {
         replica.filled();
     }
 
-    /** What the others would never take from an origin that they have forgotten. It is shown with the state. */
+    /**
+     * Reissues the operations that others would reject because they pruned the origin. They become visible with the
+     * state.
+     */
     private void writeAnew(List<Rewrite> rewrites, Time now, Effects out) {
         for (Rewrite rewrite : rewrites) {
             Sibling lost = rewrite.lost();

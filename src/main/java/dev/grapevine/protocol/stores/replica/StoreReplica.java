@@ -30,16 +30,16 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The content of one store at this member: what was applied, what waits, and what can be handed on. */
+/** The local replica of one store: its entries and causal context, the buffered operations and the operation log. */
 public final class StoreReplica {
 
-    /** How many operations that had waited for a state are applied in a step. */
+    /** Operations applied per step, of those that were buffered until a state arrived. */
     private static final int STEP_OPERATIONS = 256;
 
-    /** How many keys are hidden or shown again in a step: about a millisecond's work. */
+    /** Keys hidden or restored per step, which is about a millisecond of work. */
     private static final int STEP_SHOWN = 512;
 
-    /** How many hidden values are removed at a tick: some 20,000 a second, so that their removals leave room for what others write. */
+    /** Hidden values removed per tick. That is about 20,000 per second, which leaves capacity for other writes. */
     private static final int STEP_REMOVED = 1024;
 
     private final String name;
@@ -48,7 +48,7 @@ public final class StoreReplica {
     private final HybridClock clock;
     private final DotMap map;
 
-    /** What readers see, if that is not all. */
+    /** The filtered view of a typed store; null if readers see all entries. */
     private final @Nullable VisibleEntries shown;
 
     private final OperationLog log;
@@ -60,16 +60,16 @@ public final class StoreReplica {
     private long applied;
     private long overflowed;
 
-    /** The wall clock's time of the latest input. */
+    /** The wall-clock time of the latest input. */
     private long wallMillis;
 
     /**
-     * A store that holds nothing.
+     * Creates an empty replica.
      *
-     * @param self what this member writes as
-     * @param writers which origins are members
-     * @param grace after how many milliseconds this member removes what others should have removed
-     * @param applied what was applied to the store before
+     * @param self the origin that this member writes as
+     * @param writers tracks which origins are members
+     * @param grace milliseconds after which this member removes values that others should have removed
+     * @param applied the operations applied to the store before it was compacted
      */
     public StoreReplica(
             String name,
@@ -103,14 +103,14 @@ public final class StoreReplica {
         return map;
     }
 
-    /** A member came or went. */
+    /** Handles a member that joined or went. */
     public void memberChanged(Origin member) {
         if (shown != null) {
             shown.memberChanged(member.id());
         }
     }
 
-    /** What readers see. */
+    /** Returns the entries that readers see. */
     public SortedTree<Siblings> shown() {
         return shown == null ? map.entries() : shown.entries();
     }
@@ -132,7 +132,7 @@ public final class StoreReplica {
                 && TypedValue.isPresence(map.entries().at(0).getValue().winner().value());
     }
 
-    /** Whether readers see anything but an empty store. */
+    /** Returns whether readers see anything but an empty store. */
     public boolean hasContent() {
         return shown().size() > 0 && (shown == null || !CounterLayout.isReset(shown()));
     }
@@ -141,27 +141,27 @@ public final class StoreReplica {
         return log;
     }
 
-    /** What names this member's own operations. */
+    /** Returns the generator of this member's dots. */
     public DotGenerator dots() {
         return dots;
     }
 
-    /** Rises whenever something that another member wrote is applied. */
+    /** Returns a count that increases whenever a remote operation or state is applied. */
     public long applied() {
         return applied;
     }
 
-    /** Rises whenever an operation could not be kept. */
+    /** Returns a count that increases whenever an operation is dropped for lack of capacity. */
     public long overflowed() {
         return overflowed;
     }
 
-    /** How many operations wait for something that they supersede. */
+    /** Returns the number of operations that wait for an operation they supersede. */
     public int waiting() {
         return pending.size() + released.size();
     }
 
-    /** Writes or removes a key; gives the operation for the others, or null if there was nothing to remove. */
+    /** Writes or removes a key; returns the operation to replicate, or null if there was nothing to remove. */
     public @Nullable Operation write(Bytes key, @Nullable Bytes value, Time now, Effects out) {
         Siblings held = map.get(key);
         if (held == null && value == null) {
@@ -202,7 +202,7 @@ public final class StoreReplica {
         return operation;
     }
 
-    /** Takes in an operation whose form has been checked. */
+    /** Applies or buffers a validated operation from a peer. */
     public void receive(Origin from, Operation operation, Time now, Effects out) {
         Origin by = operation.dot().origin();
         wallMillis = now.wallMillis();
@@ -219,40 +219,40 @@ public final class StoreReplica {
     }
 
     /**
-     * Takes note of a stamp that another member gave. One that is too far ahead leaves this member's clock alone. What was written
-     * with it is applied all the same: what supersedes what does not depend on stamps, and to hold a write back would hold back
-     * all later ones of its key, and let it replace newer ones in the end.
+     * Advances the HLC to a remote timestamp, unless that is too far ahead. The write is applied either way:
+     * supersession does not depend on timestamps, and delaying a write would delay all later writes of its key and
+     * eventually let it replace newer ones.
      */
     public void observe(HybridTimestamp stamp, Time now) {
         clock.observe(stamp, now.wallMillis(), settings.maxDrift().toMillis());
     }
 
     /**
-     * Begins to take in another replica's whole state, whose stamps have been {@linkplain #observe observed}.
+     * Starts to merge another replica's full state, whose timestamps have been {@linkplain #observe observed}.
      *
-     * @param from who handed it over; named as the remover of the keys that it shows to be gone, since a state does not
-     *     tell who removed them
+     * @param from the sender; reported as the remover of keys that the state removes, because a state does not record
+     *     who removed them
      */
     public void merge(Origin from, DotMap.Snapshot state) {
         intake.begin(from, state);
     }
 
-    /** Whether a state has come of which nothing shows yet. */
+    /** Returns whether a received state is still being merged. */
     public boolean isMerging() {
         return intake.isUnderWay();
     }
 
-    /** Whether {@link #proceed} has something to do. */
+    /** Returns whether {@link #proceed} has work to do. */
     public boolean isUnfinished() {
         return isMerging() || !released.isEmpty() || (shown != null && shown.isUnfinished(wallMillis));
     }
 
-    /** When this store needs a tick, by the wall clock; {@link Long#MAX_VALUE} if it needs none. */
+    /** Returns the wall-clock time at which this store needs a tick, or {@link Long#MAX_VALUE} if it needs none. */
     public long nextDue() {
         return shown == null ? Long.MAX_VALUE : shown.next();
     }
 
-    /** Hides what is over, or shows again what belongs to a member that is back: a bounded number of keys. */
+    /** Hides expired values and restores those of returned members, for a bounded number of keys. */
     private void look(VisibleEntries entries, Time now, Effects out) {
         wallMillis = now.wallMillis();
         for (KeyChange change : entries.proceed(wallMillis, STEP_SHOWN)) {
@@ -265,7 +265,7 @@ public final class StoreReplica {
      * Removes a bounded number of obsolete values.
      *
      * @param evictUpTo see {@link StoreSweeper#ofResetCounter}
-     * @return the operations for the others
+     * @return the operations to replicate
      */
     public List<Operation> tidy(long evictUpTo, Time now, Effects out) {
         if (shown == null) {
@@ -283,7 +283,9 @@ public final class StoreReplica {
         return made;
     }
 
-    /** Removes a bounded number of entries that have outlived the TTL which this member's users have added to the map. */
+    /**
+     * Removes a bounded number of entries that have outlived the TTL which the local application has added to the map.
+     */
     public List<Operation> expire(Input.Expiry added, @Nullable StoreReplica twin, Time now, Effects out) {
         SortedTree<Siblings> expiring = twin == null ? DotMap.NOTHING : twin.map.entries();
         List<Operation> made = remove(sweeper.ofAddedExpiry(added, expiring, now), now, out);
@@ -303,7 +305,7 @@ public final class StoreReplica {
         return made;
     }
 
-    /** Writes again the presence entries that others removed because they took this member for gone. */
+    /** Rewrites the presence entries that others removed because they considered this member gone. */
     public List<Operation> restorePresence(Time now, Effects out) {
         if (shown == null) {
             return List.of();
@@ -317,7 +319,7 @@ public final class StoreReplica {
         return made;
     }
 
-    /** Goes on taking in a state: a bounded number of keys, or of operations that had waited for it. */
+    /** Continues a merge by a bounded number of keys, or of operations that were waiting for it. */
     public void proceed(Time now, Effects out) {
         if (shown != null) {
             look(shown, now, out);
@@ -329,10 +331,11 @@ public final class StoreReplica {
     }
 
     /**
-     * Takes over what a peer holds that has applied the same operations, but for keys that have changed since.
+     * Repairs a divergence by adopting the content of a peer that has applied the same operations. Keys that have
+     * changed since the comparison are skipped.
      *
-     * @param held what this member held when the two were compared
-     * @param right what the peer held, made of that
+     * @param held the local entries at the time of the comparison
+     * @param right the peer's entries, derived from {@code held}
      */
     public void heal(Origin from, SortedTree<Siblings> held, SortedTree<Siblings> right, Time now, Effects out) {
         wallMillis = now.wallMillis();
@@ -345,18 +348,18 @@ public final class StoreReplica {
         out.note(ProtocolEvent.STATE_HEALED);
     }
 
-    /** A state was taken in: operations may have waited for something of it. */
+    /** Releases the buffered operations after a merge, because the state may contain what they were waiting for. */
     void filled() {
         applied++;
         released.addAll(pending.releaseAll());
     }
 
-    /** Whether it holds nothing, and nothing is on its way in. */
+    /** Returns whether the replica has no entries, no buffered operations and no merge in progress. */
     public boolean isEmptied() {
         return map.entries().size() == 0 && waiting() == 0 && !isMerging();
     }
 
-    /** The same store holds nothing at a peer, and neither does it here: what the peer has applied counts as applied. */
+    /** Joins the context of a peer whose replica is empty, if this one is empty too. */
     public void agree(DotSet there, Effects out) {
         if (map.entries().size() == 0 && !isUnfinished() && hasRoomFor(there.toContext())) {
             map.context().addAll(there);
@@ -364,19 +367,19 @@ public final class StoreReplica {
         }
     }
 
-    /** Forgets the members that a peer has forgotten which has applied the same of them. */
+    /** Prunes the origins that a peer with the same history has pruned. */
     public void forgetWith(DotSet other, Effects out) {
         if (map.context().forgetWith(other)) {
             retry(out);
         }
     }
 
-    /** Operations may have waited for one that was lost with a member that is forgotten. */
+    /** Retries the buffered operations, which may have been waiting for a lost operation of a now pruned origin. */
     public void retry(Effects out) {
         pending.releaseAll().forEach(operation -> settle(self, operation, out));
     }
 
-    /** Applies an operation and then whatever waited for it, or lets it wait. */
+    /** Applies an operation and then all that were waiting for it, or buffers it. */
     private void settle(Origin from, Operation operation, Effects out) {
         List<Operation> freed = settleAlone(from, operation, out);
         if (freed.isEmpty()) {
@@ -388,12 +391,11 @@ public final class StoreReplica {
         }
     }
 
-    /** Applies an operation or lets it wait; gives those that had waited for it. */
+    /** Applies or buffers one operation, and returns those that were waiting for it. */
     private List<Operation> settleAlone(Origin from, Operation operation, Effects out) {
         Dot dot = operation.dot();
         if (map.context().contains(dot)) {
-            return List
-                    .of(); // what waited may have come with a state, or count as applied since its origin is forgotten
+            return List.of();
         }
         Dot missing = map.firstMissing(operation.superseded());
         if (missing != null) {
@@ -416,14 +418,16 @@ public final class StoreReplica {
                 && map.context().ahead() >= settings.cloudDots();
     }
 
-    /** A digest of too many origins would be refused by every peer, so none is let in; a place is kept for this member. */
+    /**
+     * Enforces the origin limit, above which every peer would reject the digest. One slot is reserved for this member.
+     */
     private boolean hasRoomFor(Origin origin) {
         DotSet context = map.context();
         int own = context.names(dots.writer()) ? 0 : 1;
         return context.names(origin) || context.origins() + own < AntiEntropyFrame.MAX_ORIGINS;
     }
 
-    /** Whether what another replica has applied and what was applied here fit into one digest. */
+    /** Returns whether the union of another replica's context and the local one fits in a digest. */
     public boolean hasRoomFor(CausalContext other) {
         DotSet joined = DotSet.of(map.context().toContext());
         joined.addAll(DotSet.of(other));

@@ -35,10 +35,13 @@ final class StoreSweeper {
     /** Longer than the time between two ticks. */
     private static final long LEAD_MILLIS = 3000;
 
-    /** How long a member must have used an added TTL before it relies on the stamps of others, whose clocks may be wrong. */
+    /**
+     * How long a member must have used an added TTL before it relies on the timestamps of others, whose clocks may be
+     * wrong.
+     */
     private static final long SETTLED_MILLIS = 3_600_000;
 
-    /** The store with a TTL of the same map, as it was at a time. */
+    /** A snapshot of the same map's store with a TTL. */
     private record Mark(long millis, SortedTree<Siblings> expiring) {}
 
     /** Values of one key that are to be removed. */
@@ -61,8 +64,8 @@ final class StoreSweeper {
     }
 
     /**
-     * Empties a counter that was reset and then left alone. Only a part's writer knows that it has not added since, so each removes its own. The
-     * floors go last.
+     * Empties a counter that was reset and has been idle since. Only a part's writer knows that it has not added to it,
+     * so each writer removes its own. The floors are removed last.
      *
      * @param evictUpTo the latest reset time at which the parts of absent writers are removed too
      */
@@ -92,7 +95,7 @@ final class StoreSweeper {
         return removals;
     }
 
-    /** The reset time of a counter that is kept only for absent writers; otherwise {@link Long#MAX_VALUE}. */
+    /** Returns the reset time of a counter that is kept only for absent writers; otherwise {@link Long#MAX_VALUE}. */
     long abandonedSince() {
         return abandonedSince;
     }
@@ -129,7 +132,7 @@ final class StoreSweeper {
         if (cursor == null) {
             mark = new Mark(now.wallMillis(), expiring);
             openedAt = Math.min(openedAt, now.wallMillis());
-            // A value with a TTL proves that the map had one by then, so restarts do not begin the time anew.
+            // A value with a TTL proves that the map had one by then, so a restart does not reset the timer.
             expiringSince = expiring.due(expiring.earliest(), 1).stream()
                     .map(next -> next.getValue().winner())
                     .filter(value -> TypedValue.timeToLive(value.value()) <= added.timeToLive())
@@ -173,7 +176,7 @@ final class StoreSweeper {
         renewalCursor = Bytes.EMPTY;
     }
 
-    /** Continues the scan begun by {@link #findRenewals}, for the renewals of this member and of those that have gone. */
+    /** Continues the scan started by {@link #findRenewals}, for the renewals of this member and of departed ones. */
     void nextRenewals(Supplier<SortedTree<Siblings>> shown, BiConsumer<Bytes, Bytes> visitor) {
         if (renewalCursor == null) {
             return;

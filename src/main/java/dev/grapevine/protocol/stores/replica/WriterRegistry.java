@@ -8,7 +8,9 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Time;
 import java.util.TreeMap;
 
-/** Which origins of operations are members, this one included, and whose hidden values this member may remove. */
+/**
+ * Tracks which origins are current members, including this one, and decides whose hidden values this member may remove.
+ */
 public final class WriterRegistry {
 
     /** Covers clock skew at the start of a partition, and the sync after its end. */
@@ -23,7 +25,7 @@ public final class WriterRegistry {
 
     private int expected;
 
-    /** The largest recent number of members, less those that left in order. */
+    /** The largest recent number of members, less those that left gracefully. */
     private int peak = 1;
 
     private Time now;
@@ -56,12 +58,12 @@ public final class WriterRegistry {
         expected = members;
     }
 
-    /** The number of which a majority is taken. */
+    /** Returns the cluster size from which a majority is computed. */
     public int clusterSize() {
         return Math.max(expected, present.size());
     }
 
-    /** The number of present members and of lost ones that have not restarted. */
+    /** Returns the number of present members and of lost ones that have not restarted. */
     public int known() {
         return present.size()
                 + (int) absentees.all().stream()
@@ -83,8 +85,9 @@ public final class WriterRegistry {
     }
 
     /**
-     * Whether a value that is hidden here may be removed for all members. A minority keeps what was written before the partition,
-     * because the majority may still use it. The presence entries of a lost member wait an hour for its return.
+     * Returns whether a locally hidden value may be removed cluster-wide. A minority keeps what was written before the
+     * partition, because the majority may still use it. The presence entries of a lost member are kept for an hour in
+     * case it returns.
      */
     boolean mayRemove(Sibling hidden) {
         if (mayBeUsedByMajority(hidden)) {
@@ -104,13 +107,16 @@ public final class WriterRegistry {
         return writer.id().equals(self.id()) && writer.epoch() >= self.epoch();
     }
 
-    /** Whether a writer has left or restarted, rather than being present or possibly partitioned. */
+    /** Returns whether a writer has left or restarted, rather than being present or possibly partitioned. */
     public boolean hasEnded(Origin writer) {
         return !arePresent(writer)
                 && (present.containsKey(writer.id()) || !absentees.all().contains(writer));
     }
 
-    /** Whether an origin is a member, or the next one of a member that had been forgotten, but not an earlier life of it. */
+    /**
+     * Returns whether an origin is a member, or the successor that a pruned member adopted. Earlier epochs do not
+     * count.
+     */
     boolean arePresent(Origin writer) {
         Origin member = present.get(writer.id());
         return member != null && writer.epoch() >= member.epoch();
