@@ -107,7 +107,8 @@ public final class DotMap {
      */
     public @Nullable KeyChange apply(Bytes key, Dot dot, @Nullable Sibling written, List<Dot> superseded) {
         if (firstMissing(superseded) != null || !context.add(dot)) {
-            throw new IllegalStateException(dot + " must be applied once, and after what it supersedes");
+            throw new IllegalStateException(
+                    "Operation " + dot + " must be applied only once, and after the operations that it supersedes");
         }
         if (merge != null) {
             merge.touched(key);
@@ -169,7 +170,7 @@ public final class DotMap {
      */
     StateMerge merge(Snapshot other, @Nullable BiConsumer<Bytes, Siblings> added) {
         if (merge != null) {
-            throw new IllegalStateException("One state is merged after the other");
+            throw new IllegalStateException("Cannot start a merge while another is in progress");
         }
         StateMerge begun = new StateMerge(this, other, added);
         merge = begun;
@@ -186,7 +187,7 @@ public final class DotMap {
      */
     public List<TreeChange<Siblings>> replace(SortedTree<Siblings> held, SortedTree<Siblings> right) {
         if (merge != null) {
-            throw new IllegalStateException("A state is being merged");
+            throw new IllegalStateException("Cannot replace entries while a merge is in progress");
         }
         List<TreeChange<Siblings>> changes = new ArrayList<>();
         right.changesSince(held).forEachRemaining(change -> {

@@ -173,7 +173,7 @@ public final class StateMerge {
      */
     public SortedTree<Siblings> complete() {
         if (mine != null || theirs != null || !touched.isEmpty()) {
-            throw new IllegalStateException("The merge has not come to its end");
+            throw new IllegalStateException("Cannot complete the merge: keys remain to be joined");
         }
         SortedTree<Siblings> before = map.entries();
         map.merged(result, applied);

@@ -110,13 +110,15 @@ public record TypedValue(int type, boolean isPresence, long timeToLive, Bytes co
      */
     public static TypedValue read(Bytes bytes) {
         if (bytes.length() < 2 || (bytes.get(1) & ~(EXPIRES | PRESENCE)) != 0) {
-            throw new IllegalArgumentException("No typed value that this version can read");
+            throw new IllegalArgumentException(
+                    "Cannot decode typed value: the header is truncated or has flags unknown to this version");
         }
         long timeToLive = timeToLive(bytes);
         int content = 2;
         if (has(bytes, EXPIRES)) {
             if (timeToLive == FOR_EVER) {
-                throw new IllegalArgumentException("A typed value whose time to live makes no sense");
+                throw new IllegalArgumentException(
+                        "Cannot decode typed value: its time to live is malformed or out of range");
             }
             while (bytes.get(content) < 0) {
                 content++;

@@ -28,10 +28,13 @@ public record MapOptions<V>(
      */
     public MapOptions {
         if (timeToLive != null && timeToLive.compareTo(Duration.ofMillis(1)) < 0) {
-            throw new IllegalArgumentException("A time to live is at least a millisecond, not " + timeToLive);
+            throw new IllegalArgumentException("timeToLive must be at least 1 ms, but was " + timeToLive);
         }
-        if (maxEntries < 1 || maxBytes < 1) {
-            throw new IllegalArgumentException("A map has room for an entry at least");
+        if (maxEntries < 1) {
+            throw new IllegalArgumentException("maxEntries must be at least 1, but was " + maxEntries);
+        }
+        if (maxBytes < 1) {
+            throw new IllegalArgumentException("maxBytes must be at least 1, but was " + maxBytes);
         }
     }
 

@@ -14,7 +14,7 @@ public final class MinorityException extends IllegalStateException {
      * @param quorum the numbers of present and expected members
      */
     public MinorityException(String map, Quorum quorum) {
-        super("Map '" + map + "' takes writes where a majority is present; " + quorum.present() + " of "
-                + quorum.expected() + " members are, since " + quorum.since());
+        super("Cannot write to map '" + map + "' without a majority: only " + quorum.present() + " of "
+                + quorum.expected() + " expected members are present, since " + quorum.since());
     }
 }

@@ -36,7 +36,7 @@ public interface Presence<K, V> extends Replicated {
      * @return a {@code Mono} that behaves like {@link ReplicatedMap#put(Object, Object, Replicas, Duration)}
      */
     default Mono<Void> enter(K key, V value, Replicas replicas, Duration limit) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not wait for other members");
+        throw new UnsupportedOperationException(getClass().getName() + " does not support waiting for replicas");
     }
 
     /**
@@ -53,7 +53,7 @@ public interface Presence<K, V> extends Replicated {
      *     {@link #enter(Object, Object)}
      */
     default Mono<Void> track(K key, V value) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not track subscriptions");
+        throw new UnsupportedOperationException(getClass().getName() + " does not support track");
     }
 
     /**

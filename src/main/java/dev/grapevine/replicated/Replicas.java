@@ -29,7 +29,7 @@ public final class Replicas {
      */
     public static Replicas to(int members) {
         if (members < 1) {
-            throw new IllegalArgumentException("At least one member has a write, not " + members);
+            throw new IllegalArgumentException("members must be at least 1, but was " + members);
         }
         return new Replicas(members + " members", false, false, (present, expected) -> members);
     }

@@ -29,7 +29,7 @@ public interface Replicated {
      *     Object, Replicas, Duration)}. Members running version 0.1.0 do not respond
      */
     default Mono<Void> caughtUp(Replicas replicas, Duration limit) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not wait for other members");
+        throw new UnsupportedOperationException(getClass().getName() + " does not support caughtUp");
     }
 
     /**
@@ -42,6 +42,6 @@ public interface Replicated {
      *     {@link Replicas#all}
      */
     default Mono<Void> awaitConverged(Duration limit) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not compare itself with others");
+        throw new UnsupportedOperationException(getClass().getName() + " does not support awaitConverged");
     }
 }

@@ -79,7 +79,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * @return a copy of the entries, ordered by the bytes of their keys
      */
     default Map<K, V> startingWith(K prefix) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not know the order of its keys");
+        throw new UnsupportedOperationException(getClass().getName() + " does not support startingWith");
     }
 
     /**
@@ -117,7 +117,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
      *     {@link IllegalStateException} unless the map was opened with a time to live
      */
     default Mono<Void> put(K key, V value, Duration timeToLive) {
-        throw new UnsupportedOperationException(getClass().getName() + " has no time to live");
+        throw new UnsupportedOperationException(getClass().getName() + " does not support a time to live");
     }
 
     /**
@@ -128,7 +128,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
      *     member had the entry. It fails like {@link #put(Object, Object, Duration)}
      */
     default Mono<Boolean> touch(K key) {
-        throw new UnsupportedOperationException(getClass().getName() + " has no time to live");
+        throw new UnsupportedOperationException(getClass().getName() + " does not support touch");
     }
 
     /**
@@ -170,7 +170,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
      *     {@link IllegalStateException} if the codec cannot decode the current value
      */
     default Mono<V> update(K key, Function<@Nullable V, @Nullable V> change) {
-        throw new UnsupportedOperationException(getClass().getName() + " cannot update a value");
+        throw new UnsupportedOperationException(getClass().getName() + " does not support update");
     }
 
     /**
@@ -212,7 +212,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
      *     expected cluster size, or if a majority or all members are requested in partial-view mode
      */
     default Mono<Void> put(K key, V value, Replicas replicas, Duration limit) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not wait for other members");
+        throw new UnsupportedOperationException(getClass().getName() + " does not support waiting for replicas");
     }
 
     /**
@@ -224,7 +224,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * @return a {@code Mono} that behaves like {@link #put(Object, Object, Replicas, Duration)}
      */
     default Mono<Void> remove(K key, Replicas replicas, Duration limit) {
-        throw new UnsupportedOperationException(getClass().getName() + " does not wait for other members");
+        throw new UnsupportedOperationException(getClass().getName() + " does not support waiting for replicas");
     }
 
     /**
@@ -238,7 +238,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * @throws IllegalStateException if the expected number of members is not configured
      */
     default ReplicatedMap<K, V> majorityOnly() {
-        throw new UnsupportedOperationException(getClass().getName() + " does not know who is present");
+        throw new UnsupportedOperationException(getClass().getName() + " does not support majorityOnly");
     }
 
     /**

@@ -69,24 +69,25 @@ public record AntiEntropySettings(
      *     {@code syncInterval}, or {@code cloudDots} exceeds its upper limit
      */
     public AntiEntropySettings {
-        if (maxEntryBytes < 1 || logBytes < 0 || chunkBytes < 1 || cloudDots < 1 || maxStores < 1) {
-            throw new IllegalArgumentException("Sizes and counts of replicated stores are positive");
-        }
-        if (isNotPositive(syncInterval)
-                || maxSyncInterval.compareTo(syncInterval) < 0
-                || isNotPositive(transferTimeout)
-                || maxDrift.isNegative()
-                || handOverTimeout.isNegative()
-                || isNotPositive(readyTimeout)) {
-            throw new IllegalArgumentException(
-                    "Times of replicated stores are positive, and the longest interval is not shorter than the shortest");
-        }
-        if (readyGracePeriod.isNegative()) {
-            throw new IllegalArgumentException("readyGracePeriod must not be negative: " + readyGracePeriod);
-        }
-        if (cloudDots > AntiEntropyFrame.MAX_RANGES) {
-            throw new IllegalArgumentException("A store keeps at most " + AntiEntropyFrame.MAX_RANGES + " dots ahead");
-        }
+        check(maxEntryBytes >= 1, "maxEntryBytes must be at least 1", maxEntryBytes);
+        check(logBytes >= 0, "logBytes must not be negative", logBytes);
+        check(chunkBytes >= 1, "chunkBytes must be at least 1", chunkBytes);
+        check(cloudDots >= 1, "cloudDots must be at least 1", cloudDots);
+        check(maxStores >= 1, "maxStores must be at least 1", maxStores);
+        check(isPositive(syncInterval), "syncInterval must be positive", syncInterval);
+        check(
+                maxSyncInterval.compareTo(syncInterval) >= 0,
+                "maxSyncInterval must be at least syncInterval (" + syncInterval + ")",
+                maxSyncInterval);
+        check(isPositive(transferTimeout), "transferTimeout must be positive", transferTimeout);
+        check(!maxDrift.isNegative(), "maxDrift must not be negative", maxDrift);
+        check(!handOverTimeout.isNegative(), "handOverTimeout must not be negative", handOverTimeout);
+        check(isPositive(readyTimeout), "readyTimeout must be positive", readyTimeout);
+        check(!readyGracePeriod.isNegative(), "readyGracePeriod must not be negative", readyGracePeriod);
+        check(
+                cloudDots <= AntiEntropyFrame.MAX_RANGES,
+                "cloudDots must be at most " + AntiEntropyFrame.MAX_RANGES,
+                cloudDots);
     }
 
     /**
@@ -169,8 +170,14 @@ public record AntiEntropySettings(
                 DEFAULT.readyTimeout);
     }
 
-    private static boolean isNotPositive(Duration time) {
-        return time.isZero() || time.isNegative();
+    private static boolean isPositive(Duration time) {
+        return !time.isZero() && !time.isNegative();
+    }
+
+    private static void check(boolean valid, String rule, Object value) {
+        if (!valid) {
+            throw new IllegalArgumentException(rule + ", but was " + value);
+        }
     }
 
     /**

@@ -41,17 +41,20 @@ public record RumorSettings(
      *     rest interval is shorter than the interval
      */
     public RumorSettings {
-        check(fanout >= 1 && fanout <= MOST_FANOUT, "fanout is 1 to " + MOST_FANOUT, fanout);
-        check(interval.toNanos() > 0, "interval is positive", interval);
-        check(restInterval.compareTo(interval) >= 0, "restInterval is at least the interval " + interval, restInterval);
-        check(maxRumors > 0, "maxRumors is at least 1", maxRumors);
-        check(maxBytes > 0, "maxBytes is at least 1", maxBytes);
-        check(maxKnown > 0, "maxKnown is at least 1", maxKnown);
+        check(fanout >= 1 && fanout <= MOST_FANOUT, "fanout must be between 1 and " + MOST_FANOUT, fanout);
+        check(interval.toNanos() > 0, "interval must be positive", interval);
+        check(
+                restInterval.compareTo(interval) >= 0,
+                "restInterval must be at least interval (" + interval + ")",
+                restInterval);
+        check(maxRumors > 0, "maxRumors must be at least 1", maxRumors);
+        check(maxBytes > 0, "maxBytes must be at least 1", maxBytes);
+        check(maxKnown > 0, "maxKnown must be at least 1", maxKnown);
     }
 
-    private static void check(boolean fits, String rule, Object value) {
-        if (!fits) {
-            throw new IllegalArgumentException(rule + ", not " + value);
+    private static void check(boolean valid, String rule, Object value) {
+        if (!valid) {
+            throw new IllegalArgumentException(rule + ", but was " + value);
         }
     }
 

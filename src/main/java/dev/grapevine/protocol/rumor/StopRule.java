@@ -163,7 +163,8 @@ public sealed interface StopRule {
 
     private static void check(int least, int value, int most, String name) {
         if (value < least || value > most) {
-            throw new IllegalArgumentException(name + " is " + least + " to " + most + ", not " + value);
+            throw new IllegalArgumentException(
+                    name + " must be between " + least + " and " + most + ", but was " + value);
         }
     }
 }

@@ -51,12 +51,15 @@ public record Strategy(Direction direction, StopRule stop, Judgement judgement, 
      */
     public Strategy {
         if (stop instanceof Age && judgement == Judgement.FEEDBACK) {
-            throw new IllegalArgumentException("Who stops by age needs no feedback");
+            throw new IllegalArgumentException(
+                    "judgement must be BLIND with the stop rule " + stop + ", but was FEEDBACK");
         }
         boolean canMinimise =
                 direction == Direction.PUSH_PULL && stop instanceof Counter && judgement == Judgement.FEEDBACK;
         if (minimisation && !canMinimise) {
-            throw new IllegalArgumentException("Minimisation needs push-pull, a counter and feedback");
+            throw new IllegalArgumentException(
+                    "minimisation must be used with PUSH_PULL, a Counter and FEEDBACK, but was used with " + direction
+                            + ", " + stop + " and " + judgement);
         }
     }
 
@@ -77,7 +80,7 @@ public record Strategy(Direction direction, StopRule stop, Judgement judgement, 
     public static Strategy rumorMongering(
             Direction direction, StopRule stop, Judgement judgement, boolean minimisation) {
         if (stop instanceof Age) {
-            throw new IllegalArgumentException("Rumor mongering stops by a counter or a coin");
+            throw new IllegalArgumentException("stop must be a Counter or a Coin for rumor mongering, but was " + stop);
         }
         return new Strategy(direction, stop, judgement, minimisation);
     }
@@ -96,7 +99,7 @@ public record Strategy(Direction direction, StopRule stop, Judgement judgement, 
             }
         }
         throw new IllegalArgumentException(
-                "A strategy is push, pull, push-pull or rumor-mongering, not '" + name + "'");
+                "strategy must be push, pull, push-pull or rumor-mongering, but was '" + name + "'");
     }
 
     /**

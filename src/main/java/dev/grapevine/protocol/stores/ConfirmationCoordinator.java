@@ -157,7 +157,7 @@ final class ConfirmationCoordinator {
     void answered(Origin from, Applied answer, Set<Origin> members, Time now, Effects out) {
         if (answer.number() < 1 || answer.number() > lastQuery) {
             out.add(new Effect.Rejected(
-                    RejectReason.INVALID_RANGE, from, answer.store() + ": an answer without a query"));
+                    RejectReason.INVALID_RANGE, from, answer.store() + ": unsolicited answer to a confirmation query"));
             return;
         }
         Place place = new Place(from, answer.store());

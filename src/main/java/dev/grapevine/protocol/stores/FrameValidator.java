@@ -38,7 +38,7 @@ final class FrameValidator {
     /** Returns why a frame of operations is invalid, or null if it is valid. */
     static @Nullable String problem(Operations frame) {
         if (frame.operations().isEmpty() || frame.operations().size() > AntiEntropyFrame.MAX_ENTRIES) {
-            return frame.operations().size() + " operations";
+            return "operation count out of range: " + frame.operations().size();
         }
         for (Operation operation : frame.operations()) {
             if (!isPossible(operation.dot())
@@ -46,7 +46,7 @@ final class FrameValidator {
                     || operation.superseded().size() > AntiEntropyFrame.MAX_DOTS
                     || !arePossible(operation.superseded())
                     || operation.superseded().contains(operation.dot())) {
-                return "operation " + operation.dot() + " at " + operation.stamp() + " over "
+                return "invalid operation " + operation.dot() + " at " + operation.stamp() + " superseding "
                         + operation.superseded().size() + " dots";
             }
         }
@@ -57,17 +57,17 @@ final class FrameValidator {
     static @Nullable String problem(CausalContext context) {
         if (context.runs().counters().size() + context.forgotten().spared().size() > AntiEntropyFrame.MAX_ORIGINS
                 || context.cloud().size() > AntiEntropyFrame.MAX_RANGES) {
-            return "context of " + context.runs().counters().size() + " origins and "
+            return "causal context too large: " + context.runs().counters().size() + " origins and "
                     + context.cloud().size() + " ranges";
         }
         for (long counter : context.runs().counters().values()) {
             if (counter <= 0 || counter > MAX_COUNTER) {
-                return "run to " + counter;
+                return "version vector counter out of range: " + counter;
             }
         }
         for (DotRange range : context.cloud()) {
             if (range.from() <= 0 || range.from() > range.to() || range.to() > MAX_COUNTER) {
-                return "dots from " + range.from() + " to " + range.to();
+                return "invalid dot range from " + range.from() + " to " + range.to();
             }
         }
         return null;
@@ -82,13 +82,13 @@ final class FrameValidator {
             }
         }
         String next = page.next();
-        return next != null && next.compareTo(page.store()) <= 0 ? "a page that does not advance" : null;
+        return next != null && next.compareTo(page.store()) <= 0 ? "inventory page does not advance the cursor" : null;
     }
 
     /** Returns why a state chunk is invalid, or null if it is valid. */
     static @Nullable String problem(StateChunk chunk) {
         if (chunk.entries().size() > AntiEntropyFrame.MAX_ENTRIES) {
-            return chunk.entries().size() + " entries";
+            return "too many entries in a state chunk: " + chunk.entries().size();
         }
         String inContext = problem(chunk.context());
         return inContext != null ? inContext : problemOfEntries(chunk);
@@ -99,7 +99,7 @@ final class FrameValidator {
         long size = 0;
         for (Span span : query.spans()) {
             if (span.from() < 0 || span.size() < 1) {
-                return span.size() + " entries from " + span.from();
+                return "invalid range of " + span.size() + " entries from index " + span.from();
             }
             size += span.size();
         }
@@ -107,7 +107,8 @@ final class FrameValidator {
         boolean tooMuch =
                 query.entries() ? size > RangeFrame.MAX_WANTED : query.spans().size() > RangeFrame.MAX_CUTS;
         return query.number() < 0 || tooMuch || first != query.spans().isEmpty() || (first && query.entries())
-                ? "question " + query.number() + " about " + query.spans().size() + " ranges of " + size + " entries"
+                ? "invalid range query " + query.number() + " for "
+                        + query.spans().size() + " ranges of " + size + " entries"
                 : null;
     }
 
@@ -117,13 +118,13 @@ final class FrameValidator {
         for (Entry entry : chunk.entries()) {
             boolean rises = last == null ? isFrom(chunk.from(), entry) : compare(last, entry.key(), entry.dot()) < 0;
             if (!rises || !isPossible(entry.stamp()) || !context.contains(entry.dot())) {
-                return "entry " + entry.dot() + " at " + entry.stamp();
+                return "invalid or out-of-order entry " + entry.dot() + " at " + entry.stamp();
             }
             last = entry;
         }
         Cursor to = chunk.to();
         boolean ends = to == null || (last != null && compare(last, to.key(), to.dot()) < 0);
-        return ends ? null : "a range that ends before its entries, or has none";
+        return ends ? null : "state chunk is empty or ends before its last entry";
     }
 
     private static boolean isFrom(@Nullable Cursor from, Entry entry) {

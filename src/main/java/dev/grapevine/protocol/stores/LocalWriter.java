@@ -43,7 +43,7 @@ final class LocalWriter {
         for (Input.Write write : writes) {
             Bytes value = write.value();
             if (write.key().length() + (value == null ? 0 : value.length()) > settings.maxEntryBytes()) {
-                out.add(new Effect.Rejected(RejectReason.INVALID_RANGE, self, name + ": an entry above the limit"));
+                out.add(new Effect.Rejected(RejectReason.INVALID_RANGE, self, name + ": entry exceeds maxEntryBytes"));
                 continue;
             }
             StoreReplica replica = stores.open(name, now).replica();

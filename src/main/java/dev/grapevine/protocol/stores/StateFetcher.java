@@ -174,14 +174,14 @@ final class StateFetcher {
         if (session == lastSession) {
             out.note(ProtocolEvent.DUPLICATE_OPERATION);
         } else {
-            out.add(new Effect.Rejected(RejectReason.INVALID_RANGE, from, name + ": a chunk that nobody asked for"));
+            out.add(new Effect.Rejected(RejectReason.INVALID_RANGE, from, name + ": unsolicited state transfer frame"));
         }
     }
 
     private void refuse(Origin from, Effects out) {
         end();
         out.add(new Effect.Rejected(
-                RejectReason.CONTEXT_OVERFLOW, from, name + ": a state of too many origins or ranges"));
+                RejectReason.CONTEXT_OVERFLOW, from, name + ": received state has too many origins or dot ranges"));
     }
 
     /** Handles a peer's answer to a range query. */
@@ -199,7 +199,7 @@ final class StateFetcher {
             case REPEATED -> out.note(ProtocolEvent.DUPLICATE_OPERATION);
             case ABSURD ->
                 out.add(new Effect.Rejected(
-                        RejectReason.INVALID_RANGE, from, name + ": ranges that no state can have"));
+                        RejectReason.INVALID_RANGE, from, name + ": invalid answer to a range query"));
             case FAILED -> giveUp(current, now, out);
             case MORE -> {
                 observe(answer, now);

@@ -107,7 +107,7 @@ final class StoreFrameHandler {
         }
         Dot lastOwn = stores.lastOwn(frame.store());
         if (frame.operations().stream().allMatch(operation -> FrameValidator.isForged(operation, lastOwn))) {
-            reject(RejectReason.FORGED_ORIGIN, from, frame, "operations of this member's that it never made", out);
+            reject(RejectReason.FORGED_ORIGIN, from, frame, "forged operations that this member never issued", out);
             return;
         }
         Store store = storeOfPeer(from, frame, now, out);
@@ -122,7 +122,7 @@ final class StoreFrameHandler {
         for (Operation operation : frame.operations()) {
             // A relay may have received the forgery from another peer and must not be penalized: accept the rest.
             if (FrameValidator.isForged(operation, lastOwn)) {
-                reject(RejectReason.FORGED_ORIGIN, from, frame, operation.dot() + " that was never made", out);
+                reject(RejectReason.FORGED_ORIGIN, from, frame, "forged operation " + operation.dot(), out);
             } else {
                 clocks.stamped(operation.dot().origin(), operation.stamp(), now);
                 long before = store.replica().applied();
@@ -181,7 +181,7 @@ final class StoreFrameHandler {
         if (!FrameValidator.isForged(context, lastOwn)) {
             return context;
         }
-        reject(RejectReason.FORGED_ORIGIN, from, frame, "operations of this member's that it never made", out);
+        reject(RejectReason.FORGED_ORIGIN, from, frame, "forged operations that this member never issued", out);
         return FrameValidator.withoutForged(context, lastOwn);
     }
 
@@ -189,7 +189,12 @@ final class StoreFrameHandler {
         Store store = stores.known(frame.store(), now);
         // Sessions end with their links, so none may be created without a link.
         if (store == null || Collections.binarySearch(links, from) < 0) {
-            reject(RejectReason.INVALID_RANGE, from, frame, "a state that was never offered", out);
+            reject(
+                    RejectReason.INVALID_RANGE,
+                    from,
+                    frame,
+                    "request for request for a state that was never offered",
+                    out);
             return;
         }
         List<StateChunk> chunks =
@@ -197,7 +202,7 @@ final class StoreFrameHandler {
         for (StateChunk chunk : chunks) {
             StateChunk readable = store.sync().reports().chunk(from, chunk);
             if (readable == null) {
-                String problem = "more writers than a member of version 0.1.0 can take";
+                String problem = "state has too many writers for a member of version 0.1.0";
                 reject(RejectReason.CONTEXT_OVERFLOW, from, frame, problem, out);
                 return;
             }
@@ -214,7 +219,12 @@ final class StoreFrameHandler {
                 ? null
                 : store.transfers().answer(from, frame, store.replica().map(), now);
         if (answer == null) {
-            reject(RejectReason.INVALID_RANGE, from, frame, problem == null ? "ranges beyond the state" : problem, out);
+            reject(
+                    RejectReason.INVALID_RANGE,
+                    from,
+                    frame,
+                    problem == null ? "range query outside the state" : problem,
+                    out);
         } else {
             out.add(new Effect.Send(from, Lane.BULK, answer));
         }
@@ -261,7 +271,7 @@ final class StoreFrameHandler {
 
     private @Nullable Store storeOfPeer(Origin from, AntiEntropyFrame frame, Time now, Effects out) {
         if (stores.get(frame.store()) == null && !stores.hasRoom(now)) {
-            reject(RejectReason.TOO_MANY_STREAMS, from, frame, "a store beyond the limit", out);
+            reject(RejectReason.TOO_MANY_STREAMS, from, frame, "limit of open stores reached", out);
             return null;
         }
         return stores.open(frame.store(), now);

@@ -195,7 +195,7 @@ public final class RumorCore {
             return;
         }
         if (!contacts.begin(from)) {
-            reject(RejectReason.TOO_MANY_REQUESTS, from, "One contact more than it may begin in a round", out);
+            reject(RejectReason.TOO_MANY_REQUESTS, from, "too many gossip contacts in one round", out);
             return;
         }
         List<Verdict> verdicts = hear(offer.rumors(), from, now, out);
@@ -217,7 +217,7 @@ public final class RumorCore {
             return;
         }
         if (!contacts.answer(from)) {
-            reject(RejectReason.TOO_MANY_REQUESTS, from, "An answer that nobody asked for", out);
+            reject(RejectReason.TOO_MANY_REQUESTS, from, "unsolicited gossip answer", out);
             return;
         }
         judged(from, answer.verdicts(), out);
@@ -267,7 +267,7 @@ public final class RumorCore {
 
     private @Nullable Verdict hear(Told told, Origin from, Time now, Effects out) {
         if (told.count() < 0 || told.count() > EpidemicFrame.MAX_COUNT) {
-            reject(RejectReason.INVALID_RANGE, from, "The count of a rumor: " + told.count(), out);
+            reject(RejectReason.INVALID_RANGE, from, "rumor count out of range: " + told.count(), out);
             return null;
         }
         Name name = told.name();
@@ -315,7 +315,7 @@ public final class RumorCore {
         if (store.fits(sizeOf(operation))) {
             return true;
         }
-        reject(RejectReason.OVERSIZED_FRAME, from, "A rumor of " + operation.size() + " bytes", out);
+        reject(RejectReason.OVERSIZED_FRAME, from, "rumor of " + operation.size() + " bytes exceeds maxBytes", out);
         return false;
     }
 
@@ -337,7 +337,11 @@ public final class RumorCore {
 
     private void judged(Origin from, List<Verdict> verdicts, Effects out) {
         if (!contacts.judge(from, verdicts.size())) {
-            reject(RejectReason.TOO_MANY_REQUESTS, from, verdicts.size() + " verdicts, more than it was told", out);
+            reject(
+                    RejectReason.TOO_MANY_REQUESTS,
+                    from,
+                    "feedback on " + verdicts.size() + " rumors, more than were sent to it",
+                    out);
             return;
         }
         for (Verdict verdict : verdicts) {
@@ -349,7 +353,11 @@ public final class RumorCore {
                     rumor.waste(verdict.count(), strategy.minimisation());
                 }
             } else if (rumor != null || !store.knows(verdict.name())) {
-                reject(RejectReason.INVALID_RANGE, from, "A verdict on what nobody told it: " + verdict, out);
+                reject(
+                        RejectReason.INVALID_RANGE,
+                        from,
+                        "feedback on an unknown rumor or with a negative count: " + verdict,
+                        out);
             }
         }
     }
@@ -358,7 +366,7 @@ public final class RumorCore {
         if (rumors.size() <= EpidemicFrame.MAX_RUMORS) {
             return false;
         }
-        reject(RejectReason.INVALID_RANGE, from, rumors.size() + " rumors in one message", out);
+        reject(RejectReason.INVALID_RANGE, from, "too many rumors in one message: " + rumors.size(), out);
         return true;
     }
 

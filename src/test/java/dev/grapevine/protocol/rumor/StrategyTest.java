@@ -21,7 +21,7 @@ class StrategyTest {
         assertThat(Strategy.named("rumor-mongering")).isSameAs(Strategy.RUMOR_MONGERING);
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Strategy.named("gossip"))
-                .withMessage("A strategy is push, pull, push-pull or rumor-mongering, not 'gossip'");
+                .withMessage("strategy must be push, pull, push-pull or rumor-mongering, but was 'gossip'");
     }
 
     @Test
@@ -40,9 +40,15 @@ class StrategyTest {
 
     @Test
     void whatIsOutOfRangeIsRefusedByName() {
-        assertThatIllegalArgumentException().isThrownBy(() -> new Counter(0)).withMessage("k is 1 to 32, not 0");
-        assertThatIllegalArgumentException().isThrownBy(() -> new Coin(33)).withMessage("k is 1 to 32, not 33");
-        assertThatIllegalArgumentException().isThrownBy(() -> new Age(-1)).withMessage("margin is 0 to 128, not -1");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> new Counter(0))
+                .withMessage("k must be between 1 and 32, but was 0");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> new Coin(33))
+                .withMessage("k must be between 1 and 32, but was 33");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> new Age(-1))
+                .withMessage("margin must be between 0 and 128, but was -1");
         RumorSettings defaults = RumorSettings.DEFAULT;
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> defaults.withFanout(17))

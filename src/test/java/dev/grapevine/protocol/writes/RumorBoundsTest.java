@@ -80,7 +80,7 @@ class RumorBoundsTest {
         Offer offer = new Offer(List.of(told("a", 0, 1_000), told("b", 0)), false, true);
         assertThat(script.receive(ANN, offer))
                 .containsExactly(
-                        new Effect.Rejected(RejectReason.OVERSIZED_FRAME, ANN, "A rumor of 1064 bytes"),
+                        new Effect.Rejected(RejectReason.OVERSIZED_FRAME, ANN, "rumor of 1064 bytes exceeds maxBytes"),
                         new Heard("b"),
                         new Sent(ANN, learnt("b")));
         assertThat(script.knows("a")).isFalse();

@@ -81,7 +81,7 @@ final class StateImporter {
             if (shown != null) {
                 shown.abandoned();
             }
-            String detail = replica.name() + ": a state of too many origins or ranges";
+            String detail = replica.name() + ": received state has too many origins or dot ranges";
             out.add(new Effect.Rejected(RejectReason.CONTEXT_OVERFLOW, current.from, detail));
             return;
         }

@@ -208,7 +208,10 @@ public final class StoreReplica {
         wallMillis = now.wallMillis();
         if (map.context().contains(operation.dot()) || pending.contains(operation.dot())) {
             if (by.equals(from) && map.context().hasForgotten(by)) {
-                out.add(new Effect.Rejected(RejectReason.FORGOTTEN_ORIGIN, from, name + " " + operation.dot()));
+                out.add(new Effect.Rejected(
+                        RejectReason.FORGOTTEN_ORIGIN,
+                        from,
+                        name + ": operation " + operation.dot() + " is from a pruned origin"));
             } else {
                 out.note(ProtocolEvent.DUPLICATE_OPERATION);
             }
@@ -438,7 +441,8 @@ public final class StoreReplica {
 
     private void overflow(Origin from, Operation operation, Effects out) {
         overflowed++;
-        out.add(new Effect.Rejected(RejectReason.CONTEXT_OVERFLOW, from, name + " " + operation.dot()));
+        out.add(new Effect.Rejected(
+                RejectReason.CONTEXT_OVERFLOW, from, name + ": no capacity for operation " + operation.dot()));
     }
 
     void applyNow(Operation operation, Effects out) {
