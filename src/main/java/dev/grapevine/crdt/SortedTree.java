@@ -126,7 +126,18 @@ public final class SortedTree<V> {
 
     /** Returns the rank of a key, which is the number of smaller keys. The key need not be present. */
     public int indexOf(Bytes key) {
-        return TreeRanges.indexOf(root, KeptBytes.of(key));
+        byte[] wanted = KeptBytes.of(key);
+        int before = 0;
+        TreeNode<V> node = root;
+        while (!node.isLeaf()) {
+            int index = node.childOf(wanted);
+            for (int i = 0; i < index; i++) {
+                before += node.child(i).size;
+            }
+            node = node.child(index);
+        }
+        int index = node.indexOf(wanted, 0);
+        return before + (index < 0 ? -index - 1 : index);
     }
 
     /**
@@ -135,7 +146,16 @@ public final class SortedTree<V> {
      * @throws IndexOutOfBoundsException if the index is out of range
      */
     public Map.Entry<Bytes, V> at(int index) {
-        return TreeRanges.at(root, Objects.checkIndex(index, size()));
+        int left = Objects.checkIndex(index, size());
+        TreeNode<V> node = root;
+        while (!node.isLeaf()) {
+            int child = 0;
+            while (left >= node.child(child).size) {
+                left -= node.child(child++).size;
+            }
+            node = node.child(child);
+        }
+        return Map.entry(Bytes.wrap(node.keys[left]), node.value(left));
     }
 
     /**
@@ -143,7 +163,28 @@ public final class SortedTree<V> {
      * their hashes modulo 2<sup>64</sup>, or 0 if there are none.
      */
     public long sum(int from, int to) {
-        return TreeRanges.sumBefore(root, to, measure) - TreeRanges.sumBefore(root, from, measure);
+        return sumBefore(to) - sumBefore(from);
+    }
+
+    private long sumBefore(int position) {
+        if (position >= root.size) {
+            return root.sum;
+        }
+        long sum = 0;
+        int left = position;
+        TreeNode<V> node = root;
+        while (!node.isLeaf()) {
+            int index = 0;
+            while (left >= node.child(index).size) {
+                sum += node.child(index).sum;
+                left -= node.child(index++).size;
+            }
+            node = node.child(index);
+        }
+        for (int i = 0; i < left; i++) {
+            sum += measure.hash(Bytes.wrap(node.keys[i]), node.value(i));
+        }
+        return sum;
     }
 
     /**

@@ -5,9 +5,11 @@ import dev.grapevine.clock.Dot;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -159,7 +161,7 @@ public final class VisibleEntries {
     }
 
     /** Returns the writes that are visible now; {@code held} itself if all are. */
-    @Nullable Siblings visible(@Nullable Siblings held, long now) {
+    private @Nullable Siblings visible(@Nullable Siblings held, long now) {
         if (held != null && isOfMap(held)) {
             return MapExpiry.live(held, perSibling, now);
         }
@@ -182,7 +184,7 @@ public final class VisibleEntries {
     }
 
     /** Returns when to check a key's hidden values for removal: immediately for own values, except in a map. */
-    long removal(Siblings held, long now) {
+    private long removal(Siblings held, long now) {
         if (isOfMap(held)) {
             return now + grace;
         }
@@ -244,7 +246,7 @@ public final class VisibleEntries {
         if (!presences.isLookedAt() || again != null || !lost.isEmpty()) {
             return 0;
         }
-        ScheduledCheck removal = hidden.first();
+        HiddenKeys.ScheduledCheck removal = hidden.first();
         return Math.min(entries().earliest(), removal == null ? Long.MAX_VALUE : removal.at());
     }
 
@@ -309,7 +311,7 @@ public final class VisibleEntries {
     public @Nullable Bytes nextRemoval(long now) {
         // Nothing can be removed while a state is being merged.
         for (int looks = merge == null ? MOST_LOOKS : 0; looks > 0; looks--) {
-            ScheduledCheck due = hidden.first();
+            HiddenKeys.ScheduledCheck due = hidden.first();
             if (due == null || due.at() > now) {
                 return null;
             }
@@ -382,7 +384,7 @@ public final class VisibleEntries {
                 hide(key, mergedAt + grace);
             }
         });
-        merge = new MergeView(this, joined);
+        merge = new MergeView(joined);
         return joined;
     }
 
@@ -415,6 +417,91 @@ public final class VisibleEntries {
             if (held != null && isOwn(held.winner().dot().origin()) && map.get(key) == null) {
                 lost.add(new Lost(key, held.winner().value()));
             }
+        }
+    }
+
+    /**
+     * The view of a state that is being merged. It is built incrementally behind the merge by filtering out hidden values.
+     * Readers keep the previous view until it is complete.
+     */
+    private final class MergeView {
+
+        private final StateMerge merge;
+
+        /** Keys that will have hidden values. */
+        private final HiddenKeys hidden = new HiddenKeys();
+
+        /** Keys whose visibility may have changed since they were examined. */
+        private final TreeSet<Bytes> changed = new TreeSet<>();
+
+        /** Null until all keys are joined. */
+        private @Nullable SortedTree<Siblings> entries;
+
+        /** The next key to examine; null if there is none. */
+        private @Nullable Bytes next;
+
+        MergeView(StateMerge merge) {
+            this.merge = merge;
+        }
+
+        HiddenKeys hidden() {
+            return hidden;
+        }
+
+        SortedTree<Siblings> entries() {
+            return entries == null ? merge.joined() : entries;
+        }
+
+        /** Records that an operation was applied to a key, or that the visibility of its values changed. */
+        void changed(Bytes key) {
+            if (entries != null) {
+                changed.add(key);
+            }
+        }
+
+        /**
+         * Advances the merge and the view.
+         *
+         * @param candidates the keys that may have hidden values
+         * @param keys the approximate number of keys to join
+         * @return whether the merge can be completed before the next operation is applied
+         */
+        boolean step(HiddenKeys candidates, int keys, long now) {
+            if (!merge.step(keys)) {
+                return false;
+            }
+            if (entries == null) {
+                entries = merge.joined();
+                next = candidates.next(null);
+            }
+            look(changed, now);
+            changed.clear();
+            List<Bytes> some = new ArrayList<>();
+            for (int left = Math.max(1, keys / StateMerge.SINGLE_KEY); left > 0 && next != null; left--) {
+                some.add(next);
+                next = candidates.next(next);
+            }
+            look(some, now);
+            return next == null;
+        }
+
+        private void look(Collection<Bytes> keys, long now) {
+            SortedTree<Siblings> joined = merge.joined();
+            SortedTree<Siblings> before = entries();
+            List<TreeChange<Siblings>> changes = new ArrayList<>();
+            for (Bytes key : keys) {
+                Siblings held = joined.get(key);
+                Siblings visible = visible(held, now);
+                if (held != null && visible != held) {
+                    hidden.add(key, removal(held, now));
+                } else {
+                    hidden.remove(key);
+                }
+                if (visible != before.get(key)) {
+                    changes.add(new TreeChange<>(key, null, visible));
+                }
+            }
+            entries = before.withAll(changes);
         }
     }
 }

@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-class TreeRangesTest {
+class SortedTreeRangesTest {
 
     @Test
     void placesSumsAndWhatIsLeftWithoutARangeAreThoseOfTheListOfEntries() {
