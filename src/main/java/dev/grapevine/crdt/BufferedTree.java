@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class BufferedTree<V> {
 
     /** The number of buffered changes that triggers a flush. */
-    private static final int MOST_CHANGED = 1024;
+    private static final int MAX_BUFFERED = 1024;
 
     private final Map<Bytes, TreeChange<V>> changed = new LinkedHashMap<>();
     private SortedTree<V> version;
@@ -52,7 +52,7 @@ final class BufferedTree<V> {
     /** Sets the value of a key; null removes it. */
     void put(Bytes key, @Nullable V value) {
         changed.put(key, new TreeChange<>(key, null, value));
-        if (changed.size() == MOST_CHANGED) {
+        if (changed.size() == MAX_BUFFERED) {
             version();
         }
     }

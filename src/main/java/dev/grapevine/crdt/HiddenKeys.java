@@ -19,12 +19,12 @@ final class HiddenKeys {
     void add(Bytes key, long at) {
         ScheduledCheck planned = byKey.get(key);
         if (planned == null || at < planned.at()) {
-            putOff(key, at);
+            reschedule(key, at);
         }
     }
 
     /** Reschedules the check of a key. */
-    void putOff(Bytes key, long at) {
+    void reschedule(Bytes key, long at) {
         ScheduledCheck due = new ScheduledCheck(at, key);
         ScheduledCheck planned = byKey.put(key, due);
         if (planned != null) {

@@ -42,7 +42,7 @@ final class KeyGroups<G extends Comparable<G>> {
         }
     }
 
-    boolean isLookedAt() {
+    boolean isScanned() {
         return changed.isEmpty();
     }
 
@@ -52,13 +52,13 @@ final class KeyGroups<G extends Comparable<G>> {
     }
 
     /** Returns the next batch of keys of the {@linkplain #next next} group, and advances its scan. */
-    List<Bytes> take(int most) {
+    List<Bytes> take(int limit) {
         G group = next();
         Iterator<Bytes> following = groups.getOrDefault(group, new TreeSet<>())
                 .tailSet(changed.get(group), true)
                 .iterator();
         List<Bytes> some = new ArrayList<>();
-        while (following.hasNext() && some.size() < most) {
+        while (following.hasNext() && some.size() < limit) {
             some.add(following.next());
         }
         if (following.hasNext()) {

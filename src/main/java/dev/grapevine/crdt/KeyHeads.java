@@ -17,7 +17,7 @@ final class KeyHeads {
     private static final int HEAD_BYTES = Long.BYTES;
 
     /** The first byte holds the length of the common prefix. */
-    private static final int MOST_COMMON = Byte.MAX_VALUE;
+    private static final int MAX_PREFIX = Byte.MAX_VALUE;
 
     private KeyHeads() {}
 
@@ -38,7 +38,7 @@ final class KeyHeads {
 
     private static int common(byte[] first, byte[] last) {
         int mismatch = Arrays.mismatch(first, last);
-        return Math.min(mismatch < 0 ? Math.max(0, first.length - HEAD_BYTES) : mismatch, MOST_COMMON);
+        return Math.min(mismatch < 0 ? Math.max(0, first.length - HEAD_BYTES) : mismatch, MAX_PREFIX);
     }
 
     /** Returns the index with one more key at the given position. */

@@ -63,9 +63,9 @@ public final class SortedTree<V> {
      * Returns, in key order, the first {@code most} entries that are due by a time. The cost depends on the size of the
      * result, not of the map.
      */
-    public List<Map.Entry<Bytes, V>> due(long time, int most) {
+    public List<Map.Entry<Bytes, V>> due(long time, int limit) {
         List<Map.Entry<Bytes, V>> due = new ArrayList<>();
-        root.addDue(time, most, measure, due);
+        root.addDue(time, limit, measure, due);
         return due;
     }
 

@@ -24,7 +24,7 @@ public final class StateMerge {
     static final int SINGLE_KEY = 8;
 
     /** Minimum number of touched keys that are joined again per step. */
-    private static final int LEAST_SINGLE = 16;
+    private static final int MIN_REJOINED = 16;
 
     private final DotMap map;
     private final SortedTree<Siblings> received;
@@ -83,7 +83,7 @@ public final class StateMerge {
         result = result.withAll(changes);
         int touchedSince = touched.size() - touchedBefore;
         if (left > 0) {
-            joinTouched(Math.max(left / SINGLE_KEY, LEAST_SINGLE) + 2L * touchedSince);
+            joinTouched(Math.max(left / SINGLE_KEY, MIN_REJOINED) + 2L * touchedSince);
         }
         touchedBefore = touched.size();
         return left > 0 && touched.isEmpty();
@@ -95,7 +95,7 @@ public final class StateMerge {
         Map.Entry<Bytes, Siblings> other = theirs;
         int order = one == null ? 1 : other == null ? -1 : one.getKey().compareTo(other.getKey());
         Siblings held = null;
-        Siblings come = null;
+        Siblings incoming = null;
         Bytes key = Bytes.EMPTY;
         if (order <= 0 && one != null) {
             key = one.getKey();
@@ -104,16 +104,16 @@ public final class StateMerge {
         }
         if (order >= 0 && other != null) {
             key = other.getKey();
-            come = other.getValue();
+            incoming = other.getValue();
             theirs = next(there);
         }
-        Siblings joined = joined(held, come);
-        if (joined != (ofMine ? held : come)) {
+        Siblings joined = joined(held, incoming);
+        if (joined != (ofMine ? held : incoming)) {
             changes.add(new TreeChange<>(key, null, joined));
         }
-        tell(key, held, joined);
+        notifyAdded(key, held, joined);
         return (held == null ? 0 : held.all().size())
-                + (come == null ? 0 : come.all().size());
+                + (incoming == null ? 0 : incoming.all().size());
     }
 
     /**
@@ -126,12 +126,12 @@ public final class StateMerge {
             Siblings held = map.get(key);
             Siblings joined = joined(held, received.get(key));
             result = result.with(key, joined);
-            tell(key, held, joined);
+            notifyAdded(key, held, joined);
             keys.remove();
         }
     }
 
-    private void tell(Bytes key, @Nullable Siblings held, @Nullable Siblings joined) {
+    private void notifyAdded(Bytes key, @Nullable Siblings held, @Nullable Siblings joined) {
         if (added != null && joined != null && joined != held) {
             added.accept(key, joined);
         }
@@ -141,16 +141,17 @@ public final class StateMerge {
      * Joins one key: keeps the local writes that the other side holds or has not seen, and adds the writes not seen
      * here.
      */
-    private @Nullable Siblings joined(@Nullable Siblings held, @Nullable Siblings come) {
-        if (held == come) {
+    private @Nullable Siblings joined(@Nullable Siblings held, @Nullable Siblings incoming) {
+        if (held == incoming) {
             return held;
         }
         Siblings kept = held == null
                 ? null
-                : held.filter(
-                        sibling -> (come != null && come.contains(sibling.dot())) || !applied.contains(sibling.dot()));
-        Siblings added =
-                come == null ? null : come.filter(sibling -> !map.context().contains(sibling.dot()));
+                : held.filter(sibling ->
+                        (incoming != null && incoming.contains(sibling.dot())) || !applied.contains(sibling.dot()));
+        Siblings added = incoming == null
+                ? null
+                : incoming.filter(sibling -> !map.context().contains(sibling.dot()));
         if (kept == null || added == null) {
             return kept == null ? added : kept;
         }

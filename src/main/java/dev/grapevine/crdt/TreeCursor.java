@@ -12,11 +12,11 @@ import org.jspecify.annotations.Nullable;
 final class TreeCursor<V> implements Iterator<Map.Entry<Bytes, V>> {
 
     /** An opened node and the index of its next item. */
-    private static final class Place<V> {
+    private static final class Position<V> {
         final TreeNode<V> node;
         int next;
 
-        Place(TreeNode<V> node, int next) {
+        Position(TreeNode<V> node, int next) {
             this.node = node;
             this.next = next;
         }
@@ -27,44 +27,44 @@ final class TreeCursor<V> implements Iterator<Map.Entry<Bytes, V>> {
     }
 
     /** The path from the top to the current node. At the end of the iteration, only the top remains. */
-    private final List<Place<V>> path = new ArrayList<>();
+    private final List<Position<V>> path = new ArrayList<>();
 
-    private Place<V> place;
+    private Position<V> position;
     private int opened;
 
     TreeCursor(TreeNode<V> root, @Nullable Bytes from) {
         // A virtual parent of the root allows the whole tree to be skipped too.
         TreeNode<V> above = new TreeNode<>(new byte[1][], new byte[1], new Object[] {root}, root.height + 1, 0, 0, 0);
-        this.place = new Place<>(above, root.size == 0 ? 1 : 0);
-        path.add(place);
+        this.position = new Position<>(above, root.size == 0 ? 1 : 0);
+        path.add(position);
         if (from != null) {
             byte[] first = KeptBytes.of(from);
             for (TreeNode<V> next = subtree(); next != null; next = subtree()) {
                 open(next);
                 int index = next.isLeaf() ? next.indexOf(first, 0) : next.childOf(first);
-                place.next = index < 0 ? -index - 1 : index;
+                position.next = index < 0 ? -index - 1 : index;
             }
             leavePast();
         }
     }
 
     private void leavePast() {
-        while (place.isPast() && path.size() > 1) {
+        while (position.isPast() && path.size() > 1) {
             path.remove(path.size() - 1);
-            place = path.get(path.size() - 1);
+            position = path.get(path.size() - 1);
         }
     }
 
     /** Returns the next subtree, or null if the cursor is at an entry or at the end. */
     @Nullable TreeNode<V> subtree() {
-        return place.node.isLeaf() || place.isPast() ? null : place.node.child(place.next);
+        return position.node.isLeaf() || position.isPast() ? null : position.node.child(position.next);
     }
 
     /** Descends into the next subtree. */
     void open(TreeNode<V> next) {
-        place.next++;
-        place = new Place<>(next, 0);
-        path.add(place);
+        position.next++;
+        position = new Position<>(next, 0);
+        path.add(position);
         opened++;
     }
 
@@ -75,23 +75,23 @@ final class TreeCursor<V> implements Iterator<Map.Entry<Bytes, V>> {
 
     /** Returns the key of the next entry, or null at the end. The cursor must not be at a subtree. */
     byte @Nullable [] key() {
-        return place.isPast() ? null : place.node.keys[place.next];
+        return position.isPast() ? null : position.node.keys[position.next];
     }
 
     /** Returns the value of the next entry. */
     V value() {
-        return place.node.value(place.next);
+        return position.node.value(position.next);
     }
 
     /** Skips the next subtree or entry. */
     void skip() {
-        place.next++;
+        position.next++;
         leavePast();
     }
 
     @Override
     public boolean hasNext() {
-        return !place.isPast();
+        return !position.isPast();
     }
 
     @Override

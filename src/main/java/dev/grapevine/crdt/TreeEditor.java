@@ -34,7 +34,7 @@ final class TreeEditor<V> {
             long sum = node.sum + added - measure.hash(Bytes.wrap(key), node.value(found));
             return node.replaced(found, value, sum, measure);
         }
-        return node.width() == TreeNode.MOST ? null : node.inserted(-found - 1, key, value, added, measure);
+        return node.width() == TreeNode.MAX_WIDTH ? null : node.inserted(-found - 1, key, value, added, measure);
     }
 
     /** Returns the tree with the changes applied, which must be in key order. */
@@ -119,11 +119,11 @@ final class TreeEditor<V> {
     /** Returns the tree without the entries from index {@code from}, inclusive, to {@code to}, exclusive. */
     TreeNode<V> without(TreeNode<V> root, int from, int to) {
         TreeLevel<V> level = new TreeLevel<>(measure);
-        leaveOut(root, from, to, level);
+        removeRange(root, from, to, level);
         return level.root();
     }
 
-    private void leaveOut(TreeNode<V> node, int from, int to, TreeLevel<V> out) {
+    private void removeRange(TreeNode<V> node, int from, int to, TreeLevel<V> out) {
         if (to <= 0 || from >= node.size) {
             out.add(node);
         } else if (node.isLeaf()) {
@@ -137,7 +137,7 @@ final class TreeEditor<V> {
         } else if (from > 0 || to < node.size) {
             TreeLevel<V> below = new TreeLevel<>(measure);
             for (int i = 0, before = 0; i < node.width(); before += node.child(i++).size) {
-                leaveOut(node.child(i), from - before, to - before, below);
+                removeRange(node.child(i), from - before, to - before, below);
             }
             below.addTo(out);
         }
@@ -161,7 +161,7 @@ final class TreeEditor<V> {
             if (node.width() == 0) {
                 return;
             }
-            if (last == null || (last.width() >= TreeNode.LEAST && node.width() >= TreeNode.LEAST)) {
+            if (last == null || (last.width() >= TreeNode.MIN_WIDTH && node.width() >= TreeNode.MIN_WIDTH)) {
                 nodes.add(node);
                 return;
             }
@@ -190,7 +190,7 @@ final class TreeEditor<V> {
 
         /** Appends the items as the fewest possible nodes, all of about equal width. */
         void add(byte[][] keys, Object[] items, int count, int height) {
-            int parts = (count + TreeNode.MOST - 1) / TreeNode.MOST;
+            int parts = (count + TreeNode.MAX_WIDTH - 1) / TreeNode.MAX_WIDTH;
             for (int part = 0, from = 0; part < parts; part++) {
                 int to = (int) ((part + 1L) * count / parts);
                 add(TreeNode.of(
@@ -209,7 +209,7 @@ final class TreeEditor<V> {
 
         /** Returns the sole node if it is not underfull, otherwise null. */
         @Nullable TreeNode<V> single() {
-            return nodes.size() == 1 && nodes.get(0).width() >= TreeNode.LEAST ? nodes.get(0) : null;
+            return nodes.size() == 1 && nodes.get(0).width() >= TreeNode.MIN_WIDTH ? nodes.get(0) : null;
         }
 
         List<TreeNode<V>> nodes() {

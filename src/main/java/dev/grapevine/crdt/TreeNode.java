@@ -14,10 +14,10 @@ import java.util.Map;
 final class TreeNode<V> {
 
     /** Maximum number of items per node. */
-    static final int MOST = 32;
+    static final int MAX_WIDTH = 32;
 
     /** A node with fewer items is merged with its neighbour. */
-    static final int LEAST = MOST / 4;
+    static final int MIN_WIDTH = MAX_WIDTH / 4;
 
     private static final TreeNode<?> EMPTY =
             new TreeNode<>(new byte[0][], KeyHeads.of(new byte[0][]), new Object[0], 0, 0, 0, Long.MAX_VALUE);
@@ -166,10 +166,10 @@ final class TreeNode<V> {
     }
 
     /** Collects the entries that are due by a time, in key order, until the list has {@code most} elements. */
-    void addDue(long time, int most, Measure<V> measure, List<Map.Entry<Bytes, V>> to) {
-        for (int i = 0; i < items.length && earliest <= time && to.size() < most; i++) {
+    void addDue(long time, int limit, Measure<V> measure, List<Map.Entry<Bytes, V>> to) {
+        for (int i = 0; i < items.length && earliest <= time && to.size() < limit; i++) {
             if (!isLeaf()) {
-                child(i).addDue(time, most, measure, to);
+                child(i).addDue(time, limit, measure, to);
             } else if (measure.due(value(i)) <= time) {
                 to.add(Map.entry(Bytes.wrap(keys[i]), value(i)));
             }

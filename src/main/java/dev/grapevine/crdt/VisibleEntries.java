@@ -29,7 +29,7 @@ public final class VisibleEntries {
     private static final long SET_BACK = 1000;
 
     /** Maximum number of keys examined in one search for a removable key. */
-    private static final int MOST_LOOKS = 512;
+    private static final int MAX_CHECKS = 512;
 
     /** A presence entry of this member that another member removed because it considered this one gone. */
     public record Lost(Bytes key, Bytes value) {}
@@ -51,7 +51,7 @@ public final class VisibleEntries {
     /**
      * The next hidden key to recheck after the clock was set back or the expiry rule changed; null if there is none.
      */
-    private @Nullable Bytes again;
+    private @Nullable Bytes recheckFrom;
 
     /** The keys of presence entries by writer, rechecked when that member joins or goes. */
     private final KeyGroups<MemberId> presences = new KeyGroups<>();
@@ -94,7 +94,7 @@ public final class VisibleEntries {
         knowsRule = true;
         if (separately != perSibling) {
             perSibling = separately;
-            again = hidden.next(null);
+            recheckFrom = hidden.next(null);
         }
     }
 
@@ -203,7 +203,7 @@ public final class VisibleEntries {
         if (held != null && after != held) {
             hide(key, removal(held, now));
             if (before != null && isOfMap(held)) {
-                hidden.putOff(key, now + grace);
+                hidden.reschedule(key, now + grace);
             }
         } else {
             unhide(key);
@@ -238,12 +238,12 @@ public final class VisibleEntries {
 
     /** Returns whether {@link #proceed} has work to do. */
     public boolean isUnfinished(long now) {
-        return !presences.isLookedAt() || again != null || entries().earliest() <= now;
+        return !presences.isScanned() || recheckFrom != null || entries().earliest() <= now;
     }
 
     /** Returns the time at which work is next due, which may be in the past, or {@link Long#MAX_VALUE}. */
     public long next() {
-        if (!presences.isLookedAt() || again != null || !lost.isEmpty()) {
+        if (!presences.isScanned() || recheckFrom != null || !lost.isEmpty()) {
             return 0;
         }
         HiddenKeys.ScheduledCheck removal = hidden.first();
@@ -255,28 +255,28 @@ public final class VisibleEntries {
      * returned.
      *
      * @param now the current time
-     * @param most the maximum number of keys to examine
+     * @param limit the maximum number of keys to examine
      * @return the visible changes
      */
-    public List<KeyChange> proceed(long now, int most) {
+    public List<KeyChange> proceed(long now, int limit) {
         if (now < latest - SET_BACK && !hidden.isEmpty()) {
-            again = hidden.next(null);
+            recheckFrom = hidden.next(null);
         }
         latest = now;
         List<KeyChange> changes = new ArrayList<>();
-        int left = most;
-        for (; left > 0 && again != null; left--) {
-            look(again, now, changes);
-            again = hidden.next(again);
+        int left = limit;
+        for (; left > 0 && recheckFrom != null; left--) {
+            recheck(recheckFrom, now, changes);
+            recheckFrom = hidden.next(recheckFrom);
         }
         for (Map.Entry<Bytes, Siblings> over : entries().due(now, left)) {
-            look(over.getKey(), now, changes);
+            recheck(over.getKey(), now, changes);
             left--;
         }
-        while (left > 0 && !presences.isLookedAt()) {
+        while (left > 0 && !presences.isScanned()) {
             MemberId writer = presences.next();
             for (Bytes key : presences.take(left)) {
-                look(key, now, changes);
+                recheck(key, now, changes);
                 forgetPresence(writer, key);
                 left--;
             }
@@ -297,7 +297,7 @@ public final class VisibleEntries {
         }
     }
 
-    private void look(Bytes key, long now, List<KeyChange> changes) {
+    private void recheck(Bytes key, long now, List<KeyChange> changes) {
         KeyChange change = show(key, shown(key), now);
         if (change != null) {
             changes.add(change);
@@ -310,7 +310,7 @@ public final class VisibleEntries {
     /** Returns the next key with values that this member must remove now, each key once; null if there is none. */
     public @Nullable Bytes nextRemoval(long now) {
         // Nothing can be removed while a state is being merged.
-        for (int looks = merge == null ? MOST_LOOKS : 0; looks > 0; looks--) {
+        for (int checks = merge == null ? MAX_CHECKS : 0; checks > 0; checks--) {
             HiddenKeys.ScheduledCheck due = hidden.first();
             if (due == null || due.at() > now) {
                 return null;
@@ -323,7 +323,7 @@ public final class VisibleEntries {
             if (visible(held, now) == held) {
                 unhide(key);
             } else {
-                hidden.putOff(key, now + Math.max(1, grace)); // the writer may leave without removing it
+                hidden.reschedule(key, now + Math.max(1, grace)); // the writer may leave without removing it
             }
         }
         return null;
@@ -474,18 +474,18 @@ public final class VisibleEntries {
                 entries = merge.joined();
                 next = candidates.next(null);
             }
-            look(changed, now);
+            recheck(changed, now);
             changed.clear();
             List<Bytes> some = new ArrayList<>();
             for (int left = Math.max(1, keys / StateMerge.SINGLE_KEY); left > 0 && next != null; left--) {
                 some.add(next);
                 next = candidates.next(next);
             }
-            look(some, now);
+            recheck(some, now);
             return next == null;
         }
 
-        private void look(Collection<Bytes> keys, long now) {
+        private void recheck(Collection<Bytes> keys, long now) {
             SortedTree<Siblings> joined = merge.joined();
             SortedTree<Siblings> before = entries();
             List<TreeChange<Siblings>> changes = new ArrayList<>();

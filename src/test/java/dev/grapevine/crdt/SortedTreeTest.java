@@ -197,7 +197,7 @@ class SortedTreeTest {
     }
 
     private static void check(TreeNode<?> node) {
-        assertThat(node.width()).isLessThanOrEqualTo(TreeNode.MOST);
+        assertThat(node.width()).isLessThanOrEqualTo(TreeNode.MAX_WIDTH);
         if (node.isLeaf()) {
             assertThat(node.size).isEqualTo(node.width());
             return;
@@ -207,7 +207,7 @@ class SortedTreeTest {
         for (int i = 0; i < node.width(); i++) {
             TreeNode<?> child = node.child(i);
             assertThat(child.height).isEqualTo(node.height - 1);
-            assertThat(child.width()).isGreaterThanOrEqualTo(TreeNode.LEAST);
+            assertThat(child.width()).isGreaterThanOrEqualTo(TreeNode.MIN_WIDTH);
             for (byte[] key : child.keys) {
                 assertThat(node.childOf(key)).isEqualTo(i);
             }

@@ -46,10 +46,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AntiEntropyCore {
 
-    private static final long FORGET_NANOS = 1_000_000_000L;
+    private static final long PRUNE_INTERVAL_NANOS = 1_000_000_000L;
 
     /** Ticks are always more frequent than this. */
-    private static final long LONGEST_REST_MILLIS = 60_000;
+    private static final long MAX_IDLE_MILLIS = 60_000;
 
     private final Origin self;
     private final AntiEntropySettings settings;
@@ -66,7 +66,7 @@ public final class AntiEntropyCore {
     private final RecoveryTracker recovery;
     private final InventorySync inventories;
     private final PeerCapabilities capabilities;
-    private long forgotAt;
+    private long prunedAt;
 
     /**
      * Creates a core without stores or links.
@@ -88,14 +88,14 @@ public final class AntiEntropyCore {
     AntiEntropyCore(
             Origin self,
             AntiEntropySettings settings,
-            OriginPruner.Limits named,
+            OriginPruner.Limits limits,
             RandomGenerator random,
             Time now,
             PeerCapabilities capabilities) {
         this.self = self;
         this.settings = settings;
         this.random = random;
-        this.forgotAt = now.nanos();
+        this.prunedAt = now.nanos();
         HybridClock clock = new HybridClock(settings.maxDrift().toMillis());
         // Ensures that no timestamp precedes the start, whatever the first input is.
         clock.now(now.wallMillis());
@@ -105,11 +105,11 @@ public final class AntiEntropyCore {
         this.stores = new StoreRegistry(
                 self,
                 settings,
-                named,
+                limits,
                 random,
                 clock,
                 writers,
-                new StoreTombstones(absentees, named.emptied()),
+                new StoreTombstones(absentees, limits.tombstones()),
                 capabilities);
         this.readiness = new InitialSyncTracker(settings, stores);
         this.confirmations = new ConfirmationCoordinator(stores, links, recovery, capabilities);
@@ -300,7 +300,7 @@ public final class AntiEntropyCore {
      */
     public void lookForConfirmations(Set<Origin> members, Time now, Effects out) {
         if (!confirmations.isEmpty()) {
-            confirmations.look(members, now, out);
+            confirmations.check(members, now, out);
         }
     }
 
@@ -324,7 +324,7 @@ public final class AntiEntropyCore {
     public long untilTick(Time now) {
         boolean idle = confirmations.isEmpty()
                 && inventories.isIdle()
-                && !readiness.isUnderWay()
+                && !readiness.isInProgress()
                 && stores.all().stream().allMatch(store -> store.sync().isIdle());
         long due = Long.MAX_VALUE;
         for (Store store : idle ? stores.all() : List.<Store>of()) {
@@ -333,7 +333,7 @@ public final class AntiEntropyCore {
         if (due == Long.MAX_VALUE) {
             return idle ? due : 0;
         }
-        return Math.min(Math.max(0, due - now.wallMillis()), LONGEST_REST_MILLIS) * 1_000_000;
+        return Math.min(Math.max(0, due - now.wallMillis()), MAX_IDLE_MILLIS) * 1_000_000;
     }
 
     /** Runs the anti-entropy rounds that are due, and handles stalled transfers. */
@@ -345,15 +345,15 @@ public final class AntiEntropyCore {
         for (Store store : stores.all()) {
             store.transfers().expire(now, idle);
             store.sync().tick(links, random, now, out);
-            own.tidy(store, now, out);
+            own.sweep(store, now, out);
         }
         stores.askToProceed(out);
-        stores.letGo(links.isEmpty(), now);
+        stores.compact(links.isEmpty(), now);
     }
 
     /** Returns whether the initial sync is in progress: this member has joined but is not ready yet. */
     public boolean isFilling() {
-        return readiness.isUnderWay();
+        return readiness.isInProgress();
     }
 
     /** Returns whether readiness is waiting for unreached peers, as of the latest {@link #fill}. */
@@ -368,11 +368,11 @@ public final class AntiEntropyCore {
      */
     public void fill(PeerSearch search, Predicate<Origin> knowsMembers, Time now, Effects out) {
         boolean wasRefused = readiness.isRefused();
-        if (readiness.look(
+        if (readiness.evaluate(
                 search,
                 knowsMembers.and(peer -> !inventories.isPending(peer)),
                 now,
-                (peer, name) -> stores.open(name, now).sync().question(peer, out))) {
+                (peer, name) -> stores.open(name, now).sync().requestDigest(peer, out))) {
             Filling filling = readiness.filling();
             out.add(new Effect.FillingChanged(filling));
             if (filling.isReady()) {
@@ -411,18 +411,18 @@ public final class AntiEntropyCore {
      */
     public void forget(Set<Origin> members, Time now, Effects out) {
         boolean decides = members.stream().findFirst().filter(self::equals).isPresent();
-        if (now.nanos() - forgotAt < FORGET_NANOS || !decides) {
+        if (now.nanos() - prunedAt < PRUNE_INTERVAL_NANOS || !decides) {
             return;
         }
-        forgotAt = now.nanos();
+        prunedAt = now.nanos();
         List<Store> full = stores.all().stream()
-                .filter(store -> store.sync().isForgetful())
+                .filter(store -> store.sync().needsPruning())
                 .toList();
         if (!full.isEmpty()
                 && links.size() == members.size() - 1
                 && members.containsAll(links)
                 && absentees.areFewerThan(members.size(), now)) {
-            full.forEach(store -> store.sync().forget(members, absentees.all(), links, out));
+            full.forEach(store -> store.sync().prune(members, absentees.all(), links, out));
         }
     }
 
@@ -460,7 +460,7 @@ public final class AntiEntropyCore {
         snapshot.forEach((name, applied) -> {
             Store store = stores.get(name);
             if (store != null && store.sync().heldAlone(applied, stays) > 0) {
-                store.sync().question(staying.get(random.nextInt(staying.size())), out);
+                store.sync().requestDigest(staying.get(random.nextInt(staying.size())), out);
             }
         });
     }

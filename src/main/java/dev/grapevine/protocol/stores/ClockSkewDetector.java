@@ -16,7 +16,7 @@ final class ClockSkewDetector {
     private static final long NANOS = 60_000_000_000L;
 
     /** Maximum number of members tracked. */
-    private static final int MOST = 256;
+    private static final int MAX_MEMBERS = 256;
 
     private final long driftMillis;
     private final TreeMap<Origin, Long> seen = new TreeMap<>();
@@ -29,7 +29,8 @@ final class ClockSkewDetector {
      * Checks the timestamp of a received write. A timestamp in the past proves nothing, since writes can be delayed.
      */
     void stamped(Origin writer, HybridTimestamp stamp, Time now) {
-        if (stamp.millis() - now.wallMillis() > driftMillis && (seen.size() < MOST || seen.containsKey(writer))) {
+        if (stamp.millis() - now.wallMillis() > driftMillis
+                && (seen.size() < MAX_MEMBERS || seen.containsKey(writer))) {
             seen.put(writer, now.nanos());
         }
     }

@@ -150,7 +150,7 @@ final class ConfirmationCoordinator {
     private void sendDigest(Place place, Time now, Effects out) {
         StoreRegistry.Store store = stores.known(place.store(), now);
         if (store != null) {
-            store.sync().tellAll(place.peer(), out);
+            store.sync().sendDigest(place.peer(), out);
         }
     }
 
@@ -180,7 +180,7 @@ final class ConfirmationCoordinator {
      * Rechecks the calls after a tick or an applied frame. With many calls most checks are skipped, or a burst would
      * take quadratic time.
      */
-    void look(Set<Origin> members, Time now, Effects out) {
+    void check(Set<Origin> members, Time now, Effects out) {
         if (now.nanos() - checkedAt >= (calls.size() - FEW_CALLS) * CHECK_NANOS_PER_CALL) {
             checkAll(members, now, out);
         }
@@ -274,9 +274,9 @@ final class ConfirmationCoordinator {
         if (call.key != null && !capabilities.supports(place.peer(), Capability.COMPACT_SYNC)) {
             // 0.1.0 ignores the query, and confirms writes by its digests.
             StoreSync sync = stores.open(place.store(), now).sync();
-            PeerContexts.Heard heard = sync.peers().of(place.peer());
+            PeerContexts.Report heard = sync.peers().of(place.peer());
             call.answered(place, heard == null ? new DotSet() : DotSet.of(heard.context()), true, now);
-            sync.question(place.peer(), out);
+            sync.requestDigest(place.peer(), out);
         }
     }
 

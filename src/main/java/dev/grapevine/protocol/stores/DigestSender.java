@@ -39,7 +39,7 @@ final class DigestSender {
 
     private final PeerCapabilities capabilities;
 
-    private final LegacyContextAdapter plain = new LegacyContextAdapter();
+    private final LegacyContextAdapter legacy = new LegacyContextAdapter();
 
     DigestSender(String name, int chunkBytes, DotMap map, OperationLog log, PeerCapabilities capabilities) {
         this.name = name;
@@ -51,7 +51,7 @@ final class DigestSender {
 
     private CausalContext context(Origin peer) {
         CausalContext context = map.context().toContext();
-        return capabilities.lacks(peer, Capability.COMPACT_SYNC) ? plain.of(map, context) : context;
+        return capabilities.lacks(peer, Capability.COMPACT_SYNC) ? legacy.of(map, context) : context;
     }
 
     /** Returns the local context as it is reported to a peer. */
@@ -64,14 +64,14 @@ final class DigestSender {
         if (!capabilities.lacks(peer, Capability.COMPACT_SYNC)) {
             return chunk;
         }
-        CausalContext context = plain.of(map, chunk.context());
-        return plain.isWhole()
+        CausalContext context = legacy.of(map, chunk.context());
+        return legacy.isWhole()
                 ? new StateChunk(chunk.store(), chunk.session(), chunk.from(), chunk.to(), chunk.entries(), context)
                 : null;
     }
 
     /** Sends the local digest. */
-    void tell(Origin peer, Lane lane, Effects out) {
+    void send(Origin peer, Lane lane, Effects out) {
         send(peer, lane, false, out);
     }
 
@@ -93,7 +93,7 @@ final class DigestSender {
                     new StoreSummary(name, map.context().hash(), map.entries().sum());
             out.add(new Effect.Send(peer, Lane.DATA, summary));
         } else {
-            tell(peer, Lane.DATA, out);
+            send(peer, Lane.DATA, out);
         }
     }
 
@@ -112,6 +112,6 @@ final class DigestSender {
         if (!operations.isEmpty()) {
             out.add(new Effect.Noted(ProtocolEvent.SYNC_OPERATIONS_SENT, operations.size()));
         }
-        tell(to, Lane.BULK, out);
+        send(to, Lane.BULK, out);
     }
 }

@@ -46,7 +46,7 @@ final class DivergenceDetector {
      * Returns whether to adopt a peer's content: at least two peers agree on it, and more members than on the local
      * content. Always false after one repair.
      */
-    boolean isRight(Origin peer) {
+    boolean isAuthoritative(Origin peer) {
         @Nullable Long difference = differences.get(peer);
         long others = differences.values().stream()
                 .filter(other -> other.equals(difference))
@@ -59,10 +59,10 @@ final class DivergenceDetector {
      * operator.
      */
     List<Origin> healed() {
-        List<Origin> told = List.copyOf(differences.keySet());
+        List<Origin> toNotify = List.copyOf(differences.keySet());
         isHealed = true;
         differences.clear();
         agreeing.clear();
-        return told;
+        return toNotify;
     }
 }

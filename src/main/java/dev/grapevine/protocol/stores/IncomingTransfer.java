@@ -34,7 +34,7 @@ final class IncomingTransfer {
     /** The outcome of receiving a chunk. */
     enum Progress {
         /** The chunk is a duplicate. */
-        REPEATED,
+        DUPLICATE,
         /** The chunk arrived before one of its predecessors. */
         EARLY,
         /** The chunk belongs to a different state than the earlier ones, so the transfer must restart. */
@@ -105,7 +105,7 @@ final class IncomingTransfer {
     private Progress keep(StateChunk chunk) {
         Cursor from = chunk.from();
         boolean isEarly = from != null && (cursor == null || from.compareTo(cursor) > 0) && early.size() < CHUNKS;
-        return isEarly && early.putIfAbsent(from, chunk) == null ? Progress.EARLY : Progress.REPEATED;
+        return isEarly && early.putIfAbsent(from, chunk) == null ? Progress.EARLY : Progress.DUPLICATE;
     }
 
     /**

@@ -63,10 +63,10 @@ final class InitialSyncTracker {
         private final Map<String, CausalContext> contexts = new TreeMap<>();
 
         private @Nullable StoreList list;
-        private long spokeAt;
+        private long lastDigestAt;
 
         private Peer(long now) {
-            spokeAt = now;
+            lastDigestAt = now;
         }
     }
 
@@ -80,7 +80,7 @@ final class InitialSyncTracker {
     }
 
     /** Returns whether this member has joined and is not ready yet. */
-    boolean isUnderWay() {
+    boolean isInProgress() {
         return joined && !filling.isReady();
     }
 
@@ -136,7 +136,7 @@ final class InitialSyncTracker {
         Peer peer = peers.get(from);
         boolean counts = reference == null || from.equals(reference) || (peer != null && peer.list == null);
         if (peer != null && counts && peer.contexts.putIfAbsent(store, context) == null) {
-            peer.spokeAt = now.nanos();
+            peer.lastDigestAt = now.nanos();
         }
     }
 
@@ -149,7 +149,7 @@ final class InitialSyncTracker {
      * @param ask called with a peer and a store whose digest is overdue
      * @return whether the progress has changed
      */
-    boolean look(PeerSearch search, Predicate<Origin> knowsAllOf, Time now, BiConsumer<Origin, String> ask) {
+    boolean evaluate(PeerSearch search, Predicate<Origin> knowsAllOf, Time now, BiConsumer<Origin, String> ask) {
         if (!joined || filling.isReady()) {
             return false;
         }
@@ -193,7 +193,7 @@ final class InitialSyncTracker {
         Progress progress = new Progress();
         peers.forEach((origin, peer) -> {
             if (reference == null || origin.equals(reference)) {
-                look(origin, peer, progress, now, ask);
+                evaluate(origin, peer, progress, now, ask);
             }
         });
         if (progress.missing.isEmpty() && !searching) {
@@ -211,25 +211,25 @@ final class InitialSyncTracker {
         return Duration.ofNanos(now.nanos() - from).compareTo(period) >= 0;
     }
 
-    private void look(Origin origin, Peer peer, Progress progress, Time now, BiConsumer<Origin, String> ask) {
-        boolean quiet = now.nanos() - peer.spokeAt >= QUIET_NANOS;
+    private void evaluate(Origin origin, Peer peer, Progress progress, Time now, BiConsumer<Origin, String> ask) {
+        boolean quiet = now.nanos() - peer.lastDigestAt >= QUIET_NANOS;
         if (peer.list == null) {
             if (!quiet) {
                 progress.missing.add("the stores of " + origin);
             }
-            peer.contexts.keySet().forEach(store -> look(peer, store, 0, progress));
+            peer.contexts.keySet().forEach(store -> evaluate(peer, store, 0, progress));
             return;
         }
         for (StoreList.Held held : peer.list.stores()) {
-            look(peer, held.name(), held.entries(), progress);
+            evaluate(peer, held.name(), held.entries(), progress);
             if (quiet && !peer.contexts.containsKey(held.name())) {
                 ask.accept(origin, held.name());
-                peer.spokeAt = now.nanos();
+                peer.lastDigestAt = now.nanos();
             }
         }
     }
 
-    private void look(Peer peer, String store, long expected, Progress progress) {
+    private void evaluate(Peer peer, String store, long expected, Progress progress) {
         CausalContext context = peer.contexts.get(store);
         if (context != null && stores.hasApplied(store, context)) {
             peer.contexts.put(store, CausalContext.EMPTY); // applied operations stay applied, so skip further checks

@@ -69,14 +69,14 @@ final class InventorySync {
     }
 
     void answer(Origin from, InventoryQuery query, Effects out) {
-        boolean withEmptied = query.emptiedSum() != stores.emptiedSum();
+        boolean withTombstones = query.emptiedSum() != stores.emptiedSum();
         List<Inventory.Item> items = new ArrayList<>();
         int bytes = 0;
-        Inventory.Item item = stores.item(query.store(), withEmptied);
+        Inventory.Item item = stores.item(query.store(), withTombstones);
         while (item != null && (items.isEmpty() || bytes + item.size() <= PAGE_BYTES)) {
             items.add(item);
             bytes += item.size();
-            item = stores.item(item.name() + InventoryQuery.FIRST, withEmptied);
+            item = stores.item(item.name() + InventoryQuery.FIRST, withTombstones);
         }
         String next = item == null ? null : item.name();
         Inventory page = new Inventory(query.store(), next, !recovery.isRecovered(), recovery.knownMembers(), items);

@@ -55,7 +55,7 @@ final class LocalWriter {
             }
         }
         if (!made.isEmpty()) {
-            tell(stores.open(name, now), made, now, out);
+            broadcast(stores.open(name, now), made, now, out);
         }
         return made;
     }
@@ -85,26 +85,26 @@ final class LocalWriter {
     }
 
     /** Removes obsolete values of a store. */
-    void tidy(Store store, Time now, Effects out) {
+    void sweep(Store store, Time now, Effects out) {
         restorePresence(store, now, out);
         StoreReplica replica = store.replica();
         Input.Expiry added = stores.addedExpiry(replica.name());
         if (added == null) {
-            tell(store, replica.tidy(stores.evictUpTo(now), now, out), now, out);
+            broadcast(store, replica.sweep(stores.evictUpTo(now), now, out), now, out);
         } else {
             Store twin = stores.get(TypedValue.store(replica.name()));
-            tell(store, replica.expire(added, twin == null ? null : twin.replica(), now, out), now, out);
+            broadcast(store, replica.expire(added, twin == null ? null : twin.replica(), now, out), now, out);
         }
     }
 
     /** Runs in the step that applies a removal, so that readers never see this member's own entries missing. */
     void restorePresence(@Nullable Store store, Time now, Effects out) {
         if (store != null) {
-            tell(store, store.replica().restorePresence(now, out), now, out);
+            broadcast(store, store.replica().restorePresence(now, out), now, out);
         }
     }
 
-    private void tell(Store store, List<Operation> made, Time now, Effects out) {
+    private void broadcast(Store store, List<Operation> made, Time now, Effects out) {
         if (made.isEmpty()) {
             return;
         }

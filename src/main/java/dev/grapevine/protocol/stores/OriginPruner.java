@@ -24,18 +24,18 @@ final class OriginPruner {
     /**
      * The limits on listed origins.
      *
-     * @param most the number of origins in a store above which pruning starts
-     * @param fewest the number of origins that pruning retains
-     * @param emptied the maximum total number of store names and origins in tombstones
+     * @param maxOrigins the number of origins in a store above which pruning starts
+     * @param retainedOrigins the number of origins that pruning retains
+     * @param tombstones the maximum total number of store names and origins in tombstones
      */
-    record Limits(int most, int fewest, int emptied) {
+    record Limits(int maxOrigins, int retainedOrigins, int tombstones) {
         /**
          * Starts at half of a context's capacity, because it may take a while until all members are present and agree.
          */
         static final Limits DEFAULT = new Limits(8192, 4096, 65_536);
 
-        Limits(int most, int fewest) {
-            this(most, fewest, DEFAULT.emptied);
+        Limits(int maxOrigins, int retainedOrigins) {
+            this(maxOrigins, retainedOrigins, DEFAULT.tombstones);
         }
     }
 
@@ -50,7 +50,7 @@ final class OriginPruner {
 
     /** Returns whether a context needs pruning. */
     boolean isDue(DotSet context) {
-        return context.origins() > limits.most;
+        return context.origins() > limits.maxOrigins;
     }
 
     /** Records whether a peer's digest agrees on the selected origins. */
@@ -85,7 +85,7 @@ final class OriginPruner {
      * @param peers all members except this one
      * @return a peer to request a digest from, or null
      */
-    @Nullable Origin look(DotSet context, Collection<Origin> present, Set<Origin> lost, List<Origin> peers) {
+    @Nullable Origin advance(DotSet context, Collection<Origin> present, Set<Origin> lost, List<Origin> peers) {
         if (!isDue(context)) {
             chosen = Set.of();
             return null;
@@ -93,7 +93,7 @@ final class OriginPruner {
         TreeSet<Origin> there = new TreeSet<>(present);
         if (chosen.isEmpty()
                 || context.hash(chosen) != applied
-                || chosen.stream().anyMatch(origin -> isOfOne(origin, there))) {
+                || chosen.stream().anyMatch(origin -> isOfMember(origin, there))) {
             choose(context, there, lost);
         }
         for (Origin peer : peers) {
@@ -110,18 +110,18 @@ final class OriginPruner {
     private void choose(DotSet context, NavigableSet<Origin> present, Set<Origin> lost) {
         List<Origin> gone = new ArrayList<>();
         for (Origin origin : context.named()) {
-            if (DotSet.canForget(origin) && !isOfOne(origin, present) && !lost.contains(origin)) {
+            if (DotSet.canForget(origin) && !isOfMember(origin, present) && !lost.contains(origin)) {
                 gone.add(origin);
             }
         }
         gone.sort(Comparator.comparingLong(Origin::epoch));
-        chosen = new TreeSet<>(gone.subList(0, Math.min(gone.size(), context.origins() - limits.fewest)));
+        chosen = new TreeSet<>(gone.subList(0, Math.min(gone.size(), context.origins() - limits.retainedOrigins)));
         applied = context.hash(chosen);
         agreed.clear();
     }
 
     /** Returns whether an origin belongs to a present member, which may be writing under a later epoch. */
-    private static boolean isOfOne(Origin origin, NavigableSet<Origin> present) {
+    private static boolean isOfMember(Origin origin, NavigableSet<Origin> present) {
         Origin member = present.floor(origin);
         return member != null && member.id().equals(origin.id());
     }

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class OutgoingTransfers {
 
-    private static final int MAX_BYTES_UNDER_WAY = 1 << 20;
+    private static final int MAX_BYTES_IN_FLIGHT = 1 << 20;
 
     /** Below the wire frame limit, most of which a context with the maximum number of origins takes up. */
     private static final int MAX_CHUNK_BYTES = 900 << 10;
@@ -43,7 +43,7 @@ final class OutgoingTransfers {
     private static final int LONG_CONTEXT_BYTES = 32 << 10;
 
     /** Maximum size of a chunk, as a multiple of the configured size. */
-    private static final int MOST_CHUNKS_IN_ONE = 4;
+    private static final int MAX_CHUNK_FACTOR = 4;
 
     private final Map<Origin, Session> sessions = new TreeMap<>();
     private final int chunkBytes;
@@ -57,9 +57,9 @@ final class OutgoingTransfers {
         private final DotMap.Snapshot state;
 
         /** Sent but unacknowledged chunks, in order. */
-        private final ArrayDeque<StateChunk> underWay = new ArrayDeque<>();
+        private final ArrayDeque<StateChunk> inFlight = new ArrayDeque<>();
 
-        private long bytesUnderWay;
+        private long bytesInFlight;
         private @Nullable StateRequest last;
         private long usedAt;
 
@@ -70,18 +70,18 @@ final class OutgoingTransfers {
 
         /** Acknowledges all chunks before a position. */
         void confirm(@Nullable Cursor place) {
-            while (!underWay.isEmpty() && !Objects.equals(underWay.element().from(), place)) {
-                bytesUnderWay -= underWay.remove().size();
+            while (!inFlight.isEmpty() && !Objects.equals(inFlight.element().from(), place)) {
+                bytesInFlight -= inFlight.remove().size();
             }
         }
 
         void sent(StateChunk chunk) {
-            underWay.add(chunk);
-            bytesUnderWay += chunk.size();
+            inFlight.add(chunk);
+            bytesInFlight += chunk.size();
         }
 
-        boolean hasRoom(int chunks) {
-            return underWay.isEmpty() || (underWay.size() < chunks && bytesUnderWay < MAX_BYTES_UNDER_WAY);
+        boolean hasCapacity(int chunks) {
+            return inFlight.isEmpty() || (inFlight.size() < chunks && bytesInFlight < MAX_BYTES_IN_FLIGHT);
         }
     }
 
@@ -93,12 +93,12 @@ final class OutgoingTransfers {
         Session session = session(peer, request.session(), map, now);
         session.confirm(request.cursor());
         List<StateChunk> chunks = new ArrayList<>(1);
-        StateChunk last = session.underWay.peekLast();
+        StateChunk last = session.inFlight.peekLast();
         if (last != null && request.equals(session.last)) {
-            chunks.add(session.underWay.element());
+            chunks.add(session.inFlight.element());
         }
         session.last = request;
-        while (session.hasRoom(request.chunks()) && (last == null || last.to() != null)) {
+        while (session.hasCapacity(request.chunks()) && (last == null || last.to() != null)) {
             last = cut(request, last == null ? request.cursor() : last.to(), session.state);
             session.sent(last);
             chunks.add(last);
@@ -135,7 +135,7 @@ final class OutgoingTransfers {
      */
     private long bytesOfValues(StateRequest request, CausalContext context) {
         int rest = new StateChunk(request.store(), request.session(), null, null, List.of(), context).size();
-        long most = Math.min(MOST_CHUNKS_IN_ONE * (long) chunkBytes, MAX_CHUNK_BYTES - rest);
+        long most = Math.min(MAX_CHUNK_FACTOR * (long) chunkBytes, MAX_CHUNK_BYTES - rest);
         return rest < LONG_CONTEXT_BYTES ? chunkBytes : Math.max(chunkBytes, Math.min(rest, most));
     }
 

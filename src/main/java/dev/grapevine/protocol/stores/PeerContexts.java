@@ -15,12 +15,12 @@ import org.jspecify.annotations.Nullable;
  * The latest causal context that each linked peer reported for one store, with the time of receipt. Contexts only grow,
  * so each remains a valid lower bound.
  *
- * <p>Bounded to the {@value #MOST_PEERS} peers that reported most recently. Equal contexts share one instance.
+ * <p>Bounded to the {@value #MAX_PEERS} peers that reported most recently. Equal contexts share one instance.
  */
 final class PeerContexts {
 
     /** Maximum number of peers tracked. */
-    static final int MOST_PEERS = 16;
+    static final int MAX_PEERS = 16;
 
     /**
      * A peer's report.
@@ -28,10 +28,10 @@ final class PeerContexts {
      * @param context the operations that it had applied
      * @param at the time of receipt, in nanoseconds
      */
-    record Heard(CausalContext context, long at) {}
+    record Report(CausalContext context, long at) {}
 
     /** Least recent report first. */
-    private final Map<Origin, Heard> heard = new LinkedHashMap<>();
+    private final Map<Origin, Report> heard = new LinkedHashMap<>();
 
     /**
      * Records a peer's report.
@@ -43,23 +43,23 @@ final class PeerContexts {
      * @return false if the report is stale, because an earlier one contained more, and was ignored
      */
     boolean heard(Origin peer, CausalContext context, DotSet operations, Time now) {
-        Heard before = heard.get(peer);
+        Report before = heard.get(peer);
         if (before != null && !before.context.equals(context) && !operations.containsAll(DotSet.of(before.context))) {
             return false;
         }
         CausalContext shared = context;
-        for (Heard other : heard.values()) {
+        for (Report other : heard.values()) {
             shared = other.context.equals(context) ? other.context : shared;
         }
         heard.remove(peer);
-        heard.put(peer, new Heard(shared, now.nanos()));
-        if (heard.size() > MOST_PEERS) {
+        heard.put(peer, new Report(shared, now.nanos()));
+        if (heard.size() > MAX_PEERS) {
             heard.remove(heard.keySet().iterator().next());
         }
         return true;
     }
 
-    @Nullable Heard of(Origin peer) {
+    @Nullable Report of(Origin peer) {
         return heard.get(peer);
     }
 
@@ -76,7 +76,7 @@ final class PeerContexts {
     long missing(DotSet operations, Predicate<Origin> kind) {
         DotSet known = new DotSet();
         List<DotRange> missing = operations.minus(known);
-        for (Map.Entry<Origin, Heard> peer : heard.entrySet()) {
+        for (Map.Entry<Origin, Report> peer : heard.entrySet()) {
             DotSet there = DotSet.of(peer.getValue().context);
             // A peer that pruned an absent member counts its operations as applied, even those that it never received.
             if (!missing.isEmpty() && kind.test(peer.getKey()) && operations.past(there) != DotSet.Past.BEHIND) {

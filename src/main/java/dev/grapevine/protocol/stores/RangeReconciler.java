@@ -38,9 +38,9 @@ final class RangeReconciler {
     /** The outcome of receiving an answer. */
     enum Progress {
         /** The answer is a duplicate. */
-        REPEATED,
+        DUPLICATE,
         /** The answer is invalid. */
-        ABSURD,
+        INVALID,
         /** The state cannot be fetched by range reconciliation. */
         FAILED,
         /** More answers are expected. */
@@ -50,13 +50,13 @@ final class RangeReconciler {
     }
 
     /** Maximum number of queries in flight. */
-    private static final int QUESTIONS = 64;
+    private static final int MAX_QUERIES = 64;
 
     /** The weight of a range that must be split, relative to a small one. It costs both sides more time. */
     private static final int CUT = 2;
 
     /** If more local entries than this fall into one of the peer's small ranges, they are dropped in bulk. */
-    private static final int MOST_LISTED = 2 * RangeResponder.SINGLE;
+    private static final int MAX_LISTED = 2 * RangeResponder.SINGLE;
 
     private final Origin peer;
     private final long session;
@@ -70,7 +70,7 @@ final class RangeReconciler {
     /** Entries that this member lacks. */
     private final ArrayDeque<Span> wanted = new ArrayDeque<>();
 
-    private final TreeMap<Integer, Question> underWay = new TreeMap<>();
+    private final TreeMap<Integer, PendingQuery> inFlight = new TreeMap<>();
     private long progressAt;
     private long askedAt;
 
@@ -83,7 +83,7 @@ final class RangeReconciler {
     private record Range(Bytes from, @Nullable Bytes to, Span span) {}
 
     /** An unanswered query and, if it asks for hashes, its ranges. */
-    private record Question(RangeQuery query, List<Range> ranges) {}
+    private record PendingQuery(RangeQuery query, List<Range> ranges) {}
 
     /**
      * Creates a reconciliation that has not started.
@@ -115,16 +115,16 @@ final class RangeReconciler {
         if (outline == null) {
             queries.add(new RangeQuery(store, session, 0, false, List.of()));
         }
-        while (underWay.size() < QUESTIONS && !(wanted.isEmpty() && differing.isEmpty())) {
-            Question question = wanted.isEmpty() ? forSums(store) : forEntries(store);
-            underWay.put(question.query.number(), question);
+        while (inFlight.size() < MAX_QUERIES && !(wanted.isEmpty() && differing.isEmpty())) {
+            PendingQuery question = wanted.isEmpty() ? forSums(store) : forEntries(store);
+            inFlight.put(question.query.number(), question);
             queries.add(question.query);
         }
         askedAt = queries.isEmpty() ? askedAt : now.nanos();
         return queries;
     }
 
-    private Question forSums(String store) {
+    private PendingQuery forSums(String store) {
         List<Range> ranges = new ArrayList<>();
         List<Span> spans = new ArrayList<>();
         int left = RangeFrame.MAX_CUTS;
@@ -134,10 +134,10 @@ final class RangeReconciler {
             ranges.add(range);
             spans.add(range.span);
         }
-        return new Question(new RangeQuery(store, session, ++numbers, false, spans), ranges);
+        return new PendingQuery(new RangeQuery(store, session, ++numbers, false, spans), ranges);
     }
 
-    private Question forEntries(String store) {
+    private PendingQuery forEntries(String store) {
         List<Span> spans = new ArrayList<>();
         int left = RangeFrame.MAX_WANTED;
         while (left > 0 && !wanted.isEmpty()) {
@@ -150,7 +150,7 @@ final class RangeReconciler {
             left -= size;
         }
         spans.sort(Comparator.comparing(Span::from));
-        return new Question(new RangeQuery(store, session, ++numbers, true, spans), List.of());
+        return new PendingQuery(new RangeQuery(store, session, ++numbers, true, spans), List.of());
     }
 
     /** Returns the queries in flight for retransmission, if nothing was received or sent for {@code nanos}. */
@@ -161,7 +161,7 @@ final class RangeReconciler {
         askedAt = now.nanos();
         return outline == null
                 ? ask(store, now)
-                : underWay.values().stream().map(Question::query).toList();
+                : inFlight.values().stream().map(PendingQuery::query).toList();
     }
 
     boolean isStale(Time now, long nanos) {
@@ -171,20 +171,20 @@ final class RangeReconciler {
     Progress accept(RangeFrame answer, Time now) {
         Progress progress;
         if (answer instanceof StateOutline whole) {
-            progress = outline == null ? begin(whole) : Progress.REPEATED;
+            progress = outline == null ? begin(whole) : Progress.DUPLICATE;
         } else if (answer instanceof RangeSums sums) {
             progress = sums(sums);
         } else if (answer instanceof RangeEntries entries) {
             progress = entries(entries);
         } else {
-            return Progress.ABSURD;
+            return Progress.INVALID;
         }
         if (progress != Progress.MORE) {
             return progress;
         }
         progressAt = now.nanos();
         StateOutline whole = outline;
-        if (whole == null || !(underWay.isEmpty() && differing.isEmpty() && wanted.isEmpty())) {
+        if (whole == null || !(inFlight.isEmpty() && differing.isEmpty() && wanted.isEmpty())) {
             return Progress.MORE;
         }
         return state.size() == whole.keys() && state.sum() == whole.sum() ? Progress.COMPLETE : Progress.FAILED;
@@ -196,7 +196,7 @@ final class RangeReconciler {
         }
         Range all = new Range(Bytes.EMPTY, null, new Span(0, whole.keys()));
         if (whole.keys() < 0 || !fits(all, whole.cut())) {
-            return Progress.ABSURD;
+            return Progress.INVALID;
         }
         outline = whole;
         compare(List.of(all), List.of(whole.cut()));
@@ -204,20 +204,20 @@ final class RangeReconciler {
     }
 
     private Progress sums(RangeSums answer) {
-        Question asked = underWay.get(answer.number());
+        PendingQuery asked = inFlight.get(answer.number());
         if (asked == null) {
-            return answer.number() > 0 && answer.number() <= numbers ? Progress.REPEATED : Progress.ABSURD;
+            return answer.number() > 0 && answer.number() <= numbers ? Progress.DUPLICATE : Progress.INVALID;
         }
         int answered = answer.cuts().size();
         if (answered > asked.ranges.size()) {
-            return Progress.ABSURD;
+            return Progress.INVALID;
         }
         for (int i = 0; i < answered; i++) {
             if (!fits(asked.ranges.get(i), answer.cuts().get(i))) {
-                return Progress.ABSURD;
+                return Progress.INVALID;
             }
         }
-        underWay.remove(answer.number());
+        inFlight.remove(answer.number());
         putFirst(asked.ranges.subList(answered, asked.ranges.size()));
         compare(asked.ranges, answer.cuts());
         return answered == 0 ? Progress.FAILED : Progress.MORE;
@@ -307,7 +307,7 @@ final class RangeReconciler {
     private void compareEntries(Range range, Bytes sums) {
         int here = state.indexOf(range.from);
         int end = range.to == null ? state.size() : state.indexOf(range.to);
-        if (end - here > MOST_LISTED) {
+        if (end - here > MAX_LISTED) {
             state = state.without(here, end);
             end = here;
         }
@@ -334,10 +334,10 @@ final class RangeReconciler {
     }
 
     private Progress entries(RangeEntries answer) {
-        Question asked = underWay.get(answer.number());
+        PendingQuery asked = inFlight.get(answer.number());
         StateOutline whole = outline;
         if (asked == null || whole == null) {
-            return answer.number() > 0 && answer.number() <= numbers ? Progress.REPEATED : Progress.ABSURD;
+            return answer.number() > 0 && answer.number() <= numbers ? Progress.DUPLICATE : Progress.INVALID;
         }
         List<TreeChange<Siblings>> keys = IncomingTransfer.keys(answer.entries(), DotMap.NOTHING, DotMap.NOTHING);
         int left = keys.size();
@@ -351,9 +351,9 @@ final class RangeReconciler {
         }
         StateChunk chunk = new StateChunk(answer.store(), session, null, null, answer.entries(), whole.context());
         if (!asked.query.entries() || left > 0 || FrameValidator.problem(chunk) != null) {
-            return Progress.ABSURD;
+            return Progress.INVALID;
         }
-        underWay.remove(answer.number());
+        inFlight.remove(answer.number());
         wanted.addAll(rest);
         state = state.withAll(keys);
         return keys.isEmpty() ? Progress.FAILED : Progress.MORE;

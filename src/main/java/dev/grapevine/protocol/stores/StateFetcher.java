@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 final class StateFetcher {
 
     /** A replica with fewer keys fetches the full state, since they would fit in a chunk or two. */
-    static final int LEAST_COMPARED = 256;
+    static final int MIN_KEYS_TO_RECONCILE = 256;
 
     /** Number of requests for a lost chunk within the transfer timeout. */
     private static final int ATTEMPTS = 4;
@@ -67,7 +67,7 @@ final class StateFetcher {
      * @param compares whether the peer answers range queries, which version 0.1.0 does not
      */
     void begin(Origin peer, boolean compares, Time now, Effects out) {
-        if (compares && replica.map().entries().size() >= LEAST_COMPARED) {
+        if (compares && replica.map().entries().size() >= MIN_KEYS_TO_RECONCILE) {
             end();
             RangeReconciler begun =
                     new RangeReconciler(peer, random.nextLong(), replica.map().entries(), now);
@@ -153,12 +153,12 @@ final class StateFetcher {
             return;
         }
         chunk.entries().forEach(entry -> replica.observe(entry.stamp(), now));
-        if (current.isNew() && !replica.hasRoomFor(chunk.context())) {
+        if (current.isNew() && !replica.hasCapacityFor(chunk.context())) {
             refuse(from, out);
             return;
         }
         switch (current.accept(chunk, map.entries(), now)) {
-            case REPEATED -> out.note(ProtocolEvent.DUPLICATE_OPERATION);
+            case DUPLICATE -> out.note(ProtocolEvent.DUPLICATE_OPERATION);
             case BROKEN -> beginWhole(from, random.nextLong(), now, out);
             case EARLY -> {}
             case MORE -> ask(current, now, out);
@@ -191,13 +191,13 @@ final class StateFetcher {
             unexpected(from, answer.session(), out);
             return;
         }
-        if (answer instanceof StateOutline outline && !replica.hasRoomFor(outline.context())) {
+        if (answer instanceof StateOutline outline && !replica.hasCapacityFor(outline.context())) {
             refuse(from, out);
             return;
         }
         switch (current.accept(answer, now)) {
-            case REPEATED -> out.note(ProtocolEvent.DUPLICATE_OPERATION);
-            case ABSURD ->
+            case DUPLICATE -> out.note(ProtocolEvent.DUPLICATE_OPERATION);
+            case INVALID ->
                 out.add(new Effect.Rejected(
                         RejectReason.INVALID_RANGE, from, name + ": invalid answer to a range query"));
             case FAILED -> giveUp(current, now, out);

@@ -200,7 +200,7 @@ final class StoreFrameHandler {
         List<StateChunk> chunks =
                 store.transfers().answer(from, frame, store.replica().map(), now);
         for (StateChunk chunk : chunks) {
-            StateChunk readable = store.sync().reports().chunk(from, chunk);
+            StateChunk readable = store.sync().digests().chunk(from, chunk);
             if (readable == null) {
                 String problem = "state has too many writers for a member of version 0.1.0";
                 reject(RejectReason.CONTEXT_OVERFLOW, from, frame, problem, out);
@@ -270,7 +270,7 @@ final class StoreFrameHandler {
     }
 
     private @Nullable Store storeOfPeer(Origin from, AntiEntropyFrame frame, Time now, Effects out) {
-        if (stores.get(frame.store()) == null && !stores.hasRoom(now)) {
+        if (stores.get(frame.store()) == null && !stores.hasCapacity(now)) {
             reject(RejectReason.TOO_MANY_STREAMS, from, frame, "limit of open stores reached", out);
             return null;
         }

@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 final class StoreRegistry implements InitialSyncTracker.LocalState {
 
     /** Maximum number of stores reported as diverged. */
-    private static final int MOST_NAMED = 16;
+    private static final int MAX_DIVERGED = 16;
 
     /** The time that the writer of a hidden value has to remove it. After that, other members do, at random delays. */
     private static final long GRACE_MILLIS = 30_000;
@@ -55,11 +55,11 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
     record Store(StoreReplica replica, StoreSync sync, OutgoingTransfers transfers, long since) {}
 
     private final AntiEntropySettings settings;
-    private final OriginPruner.Limits named;
+    private final OriginPruner.Limits limits;
     private final RandomGenerator random;
     private final HybridClock clock;
     private final LogBudget logs;
-    private final StoreTombstones emptied;
+    private final StoreTombstones tombstones;
     private final WriterRegistry writers;
     private final PeerCapabilities capabilities;
     private final TreeMap<String, Store> byName = new TreeMap<>();
@@ -80,18 +80,18 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
     StoreRegistry(
             Origin self,
             AntiEntropySettings settings,
-            OriginPruner.Limits named,
+            OriginPruner.Limits limits,
             RandomGenerator random,
             HybridClock clock,
             WriterRegistry writers,
-            StoreTombstones emptied,
+            StoreTombstones tombstones,
             PeerCapabilities capabilities) {
         this.writer = self;
         this.writers = writers;
         this.settings = settings;
         this.logs = new LogBudget(settings.logBytes());
-        this.emptied = emptied;
-        this.named = named;
+        this.tombstones = tombstones;
+        this.limits = limits;
         this.compactAt = settings.maxStores();
         this.random = random;
         this.clock = clock;
@@ -105,18 +105,19 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
 
     /** Returns a store, reopening it from its tombstone if necessary, or null if it is unknown. */
     @Nullable Store known(String name, Time now) {
-        return emptied.get(name) == null ? get(name) : open(name, now);
+        return tombstones.get(name) == null ? get(name) : open(name, now);
     }
 
     Store open(String name, Time now) {
         Store store = byName.get(name);
         if (store == null) {
-            StoreTombstones.Store before = emptied.remove(name);
+            StoreTombstones.Store before = tombstones.remove(name);
             CausalContext applied = before == null ? CausalContext.EMPTY : before.applied();
             long grace = TypedValue.isTyped(name) ? random.nextLong(GRACE_MILLIS, 2 * GRACE_MILLIS) : GRACE_MILLIS;
             StoreReplica replica =
                     new StoreReplica(name, writer, writers, grace, applied, settings, clock, logs.open());
-            StoreSync sync = new StoreSync(name, settings, replica, new OriginPruner(named), random, now, capabilities);
+            StoreSync sync =
+                    new StoreSync(name, settings, replica, new OriginPruner(limits), random, now, capabilities);
             long since = before == null ? now.nanos() : before.since();
             store = new Store(replica, sync, new OutgoingTransfers(settings.chunkBytes()), since);
             byName.put(name, store);
@@ -132,7 +133,7 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
     void configure(String name, Input.Expiry expiry, Time now) {
         expiries.remove(name);
         expiries.put(name, expiry);
-        if (expiries.size() > named.emptied()) {
+        if (expiries.size() > limits.tombstones()) {
             expiries.remove(expiries.keySet().iterator().next());
         }
         open(name, now).replica.expireSeparately(expiry.perSibling());
@@ -183,20 +184,20 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
      * Returns whether a peer's frame may open another store. If many are open, the empty ones are compacted first, so
      * that they do not count.
      */
-    boolean hasRoom(Time now) {
+    boolean hasCapacity(Time now) {
         if (byName.size() >= compactAt) {
-            letGo(store -> true, now);
+            compact(store -> true, now);
             compactAt = byName.size() + (long) Math.max(byName.size(), settings.maxStores());
         }
         return byName.size() < AntiEntropyCore.maxOpenStores(settings.maxStores());
     }
 
     /** Compacts the empty stores whose operations are sufficiently replicated. */
-    void letGo(boolean alone, Time now) {
-        letGo(store -> store.sync.isSettled(alone, now), now);
+    void compact(boolean alone, Time now) {
+        compact(store -> store.sync.isSettled(alone, now), now);
     }
 
-    private void letGo(Predicate<Store> isSettled, Time now) {
+    private void compact(Predicate<Store> isSettled, Time now) {
         List<String> settled = new ArrayList<>(0);
         byName.forEach((name, store) -> {
             if (store.sync.isEmptied() && isSettled.test(store)) {
@@ -212,7 +213,7 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
 
     private void keep(String name, CausalContext applied, long since, long emptiedAt, Time now) {
         if (!applied.equals(CausalContext.EMPTY)) {
-            emptied.add(name, applied, since, emptiedAt, now, gone -> forgotten(gone, now));
+            tombstones.add(name, applied, since, emptiedAt, now, gone -> forgotten(gone, now));
         }
     }
 
@@ -229,7 +230,7 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
     /** Returns the last dot that this member issued in a store, with counter 0 if there is none. */
     Dot lastOwn(String name) {
         Store store = byName.get(name);
-        StoreTombstones.Store before = emptied.get(name);
+        StoreTombstones.Store before = tombstones.get(name);
         return store != null
                 ? store.replica.dots().last()
                 : new Dot(writer, before == null ? 0 : before.applied().runs().get(writer));
@@ -241,14 +242,14 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
      * @param there the peer's digest
      */
     void agree(Origin peer, StoreDigest there, Time now, Effects out) {
-        CausalContext here = mergeEmptied(there.store(), there.context(), now.wallMillis(), now);
+        CausalContext here = mergeTombstone(there.store(), there.context(), now.wallMillis(), now);
         if (there.request() && !here.equals(CausalContext.EMPTY)) {
-            tell(peer, there.store(), here, out);
+            sendTombstone(peer, there.store(), here, out);
         }
     }
 
-    private CausalContext mergeEmptied(String name, CausalContext there, long emptiedAt, Time now) {
-        StoreTombstones.Store before = emptied.get(name);
+    private CausalContext mergeTombstone(String name, CausalContext there, long emptiedAt, Time now) {
+        StoreTombstones.Store before = tombstones.get(name);
         CausalContext here = before == null ? CausalContext.EMPTY : before.applied();
         if (!here.equals(there)) {
             DotSet both = DotSet.of(here);
@@ -268,14 +269,14 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
         if (item.emptiedAt() == 0 || byName.containsKey(item.name())) {
             return hasApplied(item.name(), item.context());
         }
-        mergeEmptied(item.name(), item.context(), item.emptiedAt(), now);
+        mergeTombstone(item.name(), item.context(), item.emptiedAt(), now);
         return true;
     }
 
     /** Returns the first store whose name is not less than {@code from}. */
-    Inventory.@Nullable Item item(String from, boolean withEmptied) {
+    Inventory.@Nullable Item item(String from, boolean withTombstones) {
         String open = byName.ceilingKey(from);
-        StoreTombstones.Store compact = withEmptied ? emptied.ceiling(from) : null;
+        StoreTombstones.Store compact = withTombstones ? tombstones.ceiling(from) : null;
         if (compact != null && (open == null || compact.name().compareTo(open) < 0)) {
             return new Inventory.Item(compact.name(), compact.applied(), Math.max(1, compact.emptiedAt()));
         }
@@ -283,17 +284,17 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
     }
 
     long emptiedSum() {
-        return emptied.sum();
+        return tombstones.sum();
     }
 
     /** Starts to fetch the operations that a peer has reported, unless they are applied or likely in flight. */
     void fetch(Origin peer, String name, DotSet there, Time now, Effects out) {
-        if (!hasApplied(name, there) && (byName.containsKey(name) || hasRoom(now))) {
+        if (!hasApplied(name, there) && (byName.containsKey(name) || hasCapacity(now))) {
             open(name, now).sync.lacks(peer, there, now, out);
         }
     }
 
-    private static void tell(Origin peer, String name, CausalContext applied, Effects out) {
+    private static void sendTombstone(Origin peer, String name, CausalContext applied, Effects out) {
         out.add(new Effect.Send(peer, Lane.BULK, new StoreDigest(name, applied, false, 0L)));
     }
 
@@ -306,7 +307,7 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
             byName.values().forEach(store -> store.replica.downgradeRenewals());
         }
         if (!capabilities.supports(peer, Capability.INVENTORY)) {
-            emptied.forEachThatMayComeBack((name, store) -> tell(peer, name, store.applied(), out));
+            tombstones.forEachThatMayComeBack((name, store) -> sendTombstone(peer, name, store.applied(), out));
         }
     }
 
@@ -338,7 +339,7 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
 
     private DotSet applied(String name) {
         Store store = byName.get(name);
-        StoreTombstones.Store before = emptied.get(name);
+        StoreTombstones.Store before = tombstones.get(name);
         return store != null
                 ? store.replica.map().context()
                 : DotSet.of(before == null ? CausalContext.EMPTY : before.applied());
@@ -411,7 +412,7 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
     List<String> diverged() {
         List<String> names = new ArrayList<>(0);
         byName.forEach((name, store) -> {
-            if (names.size() < MOST_NAMED && store.sync.isDiverged()) {
+            if (names.size() < MAX_DIVERGED && store.sync.isDiverged()) {
                 names.add(TypedValue.name(name));
             }
         });

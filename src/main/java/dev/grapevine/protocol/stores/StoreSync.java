@@ -57,22 +57,22 @@ final class StoreSync {
     private final PeerContexts peers = new PeerContexts();
     private final ComparisonTracker comparisons;
 
-    private final DigestSender reports;
+    private final DigestSender digests;
     private final PeerCapabilities capabilities;
-    private final OriginPruner forgetting;
+    private final OriginPruner pruner;
 
     private long changedAt;
-    private long questionedAt;
-    private @Nullable Doubt doubt;
+    private long digestRequestedAt;
+    private @Nullable DeferredRequest deferred;
 
     /** A request that is deferred, because the operations that the peer reported may be in flight. */
-    private record Doubt(Origin peer, DotSet there, long until) {}
+    private record DeferredRequest(Origin peer, DotSet there, long until) {}
 
     StoreSync(
             String name,
             AntiEntropySettings settings,
             StoreReplica replica,
-            OriginPruner forgetting,
+            OriginPruner pruner,
             RandomGenerator random,
             Time now,
             PeerCapabilities capabilities) {
@@ -80,19 +80,19 @@ final class StoreSync {
         this.capabilities = capabilities;
         this.replica = replica;
         this.comparisons = new ComparisonTracker(name);
-        this.reports = new DigestSender(name, settings.chunkBytes(), replica.map(), replica.log(), capabilities);
-        this.forgetting = forgetting;
+        this.digests = new DigestSender(name, settings.chunkBytes(), replica.map(), replica.log(), capabilities);
+        this.pruner = pruner;
         this.rounds = new SyncSchedule(settings, random, now);
         this.fetch = new StateFetcher(name, settings, replica, random);
         this.settleNanos = settings.syncInterval().toNanos() / 10;
         this.changedAt = now.nanos() - settleNanos;
-        this.questionedAt = now.nanos() - settings.syncInterval().toNanos();
+        this.digestRequestedAt = now.nanos() - settings.syncInterval().toNanos();
     }
 
     /** Records a local or remote write. */
     void changed(Time now) {
         changedAt = now.nanos();
-        rounds.quicken(now);
+        rounds.resetBackoff(now);
     }
 
     /**
@@ -107,12 +107,12 @@ final class StoreSync {
 
     /** Returns whether no request or fetch is in progress and nothing has changed since the last round. */
     boolean isIdle() {
-        return asked == null && doubt == null && !fetch.isActive() && rounds.isCalm() && !isEmptied();
+        return asked == null && deferred == null && !fetch.isActive() && rounds.isIdle() && !isEmptied();
     }
 
     /** Returns whether the replica is empty and no request or fetch is in progress. */
     boolean isEmptied() {
-        return replica.isEmptied() && asked == null && doubt == null && !fetch.isActive();
+        return replica.isEmptied() && asked == null && deferred == null && !fetch.isActive();
     }
 
     /**
@@ -158,13 +158,13 @@ final class StoreSync {
     }
 
     /** Requests a peer's digest, ordered after the operations that were pushed to it. */
-    void question(Origin peer, Effects out) {
-        reports.ask(peer, Lane.DATA, out);
+    void requestDigest(Origin peer, Effects out) {
+        digests.ask(peer, Lane.DATA, out);
     }
 
     /** Sends the local digest to a peer, ahead of any later frame on the data lane. */
-    void tellAll(Origin peer, Effects out) {
-        reports.tell(peer, Lane.DATA, out);
+    void sendDigest(Origin peer, Effects out) {
+        digests.send(peer, Lane.DATA, out);
     }
 
     void tick(List<Origin> links, RandomGenerator random, Time now, Effects out) {
@@ -173,11 +173,11 @@ final class StoreSync {
         }
         if (fetch.tick(now, out)) {
             asked = null;
-            rounds.hasten(now);
+            rounds.scheduleNow(now);
         }
-        Doubt current = doubt;
+        DeferredRequest current = deferred;
         if (current != null && now.nanos() - current.until >= 0) {
-            doubt = null;
+            deferred = null;
             if (!replica.map().context().containsAll(current.there)) {
                 ask(current.peer, now, out);
             }
@@ -186,19 +186,19 @@ final class StoreSync {
             return;
         }
         if (isEmptied() && !replica.map().context().isEmpty()) {
-            if (now.nanos() - questionedAt >= settings.syncInterval().toNanos()) {
-                questionedAt = now.nanos();
-                question(links.get(random.nextInt(links.size())), out);
+            if (now.nanos() - digestRequestedAt >= settings.syncInterval().toNanos()) {
+                digestRequestedAt = now.nanos();
+                requestDigest(links.get(random.nextInt(links.size())), out);
             }
         } else if (rounds.isDue(now)) {
-            reports.compare(links.get(random.nextInt(links.size())), out);
+            digests.compare(links.get(random.nextInt(links.size())), out);
             rounds.made(now);
         }
     }
 
     /** Returns whether the context lists so many origins that it needs pruning. */
-    boolean isForgetful() {
-        return forgetting.isDue(replica.map().context());
+    boolean needsPruning() {
+        return pruner.isDue(replica.map().context());
     }
 
     /**
@@ -208,12 +208,12 @@ final class StoreSync {
      * @param lost members that failed without leaving, and may return
      * @param links all other members
      */
-    void forget(Collection<Origin> members, Set<Origin> lost, List<Origin> links, Effects out) {
+    void prune(Collection<Origin> members, Set<Origin> lost, List<Origin> links, Effects out) {
         DotSet context = replica.map().context();
         int named = context.origins();
-        Origin doubtful = forgetting.look(context, members, lost, links);
-        if (doubtful != null) {
-            question(doubtful, out);
+        Origin unconfirmed = pruner.advance(context, members, lost, links);
+        if (unconfirmed != null) {
+            requestDigest(unconfirmed, out);
         } else if (context.origins() < named) {
             replica.retry(out);
         }
@@ -221,31 +221,31 @@ final class StoreSync {
 
     void linkUp(Origin peer, Effects out) {
         if (!replica.map().context().isEmpty()) {
-            reports.tell(peer, Lane.DATA, out);
+            digests.send(peer, Lane.DATA, out);
         }
     }
 
     void linkDown(Origin peer, boolean alone, Time now) {
-        PeerContexts.Heard told = peers.of(peer);
-        replica.dots().parted(told == null ? CausalContext.EMPTY : told.context(), alone);
+        PeerContexts.Report report = peers.of(peer);
+        replica.dots().peerDisconnected(report == null ? CausalContext.EMPTY : report.context(), alone);
         peers.remove(peer);
         comparisons.linkDown(peer);
         divergence.linkDown(peer);
-        forgetting.linkDown(peer);
+        pruner.linkDown(peer);
 
         boolean wasFetching = fetch.linkDown(peer);
-        doubt = doubt != null && doubt.peer.equals(peer) ? null : doubt;
+        deferred = deferred != null && deferred.peer.equals(peer) ? null : deferred;
         if (peer.equals(asked) || wasFetching) {
             asked = null;
-            rounds.hasten(now);
+            rounds.scheduleNow(now);
         }
     }
 
     void summary(Origin from, StoreSummary summary, Time now, Effects out) {
         DotSet here = replica.map().context();
         if (here.hash() != summary.applied()) {
-            rounds.quicken(now);
-            reports.tell(from, Lane.BULK, out);
+            rounds.resetBackoff(now);
+            digests.send(from, Lane.BULK, out);
             return;
         }
         peers.heard(from, here.toContext(), here, now);
@@ -262,7 +262,7 @@ final class StoreSync {
             replica.agree(there, out);
         }
         DotSet.Past past = past(from, there, digest.sum() == null, out);
-        List<DotRange> surplus = reports.applied(from).minus(there);
+        List<DotRange> surplus = digests.applied(from).minus(there);
         List<DotRange> missing = there.minus(here);
         boolean lacking = past == DotSet.Past.BEHIND || !missing.isEmpty();
         comparisons.compared(from, here, there, missing, surplus, now, out);
@@ -277,23 +277,23 @@ final class StoreSync {
             compare(from, digest.sum(), now, out);
         }
         if (digest.request()) {
-            reports.answer(from, surplus, past == DotSet.Past.AHEAD, out);
+            digests.answer(from, surplus, past == DotSet.Past.AHEAD, out);
         } else if (equal) {
             out.note(ProtocolEvent.SYNC_EQUAL);
             return;
         }
-        rounds.quicken(now);
+        rounds.resetBackoff(now);
         if (lacking) {
             askOrWait(from, there, now, out);
         } else if (!digest.request()) {
-            reports.tell(from, Lane.BULK, out);
+            digests.send(from, Lane.BULK, out);
         }
     }
 
     /** Compares the local pruned history with a peer's. If they match, prunes the origins that the peer has pruned. */
-    private DotSet.Past past(Origin from, DotSet there, boolean ofFirstRelease, Effects out) {
-        capabilities.infer(from, ofFirstRelease);
-        if (ofFirstRelease) {
+    private DotSet.Past past(Origin from, DotSet there, boolean isLegacy, Effects out) {
+        capabilities.infer(from, isLegacy);
+        if (isLegacy) {
             return DotSet.Past.SHARED;
         }
         DotSet here = replica.map().context();
@@ -301,7 +301,7 @@ final class StoreSync {
         if (past == DotSet.Past.SHARED) {
             replica.forgetWith(there, out);
         }
-        forgetting.heard(from, here, there);
+        pruner.heard(from, here, there);
         return past;
     }
 
@@ -314,12 +314,12 @@ final class StoreSync {
         }
         if (divergence.compared(peer, sum - replica.map().entries().sum())) {
             out.note(ProtocolEvent.STATE_DIVERGED);
-            reports.tell(peer, Lane.BULK, out);
+            digests.send(peer, Lane.BULK, out);
         }
-        if (divergence.isRight(peer) && asked == null && !fetch.isActive()) {
+        if (divergence.isAuthoritative(peer) && asked == null && !fetch.isActive()) {
             fetch.heal(
                     peer,
-                    effects -> divergence.healed().forEach(differing -> reports.tell(differing, Lane.BULK, effects)),
+                    effects -> divergence.healed().forEach(differing -> digests.send(differing, Lane.BULK, effects)),
                     now,
                     out);
         }
@@ -341,8 +341,8 @@ final class StoreSync {
     private void askOrWait(Origin peer, DotSet there, Time now, Effects out) {
         if (peer.equals(asked) || now.nanos() - changedAt >= settleNanos) {
             ask(peer, now, out);
-        } else if (doubt == null) {
-            doubt = new Doubt(peer, there, now.nanos() + settleNanos);
+        } else if (deferred == null) {
+            deferred = new DeferredRequest(peer, there, now.nanos() + settleNanos);
         }
     }
 
@@ -351,20 +351,20 @@ final class StoreSync {
      * progress yet.
      */
     private void ask(Origin peer, Time now, Effects out) {
-        boolean fruitful = peer.equals(asked) && replica.applied() != appliedWhenAsked;
-        if (fetch.isActive() || (asked != null && !fruitful)) {
+        boolean madeProgress = peer.equals(asked) && replica.applied() != appliedWhenAsked;
+        if (fetch.isActive() || (asked != null && !madeProgress)) {
             return;
         }
         asked = peer;
         askedUntil = now.nanos() + settings.syncInterval().toNanos();
         askedForLost = false;
         appliedWhenAsked = replica.applied();
-        reports.ask(peer, Lane.BULK, out);
+        digests.ask(peer, Lane.BULK, out);
     }
 
     /** Returns the sender of this store's digests. */
-    DigestSender reports() {
-        return reports;
+    DigestSender digests() {
+        return digests;
     }
 
     /** Handles a peer's offer of a state transfer in response to a request. */
@@ -395,7 +395,7 @@ final class StoreSync {
             asked = null;
         }
         if (replica.applied() != before) {
-            rounds.hasten(now);
+            rounds.scheduleNow(now);
         }
     }
 }

@@ -25,7 +25,7 @@ final class StoreTombstones {
     private static final long UNNOTICED_NANOS = 30_000_000_000L;
 
     /** Maximum number of tombstones skipped in the search for one that is safe to evict. */
-    private static final int MOST_SPARED = 16;
+    private static final int MAX_SKIPPED = 16;
 
     /**
      * The tombstone of an empty store.
@@ -50,7 +50,7 @@ final class StoreTombstones {
     }
 
     private final Absentees absentees;
-    private final int most;
+    private final int maxNames;
     private final TreeMap<String, Store> stores = new TreeMap<>();
     private final TreeSet<Store> byAge =
             new TreeSet<>(Comparator.comparingLong(Store::emptiedAt).thenComparing(Store::name));
@@ -59,9 +59,9 @@ final class StoreTombstones {
     private CausalContext last = CausalContext.EMPTY;
 
     /** Creates an empty table that holds up to {@code most} store names and origins in total. */
-    StoreTombstones(Absentees absentees, int most) {
+    StoreTombstones(Absentees absentees, int maxNames) {
         this.absentees = absentees;
-        this.most = most;
+        this.maxNames = maxNames;
     }
 
     @Nullable Store get(String name) {
@@ -102,7 +102,7 @@ final class StoreTombstones {
             String name, CausalContext applied, long since, long emptiedAt, Time now, Consumer<CausalContext> evicted) {
         last = applied.equals(last) ? last : applied; // consecutive maps often have equal contexts: share the instance
         put(new Store(name, last, since, now.nanos(), emptiedAt));
-        while (names > most) {
+        while (names > maxNames) {
             Store oldest = oldest(now);
             remove(oldest.name);
             evicted.accept(oldest.applied);
@@ -114,7 +114,7 @@ final class StoreTombstones {
      * skips. Skipped tombstones move to the end.
      */
     private Store oldest(Time now) {
-        for (int i = 0; i < MOST_SPARED && mayComeBack(byAge.first()); i++) {
+        for (int i = 0; i < MAX_SKIPPED && mayComeBack(byAge.first()); i++) {
             Store spared = byAge.first();
             put(new Store(spared.name, spared.applied, spared.since, spared.until, now.wallMillis()));
         }

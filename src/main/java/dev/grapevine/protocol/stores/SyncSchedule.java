@@ -25,7 +25,7 @@ final class SyncSchedule {
     }
 
     /** Returns whether nothing has changed since the last round. */
-    boolean isCalm() {
+    boolean isIdle() {
         return !active;
     }
 
@@ -41,7 +41,7 @@ final class SyncSchedule {
     }
 
     /** Resets the backoff after a change or a detected difference. */
-    void quicken(Time now) {
+    void resetBackoff(Time now) {
         active = true;
         if (next - now.nanos() > shortest + shortest / 4) {
             next = now.nanos() + jittered(shortest);
@@ -49,7 +49,7 @@ final class SyncSchedule {
     }
 
     /** Makes the next round due immediately, because a difference is known and only needs a peer. */
-    void hasten(Time now) {
+    void scheduleNow(Time now) {
         active = true;
         next = now.nanos();
     }

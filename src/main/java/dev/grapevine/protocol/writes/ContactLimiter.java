@@ -14,10 +14,10 @@ final class ContactLimiter {
      * Contacts that one peer may initiate per round. Its rounds may be shorter than ours, and messages arrive in
      * bursts.
      */
-    static final int MOST_OF_ONE = 4;
+    static final int MAX_PER_PEER = 4;
 
     /** Contacts that all peers together may initiate per round. */
-    static final int MOST = 256;
+    static final int MAX_TOTAL = 256;
 
     private static final class Account {
         int begun;
@@ -26,7 +26,7 @@ final class ContactLimiter {
     }
 
     /** The account of a peer that owes nothing. Its counts always stay zero. */
-    private static final Account NOBODY = new Account();
+    private static final Account NO_ACCOUNT = new Account();
 
     /** Never iterated, so hash order cannot affect determinism. */
     private Map<Origin, Account> present = new HashMap<>();
@@ -35,7 +35,7 @@ final class ContactLimiter {
     private int begun;
 
     /** Ends the current round. */
-    void turn() {
+    void endRound() {
         before = present;
         present = new HashMap<>();
         begun = 0;
@@ -43,11 +43,11 @@ final class ContactLimiter {
 
     /** Records a contact initiated by a peer; returns false if it exceeds a limit. */
     boolean begin(Origin peer) {
-        if (begun >= MOST) {
+        if (begun >= MAX_TOTAL) {
             return false;
         }
         Account account = of(peer);
-        if (account.begun >= MOST_OF_ONE) {
+        if (account.begun >= MAX_PER_PEER) {
             return false;
         }
         account.begun++;
@@ -61,7 +61,7 @@ final class ContactLimiter {
     }
 
     /** Records that rumors were sent to a peer with a request for feedback. */
-    void tell(Origin peer, int rumors) {
+    void expectFeedback(Origin peer, int rumors) {
         if (rumors > 0) {
             of(peer).verdicts += rumors;
         }
@@ -69,8 +69,8 @@ final class ContactLimiter {
 
     /** Records a peer's answer; returns false if it is unsolicited. */
     boolean answer(Origin peer) {
-        Account old = before.getOrDefault(peer, NOBODY);
-        Account account = old.answers > 0 ? old : present.getOrDefault(peer, NOBODY);
+        Account old = before.getOrDefault(peer, NO_ACCOUNT);
+        Account account = old.answers > 0 ? old : present.getOrDefault(peer, NO_ACCOUNT);
         if (account.answers == 0) {
             return false;
         }
@@ -80,8 +80,8 @@ final class ContactLimiter {
 
     /** Records a peer's feedback on a number of rumors; returns false if that is more than was requested. */
     boolean judge(Origin peer, int rumors) {
-        Account old = before.getOrDefault(peer, NOBODY);
-        Account account = present.getOrDefault(peer, NOBODY);
+        Account old = before.getOrDefault(peer, NO_ACCOUNT);
+        Account account = present.getOrDefault(peer, NO_ACCOUNT);
         if (rumors > old.verdicts + account.verdicts) {
             return false;
         }

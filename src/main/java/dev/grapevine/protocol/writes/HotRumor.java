@@ -47,12 +47,12 @@ final class HotRumor {
     }
 
     /** Records a contact in which the rumor was sent or received, whatever the outcome. */
-    void meet() {
+    void recordContact() {
         contacts++;
     }
 
     /** Records a contact in which the peer did not have the rumor. */
-    void teach() {
+    void recordUseful() {
         useful++;
     }
 
@@ -60,7 +60,7 @@ final class HotRumor {
      * Records a contact in which both sides had the rumor. With minimisation, it is ignored if the peer's count is
      * lower.
      */
-    void waste(int otherCount, boolean minimisation) {
+    void recordUnnecessary(int otherCount, boolean minimisation) {
         if (!minimisation || count <= otherCount) {
             useless++;
         }

@@ -54,13 +54,13 @@ public final class RumorCore {
     private final Strategy strategy;
     private final RumorSettings settings;
     private final Partners partners;
-    private final RumorHearer hearer;
+    private final RumorHearer listener;
     private final RandomGenerator random;
     private final RumorStore store;
     private final ContactLimiter contacts = new ContactLimiter();
     private long round = 1;
     private long nextRound;
-    private long nextQuestion;
+    private long nextPull;
     private Pace pace;
 
     /** Bytes sent since the last round was scheduled. */
@@ -71,20 +71,21 @@ public final class RumorCore {
      *
      * @param settings the strategy, limits and timing
      * @param partners selects the peers to contact
-     * @param hearer applies received rumors
+     * @param listener applies received rumors
      * @param random the source of randomness
      * @param now the current time
      */
-    public RumorCore(RumorSettings settings, Partners partners, RumorHearer hearer, RandomGenerator random, Time now) {
+    public RumorCore(
+            RumorSettings settings, Partners partners, RumorHearer listener, RandomGenerator random, Time now) {
         this.strategy = settings.strategy();
         this.settings = settings;
         this.partners = partners;
-        this.hearer = hearer;
+        this.listener = listener;
         this.random = random;
         this.store = new RumorStore(settings);
         this.pace = setPace(settings);
         this.nextRound = now.nanos();
-        this.nextQuestion = now.nanos();
+        this.nextPull = now.nanos();
     }
 
     /**
@@ -148,7 +149,7 @@ public final class RumorCore {
         if (store.hot() > 0) {
             return Math.max(0, nextRound - now.nanos());
         }
-        return strategy.direction().pulls() ? Math.max(0, nextQuestion - now.nanos()) : Long.MAX_VALUE;
+        return strategy.direction().pulls() ? Math.max(0, nextPull - now.nanos()) : Long.MAX_VALUE;
     }
 
     /** Starts the next round if it is due, after evaluating the contacts of the last one. Missed rounds are skipped. */
@@ -160,16 +161,16 @@ public final class RumorCore {
         spent = pace.owed(spent);
         int members = partners.members();
         store.coolIf(rumor -> rumor.endRound(strategy, pace.fanout(), members, round, random));
-        contacts.turn();
+        contacts.endRound();
         round++;
-        boolean asks = strategy.direction().pulls() && (store.hot() > 0 || now.nanos() - nextQuestion >= 0);
+        boolean asks = strategy.direction().pulls() && (store.hot() > 0 || now.nanos() - nextPull >= 0);
         if (asks) {
-            nextQuestion = now.nanos() + settings.restInterval().toNanos();
+            nextPull = now.nanos() + settings.restInterval().toNanos();
         } else if (store.hot() == 0) {
             return;
         }
         for (Origin partner : partners.draw(pace.fanout())) {
-            List<Told> rumors = strategy.direction().pushes() ? tell(Set.of(), partner) : List.of();
+            List<Told> rumors = strategy.direction().pushes() ? selectRumors(Set.of(), partner) : List.of();
             if (asks) {
                 contacts.ask(partner);
             }
@@ -198,7 +199,7 @@ public final class RumorCore {
             reject(RejectReason.TOO_MANY_REQUESTS, from, "too many gossip contacts in one round", out);
             return;
         }
-        List<Verdict> verdicts = hear(offer.rumors(), from, now, out);
+        List<Verdict> verdicts = receiveRumors(offer.rumors(), from, now, out);
         List<Verdict> shown = offer.judges() ? verdicts : List.of();
         if (!offer.asks()) {
             if (!shown.isEmpty()) {
@@ -206,7 +207,7 @@ public final class RumorCore {
             }
             return;
         }
-        List<Told> rumors = tell(offer.rumors().stream().map(Told::name).collect(Collectors.toSet()), from);
+        List<Told> rumors = selectRumors(offer.rumors().stream().map(Told::name).collect(Collectors.toSet()), from);
         if (!rumors.isEmpty() || !shown.isEmpty()) {
             send(from, new Answer(rumors, shown, judges()), out);
         }
@@ -221,7 +222,7 @@ public final class RumorCore {
             return;
         }
         judged(from, answer.verdicts(), out);
-        List<Verdict> verdicts = hear(answer.rumors(), from, now, out);
+        List<Verdict> verdicts = receiveRumors(answer.rumors(), from, now, out);
         if (answer.judges() && !verdicts.isEmpty()) {
             send(from, new Verdicts(verdicts), out);
         }
@@ -232,7 +233,7 @@ public final class RumorCore {
     }
 
     /** Selects the active rumors of earlier rounds, other than the excluded ones, and records a contact for each. */
-    private List<Told> tell(Set<Name> except, Origin to) {
+    private List<Told> selectRumors(Set<Name> except, Origin to) {
         if (store.hot() == 0) {
             return List.of();
         }
@@ -242,22 +243,22 @@ public final class RumorCore {
                 rumor -> rumor.heardIn < round && !except.contains(rumor.name));
         List<Told> told = new ArrayList<>(taken.size());
         for (HotRumor rumor : taken) {
-            rumor.meet();
+            rumor.recordContact();
             told.add(new Told(rumor.name.store(), rumor.operation, Math.min(rumor.count(), EpidemicFrame.MAX_COUNT)));
         }
         if (judges()) {
-            contacts.tell(to, told.size());
+            contacts.expectFeedback(to, told.size());
         }
         return told;
     }
 
-    private List<Verdict> hear(List<Told> rumors, Origin from, Time now, Effects out) {
+    private List<Verdict> receiveRumors(List<Told> rumors, Origin from, Time now, Effects out) {
         if (rumors.isEmpty()) {
             return List.of();
         }
         List<Verdict> verdicts = new ArrayList<>(rumors.size());
         for (Told told : rumors) {
-            Verdict verdict = hear(told, from, now, out);
+            Verdict verdict = receiveRumor(told, from, now, out);
             if (verdict != null) {
                 verdicts.add(verdict);
             }
@@ -265,7 +266,7 @@ public final class RumorCore {
         return verdicts;
     }
 
-    private @Nullable Verdict hear(Told told, Origin from, Time now, Effects out) {
+    private @Nullable Verdict receiveRumor(Told told, Origin from, Time now, Effects out) {
         if (told.count() < 0 || told.count() > EpidemicFrame.MAX_COUNT) {
             reject(RejectReason.INVALID_RANGE, from, "rumor count out of range: " + told.count(), out);
             return null;
@@ -273,17 +274,17 @@ public final class RumorCore {
         Name name = told.name();
         HotRumor held = store.find(name);
         if (held != null) {
-            return hearAgain(held, told);
+            return receiveDuplicate(held, told);
         }
         if (store.knows(name)) {
             return new Verdict(name, false, EpidemicFrame.MAX_COUNT);
         }
-        return fits(told.operation(), from, out) ? hearFirst(told, from, now, out) : null;
+        return fits(told.operation(), from, out) ? receiveNew(told, from, now, out) : null;
     }
 
-    private @Nullable Verdict hearFirst(Told told, Origin from, Time now, Effects out) {
+    private @Nullable Verdict receiveNew(Told told, Origin from, Time now, Effects out) {
         Name name = told.name();
-        Reception reception = hearer.heard(from, told.store(), told.operation(), now, out);
+        Reception reception = listener.heard(from, told.store(), told.operation(), now, out);
         if (reception == Reception.NEW) {
             admit(name, told.operation(), strategy.stop() instanceof Age ? told.count() : 0, out);
             return new Verdict(name, true, 0);
@@ -295,7 +296,7 @@ public final class RumorCore {
         return null;
     }
 
-    private Verdict hearAgain(HotRumor held, Told told) {
+    private Verdict receiveDuplicate(HotRumor held, Told told) {
         if (strategy.stop() instanceof Age) {
             held.learnAge(told.count());
         }
@@ -305,8 +306,8 @@ public final class RumorCore {
         int count = held.count();
         if (strategy.direction() == Direction.PUSH_PULL) {
             // Both sides of the contact would have sent it.
-            held.meet();
-            held.waste(told.count(), strategy.minimisation());
+            held.recordContact();
+            held.recordUnnecessary(told.count(), strategy.minimisation());
         }
         return new Verdict(held.name, false, count);
     }
@@ -348,9 +349,9 @@ public final class RumorCore {
             HotRumor rumor = store.find(verdict.name());
             if (rumor != null && verdict.count() >= 0) {
                 if (verdict.useful()) {
-                    rumor.teach();
+                    rumor.recordUseful();
                 } else {
-                    rumor.waste(verdict.count(), strategy.minimisation());
+                    rumor.recordUnnecessary(verdict.count(), strategy.minimisation());
                 }
             } else if (rumor != null || !store.knows(verdict.name())) {
                 reject(

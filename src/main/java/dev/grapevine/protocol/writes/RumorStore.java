@@ -79,15 +79,15 @@ final class RumorStore {
     }
 
     /** Selects wanted rumors up to the limits, least recently sent first, and moves them to the end of the queue. */
-    List<HotRumor> take(int most, long mostBytes, Predicate<HotRumor> isWanted) {
+    List<HotRumor> take(int maxCount, long maxTakenBytes, Predicate<HotRumor> isWanted) {
         List<HotRumor> taken = new ArrayList<>();
         long takenBytes = 0;
         for (HotRumor rumor : hot.values()) {
-            if (taken.size() >= most) {
+            if (taken.size() >= maxCount) {
                 break;
             }
             // The first one always fits, so that no rumor is too large to be sent.
-            boolean fits = taken.isEmpty() || takenBytes + rumor.bytes <= mostBytes;
+            boolean fits = taken.isEmpty() || takenBytes + rumor.bytes <= maxTakenBytes;
             if (fits && isWanted.test(rumor)) {
                 taken.add(rumor);
                 takenBytes += rumor.bytes;

@@ -115,7 +115,7 @@ final class ComparedStates {
             List<RangeQuery> next = new ArrayList<>();
             for (RangeQuery query : asked) {
                 RangeFrame answer = offers.answer(SELF, carried(query), there, NOW);
-                progress = answer == null ? Progress.ABSURD : fetch.accept(carried(answer), NOW);
+                progress = answer == null ? Progress.INVALID : fetch.accept(carried(answer), NOW);
                 next.addAll(fetch.ask("s", NOW));
             }
             asked = next;

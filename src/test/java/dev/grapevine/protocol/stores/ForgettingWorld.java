@@ -96,7 +96,7 @@ final class ForgettingWorld {
         int before = context.origins();
         OriginPruner forgetting = new OriginPruner(new OriginPruner.Limits(most, most / 2));
         for (int i = 0; i <= others.size(); i++) {
-            Origin asked = forgetting.look(
+            Origin asked = forgetting.advance(
                     context,
                     present,
                     random.nextBoolean() ? lost : Set.of(),

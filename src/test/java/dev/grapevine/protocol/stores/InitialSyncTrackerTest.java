@@ -149,7 +149,7 @@ class InitialSyncTrackerTest {
     }
 
     private void look(boolean seeking) {
-        readiness.look(
+        readiness.evaluate(
                 new PeerSearch(seeking, false, List.of()),
                 peer -> true,
                 now,

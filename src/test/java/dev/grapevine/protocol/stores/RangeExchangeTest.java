@@ -89,7 +89,7 @@ class RangeExchangeTest {
 
     @Test
     void whoHoldsLittleAndWhoeverIsOfferedTheStateByTheFirstReleaseFetchesItWhole() {
-        assertThat(sent(offer(StateFetcher.LEAST_COMPARED - 1, true), StateRequest.class))
+        assertThat(sent(offer(StateFetcher.MIN_KEYS_TO_RECONCILE - 1, true), StateRequest.class))
                 .hasSize(1);
         RangeExchangeTest other = new RangeExchangeTest();
         assertThat(sent(other.offer(SIZE, false), StateRequest.class)).hasSize(1);

@@ -123,7 +123,7 @@ class RumorBoundsTest {
     @Test
     void aFifthContactOfOnePeerInARoundIsRefused() {
         RumorScript script = new RumorScript(Strategy.PUSH);
-        for (int i = 0; i < ContactLimiter.MOST_OF_ONE; i++) {
+        for (int i = 0; i < ContactLimiter.MAX_PER_PEER; i++) {
             assertThat(script.receive(ANN, push("a", 0))).isEqualTo(i == 0 ? List.of(new Heard("a")) : List.of());
         }
         assertRejected(script.receive(ANN, push("c", 0)), RejectReason.TOO_MANY_REQUESTS);
@@ -135,7 +135,7 @@ class RumorBoundsTest {
     @Test
     void allPeersTogetherBeginSoManyContactsInARound() {
         RumorScript script = new RumorScript(Strategy.PULL);
-        for (int i = 0; i < ContactLimiter.MOST; i++) {
+        for (int i = 0; i < ContactLimiter.MAX_TOTAL; i++) {
             assertThat(script.receive(new Origin(new MemberId(1, i), 1), ask(false)))
                     .isEmpty();
         }

@@ -11,11 +11,11 @@ import java.util.Set;
 
 /**
  * Tracks the members that were declared dead without leaving. They may only be partitioned and return with writes that
- * no other member has, so no store prunes them. Bounded to the {@value #MOST} most recently lost members.
+ * no other member has, so no store prunes them. Bounded to the {@value #MAX_MEMBERS} most recently lost members.
  */
 public final class Absentees {
 
-    private static final int MOST = 256;
+    private static final int MAX_MEMBERS = 256;
 
     private static final long HOUR_NANOS = 3_600_000_000_000L;
 
@@ -25,13 +25,13 @@ public final class Absentees {
     private final Set<Origin> left = new LinkedHashSet<>();
 
     public void memberChanged(Origin member, MemberStatus status, Time now) {
-        if (status == MemberStatus.LEFT && left.add(member) && left.size() > MOST) {
+        if (status == MemberStatus.LEFT && left.add(member) && left.size() > MAX_MEMBERS) {
             left.remove(left.iterator().next());
         }
         lost.remove(member);
         if (status == MemberStatus.DEAD) {
             lost.put(member, now.nanos());
-            if (lost.size() > MOST) {
+            if (lost.size() > MAX_MEMBERS) {
                 lost.remove(lost.keySet().iterator().next());
             }
         }

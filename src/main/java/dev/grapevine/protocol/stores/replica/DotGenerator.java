@@ -19,7 +19,7 @@ public final class DotGenerator {
     private long counter;
 
     /** The highest counter that any since-disconnected peer had applied. */
-    private long parted;
+    private long replicated;
 
     /** The highest counter that any other member had applied when this one lost its last link. */
     private long heard;
@@ -48,7 +48,7 @@ public final class DotGenerator {
         if (context.hasForgotten(writer)) {
             writer = context.successor(writer, clock.now(now.wallMillis()).millis());
             counter = 0;
-            parted = 0;
+            replicated = 0;
             heard = 0;
         }
         return new Dot(writer, ++counter);
@@ -60,8 +60,8 @@ public final class DotGenerator {
      * @param applied the operations that the peer had applied
      * @param alone whether no linked peer remains
      */
-    public void parted(CausalContext applied, boolean alone) {
-        parted = Math.max(parted, applied.runs().get(writer));
-        heard = alone ? parted : heard;
+    public void peerDisconnected(CausalContext applied, boolean alone) {
+        replicated = Math.max(replicated, applied.runs().get(writer));
+        heard = alone ? replicated : heard;
     }
 }

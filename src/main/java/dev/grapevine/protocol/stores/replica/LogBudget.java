@@ -43,12 +43,12 @@ public final class LogBudget {
     void taken(long more) {
         bytes += more;
         while (bytes > maxBytes) {
-            long freed = largest().giveWay(maxBytes / PARTS);
+            long freed = largest().evict(maxBytes / PARTS);
             if (logs.size() > MANY_LOGS) {
                 // The largest of many small logs frees too little to pay for the search.
                 for (Iterator<OperationLog> all = logs.iterator(); all.hasNext() && freed < maxBytes / PARTS; ) {
                     OperationLog log = all.next();
-                    freed += log.bytes() == 0 ? 0 : log.giveWay(maxBytes / PARTS);
+                    freed += log.bytes() == 0 ? 0 : log.evict(maxBytes / PARTS);
                 }
             }
             bytes -= freed;

@@ -67,15 +67,15 @@ public final class OperationLog {
     }
 
     /** Evicts the oldest operations, at least one, and returns the bytes freed. */
-    long giveWay(long atLeast) {
+    long evict(long atLeast) {
         long before = bytes;
         do {
-            forget(byAge.remove());
+            remove(byAge.remove());
         } while (before - bytes < atLeast && !byAge.isEmpty());
         return before - bytes;
     }
 
-    private void forget(Operation operation) {
+    private void remove(Operation operation) {
         Dot dot = operation.dot();
         OriginLog held = Objects.requireNonNull(origins.get(dot.origin()));
         bytes -= bytesOf(operation) + held.remove(dot.counter());

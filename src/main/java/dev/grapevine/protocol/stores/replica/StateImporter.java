@@ -49,7 +49,7 @@ final class StateImporter {
     }
 
     /** Returns whether a received state is still being merged. */
-    boolean isUnderWay() {
+    boolean isInProgress() {
         return incoming != null;
     }
 
@@ -76,7 +76,7 @@ final class StateImporter {
     }
 
     private void complete(Incoming current, Time now, Effects out) {
-        if (!replica.hasRoomFor(current.state.context())) {
+        if (!replica.hasCapacityFor(current.state.context())) {
             current.merge.abandon();
             if (shown != null) {
                 shown.abandoned();
@@ -93,7 +93,7 @@ final class StateImporter {
         if (shown != null) {
             shown.merged(held);
         }
-        writeAnew(rewrites, now, out);
+        reissue(rewrites, now, out);
         out.add(new Effect.StoreFilled(replica.name(), before, replica.shown(), current.from));
         out.note(ProtocolEvent.STATE_TRANSFERRED);
         replica.filled();
@@ -103,14 +103,14 @@ final class StateImporter {
      * Reissues the operations that others would reject because they pruned the origin. They become visible with the
      * state.
      */
-    private void writeAnew(List<Rewrite> rewrites, Time now, Effects out) {
+    private void reissue(List<Rewrite> rewrites, Time now, Effects out) {
         for (Rewrite rewrite : rewrites) {
             Sibling lost = rewrite.lost();
             HybridTimestamp stamp = lost == null ? clock.now(now.wallMillis()) : lost.stamp();
             Bytes value = lost == null ? null : lost.value();
-            Operation anew =
+            Operation reissued =
                     new Operation(replica.dots().next(clock, now), stamp, rewrite.key(), value, rewrite.superseded());
-            replica.applyNow(anew, change -> {});
+            replica.applyNow(reissued, change -> {});
         }
         if (!rewrites.isEmpty()) {
             out.add(new Effect.Noted(ProtocolEvent.WRITTEN_ANEW, rewrites.size()));

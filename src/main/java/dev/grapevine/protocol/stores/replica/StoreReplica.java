@@ -54,7 +54,7 @@ public final class StoreReplica {
     private final OperationLog log;
     private final PendingOperations pending;
     private final ArrayDeque<Operation> released = new ArrayDeque<>();
-    private final StateImporter intake;
+    private final StateImporter importer;
     private final DotGenerator dots;
     private final StoreSweeper sweeper;
     private long applied;
@@ -85,10 +85,10 @@ public final class StoreReplica {
         this.map = new DotMap(applied);
         this.dots = new DotGenerator(self, applied.runs().get(self), map.context());
         this.shown = TypedValue.isTyped(name)
-                ? new VisibleEntries(map, writers.self(), writers::arePresent, grace, writers::mayRemove)
+                ? new VisibleEntries(map, writers.self(), writers::isPresent, grace, writers::mayRemove)
                 : null;
         this.sweeper = new StoreSweeper(map, writers);
-        this.intake = new StateImporter(this, shown, clock);
+        this.importer = new StateImporter(this, shown, clock);
         this.settings = settings;
         this.clock = clock;
         this.log = log;
@@ -237,12 +237,12 @@ public final class StoreReplica {
      *     who removed them
      */
     public void merge(Origin from, DotMap.Snapshot state) {
-        intake.begin(from, state);
+        importer.begin(from, state);
     }
 
     /** Returns whether a received state is still being merged. */
     public boolean isMerging() {
-        return intake.isUnderWay();
+        return importer.isInProgress();
     }
 
     /** Returns whether {@link #proceed} has work to do. */
@@ -256,11 +256,11 @@ public final class StoreReplica {
     }
 
     /** Hides expired values and restores those of returned members, for a bounded number of keys. */
-    private void look(VisibleEntries entries, Time now, Effects out) {
+    private void refreshView(VisibleEntries entries, Time now, Effects out) {
         wallMillis = now.wallMillis();
         for (KeyChange change : entries.proceed(wallMillis, STEP_SHOWN)) {
             Siblings held = map.get(change.key());
-            tell(change, held == null ? self : held.winner().dot().origin(), out);
+            emitChange(change, held == null ? self : held.winner().dot().origin(), out);
         }
     }
 
@@ -270,11 +270,11 @@ public final class StoreReplica {
      * @param evictUpTo see {@link StoreSweeper#ofResetCounter}
      * @return the operations to replicate
      */
-    public List<Operation> tidy(long evictUpTo, Time now, Effects out) {
+    public List<Operation> sweep(long evictUpTo, Time now, Effects out) {
         if (shown == null) {
             return List.of();
         }
-        look(shown, now, out);
+        refreshView(shown, now, out);
         List<Operation> made = remove(sweeper.ofResetCounter(evictUpTo, now), now, out);
         sweeper.nextRenewals(this::shown, (renewed, renewal) -> made.add(renew(renewed, renewal, false, now, out)));
         Bytes key = shown.nextRemoval(wallMillis);
@@ -325,9 +325,9 @@ public final class StoreReplica {
     /** Continues a merge by a bounded number of keys, or of operations that were waiting for it. */
     public void proceed(Time now, Effects out) {
         if (shown != null) {
-            look(shown, now, out);
+            refreshView(shown, now, out);
         }
-        intake.proceed(now, out);
+        importer.proceed(now, out);
         for (int i = 0; i < STEP_OPERATIONS && !released.isEmpty() && !isMerging(); i++) {
             settle(self, released.remove(), out);
         }
@@ -364,7 +364,7 @@ public final class StoreReplica {
 
     /** Joins the context of a peer whose replica is empty, if this one is empty too. */
     public void agree(DotSet there, Effects out) {
-        if (map.entries().size() == 0 && !isUnfinished() && hasRoomFor(there.toContext())) {
+        if (map.entries().size() == 0 && !isUnfinished() && hasCapacityFor(there.toContext())) {
             map.context().addAll(there);
             retry(out);
         }
@@ -407,7 +407,7 @@ public final class StoreReplica {
             }
             return List.of();
         }
-        if (isTooFarAhead(dot) || !hasRoomFor(dot.origin())) {
+        if (isTooFarAhead(dot) || !hasCapacityFor(dot.origin())) {
             overflow(from, operation, out);
             return List.of();
         }
@@ -424,14 +424,14 @@ public final class StoreReplica {
     /**
      * Enforces the origin limit, above which every peer would reject the digest. One slot is reserved for this member.
      */
-    private boolean hasRoomFor(Origin origin) {
+    private boolean hasCapacityFor(Origin origin) {
         DotSet context = map.context();
         int own = context.names(dots.writer()) ? 0 : 1;
         return context.names(origin) || context.origins() + own < AntiEntropyFrame.MAX_ORIGINS;
     }
 
     /** Returns whether the union of another replica's context and the local one fits in a digest. */
-    public boolean hasRoomFor(CausalContext other) {
+    public boolean hasCapacityFor(CausalContext other) {
         DotSet joined = DotSet.of(map.context().toContext());
         joined.addAll(DotSet.of(other));
         int own = joined.names(dots.writer()) ? 0 : 1;
@@ -456,11 +456,11 @@ public final class StoreReplica {
         }
         log.append(operation);
         if (change != null) {
-            tell(change, dot.origin(), out);
+            emitChange(change, dot.origin(), out);
         }
     }
 
-    private void tell(KeyChange change, Origin remover, Effects out) {
+    private void emitChange(KeyChange change, Origin remover, Effects out) {
         Sibling winner = change.shown();
         out.add(
                 winner == null

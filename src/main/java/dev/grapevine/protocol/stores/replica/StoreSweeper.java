@@ -186,7 +186,7 @@ final class StoreSweeper {
             Map.Entry<Bytes, Siblings> entry = entries.next();
             for (Sibling sibling : entry.getValue().all()) {
                 Origin writer = sibling.dot().origin();
-                if (TypedValue.isRenewal(sibling.value()) && (writers.isOwn(writer) || !writers.arePresent(writer))) {
+                if (TypedValue.isRenewal(sibling.value()) && (writers.isOwn(writer) || !writers.isPresent(writer))) {
                     visitor.accept(entry.getKey(), sibling.value());
                 }
             }

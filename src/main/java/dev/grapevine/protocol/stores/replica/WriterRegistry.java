@@ -47,7 +47,7 @@ public final class WriterRegistry {
 
     public void memberChanged(Origin member, MemberStatus status) {
         if (status.isPresent()) {
-            present.merge(member.id(), member, (known, told) -> told.compareTo(known) > 0 ? told : known);
+            present.merge(member.id(), member, (known, reported) -> reported.compareTo(known) > 0 ? reported : known);
         } else if (present.remove(member.id(), member) && status == MemberStatus.LEFT) {
             peak--;
         }
@@ -109,7 +109,7 @@ public final class WriterRegistry {
 
     /** Returns whether a writer has left or restarted, rather than being present or possibly partitioned. */
     public boolean hasEnded(Origin writer) {
-        return !arePresent(writer)
+        return !isPresent(writer)
                 && (present.containsKey(writer.id()) || !absentees.all().contains(writer));
     }
 
@@ -117,7 +117,7 @@ public final class WriterRegistry {
      * Returns whether an origin is a member, or the successor that a pruned member adopted. Earlier epochs do not
      * count.
      */
-    boolean arePresent(Origin writer) {
+    boolean isPresent(Origin writer) {
         Origin member = present.get(writer.id());
         return member != null && writer.epoch() >= member.epoch();
     }

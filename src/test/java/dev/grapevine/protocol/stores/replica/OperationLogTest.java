@@ -79,7 +79,7 @@ class OperationLogTest {
                     byAge.add(i);
                 }
                 if (random.nextInt(3) == 0 && !byAge.isEmpty()) {
-                    log.giveWay(1);
+                    log.evict(1);
                     byAge.remove();
                 }
             }
@@ -93,7 +93,7 @@ class OperationLogTest {
                     .containsExactlyElementsOf(held.subSet(from, true, to, true));
             assertThat(log.holds(range))
                     .isEqualTo(held.subSet(from, true, to, true).size() == to - from + 1);
-            log.giveWay(Long.MAX_VALUE);
+            log.evict(Long.MAX_VALUE);
             assertThat(log.bytes()).isZero();
         }
     }
