@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides which values of a key in a map with a TTL are live.
  *
- * <p>A {@linkplain TypedValue#isRenewal renewal} is stored beside the original instead of superseding it. A concurrent removal or write
- * therefore removes the original, and the renewal no longer counts.
+ * <p>A {@linkplain TypedValue#isRenewal renewal} is stored beside the original instead of superseding it. A concurrent
+ * removal or write therefore removes the original, and the renewal no longer counts.
  */
 final class MapExpiry {
 

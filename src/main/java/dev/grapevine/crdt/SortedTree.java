@@ -60,8 +60,8 @@ public final class SortedTree<V> {
     }
 
     /**
-     * Returns, in key order, the first {@code most} entries that are due by a time. The cost depends on the size of the
-     * result, not of the map.
+     * Returns, in key order, the first {@code limit} entries that are due by a time. The cost depends on the size of
+     * the result, not of the map.
      */
     public List<Map.Entry<Bytes, V>> due(long time, int limit) {
         List<Map.Entry<Bytes, V>> due = new ArrayList<>();

@@ -144,7 +144,8 @@ final class TreeEditor<V> {
     }
 
     /**
-     * A sequence of nodes of equal height in key order, from which a tree is assembled. Only a sole node may be underfull.
+     * A sequence of nodes of equal height in key order, from which a tree is assembled. Only a sole node may be
+     * underfull.
      */
     private static final class TreeLevel<V> {
 

@@ -165,7 +165,7 @@ final class TreeNode<V> {
         return new TreeNode<>(keys, heads, newItems, 0, size, newSum, newEarliest);
     }
 
-    /** Collects the entries that are due by a time, in key order, until the list has {@code most} elements. */
+    /** Collects the entries that are due by a time, in key order, until the list has {@code limit} elements. */
     void addDue(long time, int limit, Measure<V> measure, List<Map.Entry<Bytes, V>> to) {
         for (int i = 0; i < items.length && earliest <= time && to.size() < limit; i++) {
             if (!isLeaf()) {

@@ -421,8 +421,8 @@ public final class VisibleEntries {
     }
 
     /**
-     * The view of a state that is being merged. It is built incrementally behind the merge by filtering out hidden values.
-     * Readers keep the previous view until it is complete.
+     * The view of a state that is being merged. It is built incrementally behind the merge by filtering out hidden
+     * values. Readers keep the previous view until it is complete.
      */
     private final class MergeView {
 

@@ -179,7 +179,10 @@ public final class AntiEntropyCore {
         return own.write(name, writes, now, out);
     }
 
-    /** Applies pending confirmed writes of the same keys, and returns the removals that these writes imply in the map's other store. */
+    /**
+     * Applies pending confirmed writes of the same keys, and returns the removals that these writes imply in the map's
+     * other store.
+     */
     public List<Input.Write> prepareWrite(String name, List<Input.Write> writes) {
         writes.forEach(write -> confirmations.beforeWrite(name, write.key()));
         return own.replacedInTwin(name, writes);

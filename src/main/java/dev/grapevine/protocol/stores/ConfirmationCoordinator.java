@@ -132,7 +132,10 @@ final class ConfirmationCoordinator {
         }
     }
 
-    /** Answers a peer's query. A 0.2.0 peer may ask for one dot instead of the context, and needs a digest to start fetching. */
+    /**
+     * Answers a peer's query. A 0.2.0 peer may ask for one dot instead of the context, and needs a digest to start
+     * fetching.
+     */
     void answer(Origin from, AppliedQuery query, Time now, Effects out) {
         Dot upTo = query.upTo();
         if (upTo != null && !stores.hasRun(query.store(), upTo)) {

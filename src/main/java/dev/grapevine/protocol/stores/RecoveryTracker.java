@@ -12,9 +12,9 @@ import java.util.TreeMap;
 /**
  * Decides when a new member may count toward a majority read.
  *
- * <p>It may replace a member that confirmed writes and lost them. So it first syncs with enough recovered peers to intersect every
- * such majority (Liskov and Cowling, "Viewstamped Replication Revisited", 2012, section 4.3). In a new cluster no peer is
- * recovered; there it syncs with every known member instead.
+ * <p>It may replace a member that confirmed writes and lost them. So it first syncs with enough recovered peers to
+ * intersect every such majority (Liskov and Cowling, "Viewstamped Replication Revisited", 2012, section 4.3). In a new
+ * cluster no peer is recovered; there it syncs with every known member instead.
  */
 final class RecoveryTracker {
 

@@ -58,7 +58,7 @@ final class StoreTombstones {
     private long sum;
     private CausalContext last = CausalContext.EMPTY;
 
-    /** Creates an empty table that holds up to {@code most} store names and origins in total. */
+    /** Creates an empty table that holds up to {@code maxNames} store names and origins in total. */
     StoreTombstones(Absentees absentees, int maxNames) {
         this.absentees = absentees;
         this.maxNames = maxNames;

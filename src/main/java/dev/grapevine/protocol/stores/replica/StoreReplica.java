@@ -180,7 +180,8 @@ public final class StoreReplica {
     }
 
     /**
-     * Stores a renewal in place of earlier ones. If a peer would remove the expired original, the value is written again instead.
+     * Stores a renewal in place of earlier ones. If a peer would remove the expired original, the value is written
+     * again instead.
      */
     public Operation renew(Bytes key, Bytes renewal, boolean peersKeepOriginal, Time now, Effects out) {
         Siblings held = map.get(key);

@@ -101,8 +101,8 @@ final class StoreSweeper {
     }
 
     /**
-     * Expires the entries that a map had before it got a TTL. Each scan removes what had expired at the end of the previous one, so that renewals
-     * in flight arrive first.
+     * Expires the entries that a map had before it got a TTL. Each scan removes what had expired at the end of the
+     * previous one, so that renewals in flight arrive first.
      *
      * @param expiring the map's store with a TTL, which holds the renewals
      */
