@@ -65,7 +65,7 @@ final class DefaultGrapevine implements Grapevine {
         this.views = node.views();
         this.status = node.status();
         this.self = node.self();
-        this.handles = node.catalogue();
+        this.handles = node.handles();
         this.dataTypes = new DataTypeFactory(node);
         this.joinLeave = new JoinLeaveCoordinator(node);
         this.shutdown = new NodeShutdown(node, joinLeave);

@@ -6,7 +6,16 @@ import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.AntiEntropyFrame;
+import dev.grapevine.protocol.frame.AntiEntropyFrame.Operations;
+import dev.grapevine.protocol.frame.DisseminationFrame;
+import dev.grapevine.protocol.frame.EpidemicFrame;
+import dev.grapevine.protocol.frame.Frame;
+import dev.grapevine.protocol.frame.MembershipFrame;
 import dev.grapevine.protocol.frame.Operation;
+import dev.grapevine.protocol.frame.OverlayFrame;
+import dev.grapevine.protocol.frame.Relayed;
+import dev.grapevine.protocol.frame.StoreList;
 import dev.grapevine.protocol.health.HealthCore;
 import dev.grapevine.protocol.membership.SwimCore;
 import dev.grapevine.protocol.overlay.OverlayCore;
@@ -18,6 +27,7 @@ import dev.grapevine.protocol.step.LinkLoss;
 import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.PublishRoom;
+import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.AntiEntropyCore;
 import dev.grapevine.protocol.topics.DisseminationCore;
@@ -50,7 +60,6 @@ public final class NodeCore {
     private final AntiEntropyCore stores;
     private final RelayRouter detours;
     private final StoreRumors rumors;
-    private final PeerFrames frames;
     private final LeaveCoordinator departure;
     private final GossipTuner paces;
     private final PeerMonitor conduct = new PeerMonitor();
@@ -102,19 +111,6 @@ public final class NodeCore {
         this.stores = new AntiEntropyCore(self.origin(), settings.antiEntropy(), random, now, capabilities);
         this.rumors =
                 new StoreRumors(settings.rumors(), stores, () -> swim.present().size(), random, now);
-        this.frames = new PeerFrames(
-                linked,
-                conduct,
-                step,
-                this::fromSwim,
-                swim,
-                overlay,
-                topics,
-                stores,
-                rumors,
-                detours,
-                silences,
-                capabilities);
         this.departure = new LeaveCoordinator(
                 stores,
                 peer -> swim.present().containsKey(peer),
@@ -135,31 +131,18 @@ public final class NodeCore {
         step.begin(now);
         latest = now;
         swim.watchNeighbours(overlay.isPartial());
-        if (input instanceof Input.Received received) {
-            frames.receive(received, now, out);
-        } else if (input instanceof Input.Publish publish) {
-            topics.publish(publish.topic(), publish.payloads(), now, out);
+        if (input instanceof Input.OfLink event) {
+            onLink(event, now);
+        } else if (input instanceof Input.OfTopic command) {
+            onTopic(command, now);
+        } else if (input instanceof Input.OfStore command) {
+            onStore(command, now);
+        } else if (input instanceof Input.OfMembership command) {
+            onMembership(command, now);
         } else if (input instanceof Input.Tick) {
             tick(now);
-        } else if (input instanceof Input.Write write) {
-            write(write, now);
-        } else if (input instanceof Input.Writes several) {
-            write(several.store(), several.writes(), now);
-        } else if (input instanceof Input.Update update) {
-            update(update, now);
-        } else if (input instanceof Input.LinkUp up) {
-            linkUp(up, now);
-        } else if (input instanceof Input.LinkDown down) {
-            linkDown(down, now);
-        } else if (input instanceof Input.DialFailed failed) {
-            overlay.dialFailed(failed, now, out);
-            swim.dialFailed(failed.address(), failed.cause(), now, fromSwim(now));
-        } else if (input instanceof Input.OfReplay replay) {
-            topics.replay(replay, now, out);
-        } else if (input instanceof Input.DemandChanged change) {
-            topics.demandChanged(change, now, out);
         } else {
-            lifecycle(input, now);
+            throw unhandled(input);
         }
         overlay.settle(now, out);
         topics.partial(overlay.isPartial(), now, out);
@@ -173,7 +156,63 @@ public final class NodeCore {
         return step.effects();
     }
 
-    private void lifecycle(Input input, Time now) {
+    private void onLink(Input.OfLink input, Time now) {
+        if (input instanceof Input.Received received) {
+            receive(received, now);
+        } else if (input instanceof Input.LinkUp up) {
+            linkUp(up, now);
+        } else if (input instanceof Input.LinkDown down) {
+            linkDown(down, now);
+        } else if (input instanceof Input.DialFailed failed) {
+            overlay.dialFailed(failed, now, out);
+            swim.dialFailed(failed.address(), failed.cause(), now, fromSwim(now));
+        } else if (input instanceof Input.Seeds seeds) {
+            overlay.seeds(seeds, now, out);
+        } else {
+            throw unhandled(input);
+        }
+    }
+
+    private void onTopic(Input.OfTopic input, Time now) {
+        if (input instanceof Input.Publish publish) {
+            topics.publish(publish.topic(), publish.payloads(), now, out);
+        } else if (input instanceof Input.DemandChanged change) {
+            topics.demandChanged(change, now, out);
+        } else if (input instanceof Input.OfReplay replay) {
+            topics.replay(replay, now, out);
+        } else if (input instanceof Input.EndPublishing) {
+            silences.finish(linked);
+        } else {
+            throw unhandled(input);
+        }
+    }
+
+    private void onStore(Input.OfStore input, Time now) {
+        if (input instanceof Input.Write write) {
+            write(write.store(), List.of(write), now);
+        } else if (input instanceof Input.Writes several) {
+            write(several.store(), several.writes(), now);
+        } else if (input instanceof Input.Update update) {
+            update(update, now);
+        } else if (input instanceof Input.OpenStore open) {
+            stores.open(open, now, out);
+        } else if (input instanceof Input.Proceed) {
+            stores.proceed(now, out);
+        } else if (input instanceof Input.FlushKey flush) {
+            stores.flushWrites(flush.store(), flush.key());
+        } else if (input instanceof Input.HandOver) {
+            departure.handOver(now);
+        } else if (input instanceof Input.Confirm wanted) {
+            stores.confirm(wanted, swim.present().keySet(), overlay.isPartial(), now, out);
+        } else if (input instanceof Input.ConfirmedWrite confirmed) {
+            Runnable write = () -> update(confirmed.update(), latest);
+            stores.confirm(confirmed, write, swim.present().keySet(), overlay.isPartial(), now, out);
+        } else {
+            throw unhandled(input);
+        }
+    }
+
+    private void onMembership(Input.OfMembership input, Time now) {
         if (input instanceof Input.Join join) {
             stores.expect(join.expectedMembers());
             joins.begin(now.nanos());
@@ -182,27 +221,61 @@ public final class NodeCore {
             swim.initialSync(stores.isFilling());
             swim.join(now, fromSwim(now));
             overlay.join(join.seeds(), join.more(), now, out);
-        } else if (input instanceof Input.Seeds seeds) {
-            overlay.seeds(seeds, now, out);
         } else if (input instanceof Input.UpdateMetadata update) {
             swim.updateMetadata(update.metadata(), now, fromSwim(now));
         } else if (input instanceof Input.Leave) {
             departure.leave(now);
-        } else if (input instanceof Input.OpenStore open) {
-            stores.open(open, now, out);
-        } else if (input instanceof Input.Proceed) {
-            stores.proceed(now, out);
-        } else if (input instanceof Input.FlushKey flush) {
-            stores.flushWrites(flush.store(), flush.key());
-        } else if (input instanceof Input.EndPublishing) {
-            silences.finish(linked);
-        } else if (input instanceof Input.HandOver) {
-            departure.handOver(now);
-        } else if (input instanceof Input.Confirm wanted) {
-            stores.confirm(wanted, swim.present().keySet(), overlay.isPartial(), now, out);
-        } else if (input instanceof Input.ConfirmedWrite confirmed) {
-            Runnable write = () -> update(confirmed.update(), latest);
-            stores.confirm(confirmed, write, swim.present().keySet(), overlay.isPartial(), now, out);
+        } else {
+            throw unhandled(input);
+        }
+    }
+
+    private static IllegalStateException unhandled(Input input) {
+        return new IllegalStateException(
+                "No handler for input " + input.getClass().getSimpleName());
+    }
+
+    private void receive(Input.Received received, Time now) {
+        Origin peer = received.peer();
+        if (!linked.contains(peer) || conduct.isBanned(peer.id(), now)) {
+            return; // what was still under way when its link was replaced or closed; every protocol repairs a loss
+        }
+        for (Frame frame : received.frames()) {
+            conduct.begins(peer, frame, now);
+            receive(peer, frame, now);
+            String offence = conduct.ends(now);
+            if (offence != null) {
+                step.tell(new Effect.Rejected(RejectReason.MISBEHAVED, peer, offence));
+                step.tell(new Effect.Close(peer));
+                return; // what else it sent until it is gone is not looked at
+            }
+        }
+    }
+
+    private void receive(Origin peer, Frame frame, Time now) {
+        if (frame instanceof DisseminationFrame publication) {
+            topics.receive(peer, publication, now, out);
+            silences.heard(peer, publication);
+        } else if (frame instanceof MembershipFrame membership) {
+            swim.receive(peer, membership, now, fromSwim(now));
+        } else if (frame instanceof AntiEntropyFrame.Applied answer) {
+            stores.receive(peer, answer, swim.present().keySet(), now, out);
+        } else if (frame instanceof AntiEntropyFrame store) {
+            stores.receive(peer, store, now, out);
+            stores.lookForConfirmations(swim.present().keySet(), now, out);
+            if (store instanceof Operations operations && overlay.isPartial()) {
+                rumors.received(peer, operations, out);
+            }
+        } else if (frame instanceof StoreList list) {
+            stores.receive(peer, list);
+            capabilities.infer(peer, false);
+            detours.updateZone(peer);
+        } else if (frame instanceof Relayed relayed) {
+            detours.receive(peer, relayed, swim.present(), now, out);
+        } else if (frame instanceof EpidemicFrame rumor) {
+            rumors.receive(peer, rumor, now, out);
+        } else if (frame instanceof OverlayFrame link) {
+            overlay.receive(peer, link, now, out);
         }
     }
 
@@ -248,10 +321,6 @@ public final class NodeCore {
     /** Tells whether more may be published, as things stand. */
     public PublishRoom publishRoom() {
         return topics;
-    }
-
-    private void write(Input.Write write, Time now) {
-        write(write.store(), List.of(write), now);
     }
 
     private void write(String store, List<Input.Write> writes, Time now) {

@@ -16,217 +16,184 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** What a core wants done, or tells. Effects of one step are carried out in their order. */
+/**
+ * An output of a protocol core: an action for the runtime, or a change to report.
+ *
+ * <p>Each effect belongs to one family, and each family has one handler in the runtime. The membership effects of a
+ * step are applied first, then its store effects, then the rest in their order.
+ */
 public sealed interface Effect {
 
-    /**
-     * Send a frame to a peer. Without a link to it the frame is dropped and counted; every protocol repairs that.
-     *
-     * @param to the peer
-     * @param lane which channel
-     * @param frame the frame; the same instance may go to many peers
-     */
-    record Send(Origin to, Lane lane, Frame frame) implements Effect {}
+    /** An action on a link to a peer. */
+    sealed interface OfLink extends Effect {}
+
+    /** A change of the membership or of this member's place in it. */
+    sealed interface OfMembership extends Effect {}
+
+    /** A change of a replicated store, or a result of anti-entropy. */
+    sealed interface OfStore extends Effect {}
+
+    /** A delivery to topic subscribers, or a backpressure signal. */
+    sealed interface OfTopic extends Effect {}
+
+    /** A measurement for the log and the observer. */
+    sealed interface OfDiagnostics extends Effect {}
+
+    /** A signal from one core to another. It never leaves the {@code NodeCore}. */
+    sealed interface Internal extends Effect {}
 
     /**
-     * Open a link. Ends with {@link Input.LinkUp} or {@link Input.DialFailed}, always.
+     * Sends a frame to a peer. Without a link the frame is dropped and counted; every protocol repairs such a loss.
      *
-     * @param address whom to dial
+     * @param frame the frame; one instance may be sent to many peers
      */
-    record Dial(Address address) implements Effect {}
+    record Send(Origin to, Lane lane, Frame frame) implements OfLink {}
+
+    /** Opens a link. Always answered by {@link Input.LinkUp} or {@link Input.DialFailed}. */
+    record Dial(Address address) implements OfLink {}
+
+    /** Closes the link to a peer that is dead, replaced or released. */
+    record Close(Origin peer) implements OfLink {}
 
     /**
-     * Membership needs a link to a member for a moment, to ping it for somebody else. Passed from core to core; never
-     * leaves the node's core.
-     *
-     * @param member whom to reach
+     * A member, possibly this one, entered the view, left it or changed. Emitted when users should see the change. All
+     * changes of one step are applied atomically.
      */
-    record LinkWanted(Member member) implements Effect {}
+    record MemberChanged(Member member, MemberStatus status) implements OfMembership {}
 
     /**
-     * A linked peer is a neighbour from now on: in a full mesh everybody with a link, else who is held in the active view.
-     * Told again when another link takes the place of its link. Passed from core to core; never leaves the node's core.
+     * The join state changed.
      *
-     * @param peer who
+     * @param othersLeft whether this member is alone because all others left gracefully, rather than being lost
      */
-    record NeighbourUp(Origin peer) implements Effect {}
+    record JoinChanged(JoinState state, boolean othersLeft) implements OfMembership {
 
-    /**
-     * A peer is a neighbour no longer, whether or not it still has a link. Passed from core to core; never leaves the
-     * node's core.
-     *
-     * @param peer who
-     */
-    record NeighbourDown(Origin peer) implements Effect {}
-
-    /**
-     * Close the link of a peer that is dead, replaced or released.
-     *
-     * @param peer whose link
-     */
-    record Close(Origin peer) implements Effect {}
-
-    /**
-     * The view changed: the member is in it with this status, or out of it. Also for this member itself. The core of a whole
-     * node tells it when users are to see it; what changes in one step changes at once.
-     *
-     * @param member the member as now known
-     * @param status how it stands now
-     */
-    record MemberChanged(Member member, MemberStatus status) implements Effect {}
-
-    /**
-     * Whether this member has found others changed.
-     *
-     * @param state the new state
-     * @param othersLeft whether nobody is seen because all others have announced that they go: none of them was lost
-     */
-    record JoinChanged(JoinState state, boolean othersLeft) implements Effect {
-
-        /**
-         * A change that is not due to others that left.
-         *
-         * @param state see {@link #state()}
-         */
+        /** Creates a change that was not caused by other members leaving. */
         public JoinChanged(JoinState state) {
             this(state, false);
         }
     }
 
+    /** The health of this member changed. */
+    record HealthChanged(NodeHealth health) implements OfMembership {}
+
     /**
-     * The health of this member changed.
+     * Completes {@link Input.Leave}: all linked peers confirmed the leave and the hand-over finished, or the wait timed
+     * out.
+     */
+    record LeaveConfirmed() implements OfMembership {}
+
+    /**
+     * The visible value of a key changed.
      *
-     * @param health how it is now
+     * @param value the winning value, or null if the key was removed
+     * @param writer the member that wrote or removed it
      */
-    record HealthChanged(NodeHealth health) implements Effect {}
+    record StoreChanged(String store, Bytes key, @Nullable Bytes value, Origin writer) implements OfStore {}
 
     /**
-     * The announcement of {@link Input.Leave} has been confirmed by everybody linked and what only this member held has been
-     * handed over, or waiting for it ended.
-     */
-    record LeaveConfirmed() implements Effect {}
-
-    /**
-     * A hand-over is over.
+     * A store merged the full state of a peer, which may change any number of keys.
      *
-     * @param left how many operations no member that stays is known to have
+     * @param before the entries before the merge
+     * @param entries the entries after the merge
+     * @param from the peer that sent the state; counts as the remover of removed keys
      */
-    record HandedOver(long left) implements Effect {}
+    record StoreFilled(String store, SortedTree<Siblings> before, SortedTree<Siblings> entries, Origin from)
+            implements OfStore {}
 
     /**
-     * The end of an {@link Input.Confirm}.
+     * A store was compared with a peer's replica. Times are wall-clock milliseconds, or 0 for never.
      *
-     * @param id its number
-     * @param verdict how it ended
-     * @param by who it is known of, this member not included
-     * @param needed how many members had to be, this one included
+     * @param missingHere the number of operations that only the peer had applied
+     * @param missingThere the number of operations that only this member had applied
+     * @param at the time of the comparison
+     * @param differsSince since when some of these operations have been missing, or 0 if none is
+     * @param equalAt the last time that nothing was missing
      */
-    record Confirmed(long id, Verdict verdict, Set<Origin> by, int needed) implements Effect {
+    record Compared(
+            String store, Origin peer, long missingHere, long missingThere, long at, long differsSince, long equalAt)
+            implements OfStore {}
 
-        /** How waiting for members ends. */
+    /**
+     * Remote writes were applied.
+     *
+     * @param lag the age of the latest write in milliseconds, including the clock skew between the members
+     */
+    record WritesApplied(String store, int count, long lag) implements OfStore {}
+
+    /** The progress of the initial sync changed. */
+    record FillingChanged(Filling filling) implements OfStore {}
+
+    /**
+     * Completes an {@link Input.Confirm}.
+     *
+     * @param id the id of the request
+     * @param by the members that confirmed, excluding this one
+     * @param needed the number of members required, including this one
+     */
+    record Confirmed(long id, Verdict verdict, Set<Origin> by, int needed) implements OfStore {
+
+        /** The outcome of waiting for replicas. */
         public enum Verdict {
-            /** So many have it. */
+            /** Enough members confirmed. */
             DONE,
-            /** The time is over. */
+            /** The wait timed out. */
             LATE,
-            /** The time is over; enough members answered, but some had not finished syncing after their start. */
+            /** The wait timed out; enough members answered, but some had not finished their initial sync. */
             RECOVERING,
             /** The write was applied before it had caught up, and then another member's write of the key arrived. */
             UNORDERED,
-            /** Beyond a full mesh nobody hears of all members what they have. */
+            /** The request needs the state of all members, which is unknown in partial-view mode. */
             NOT_KNOWN
         }
     }
 
     /**
-     * A store was compared with a peer's. Times are in milliseconds of the wall clock, 0 for never.
+     * Completes an {@link Input.HandOver}.
      *
-     * @param store the store
-     * @param peer whose
-     * @param missingHere how many operations the peer had applied and this member had not
-     * @param missingThere how many this member had applied and the peer had not
-     * @param at when
-     * @param differsSince since when some that are missing have been so, 0 if none is
-     * @param equalAt when nothing was missing last
+     * @param left the number of operations that no remaining member is known to have
      */
-    record Compared(
-            String store, Origin peer, long missingHere, long missingThere, long at, long differsSince, long equalAt)
-            implements Effect {}
+    record HandedOver(long left) implements OfStore {}
 
     /**
-     * Writes of others were applied.
-     *
-     * @param store the store
-     * @param count how many
-     * @param lag how long after it was made the latest of them was, in milliseconds; off by the difference of the clocks
+     * Long work was split into steps and more remains. Answered by {@link Input.Proceed} once other tasks on the event
+     * loop have run.
      */
-    record WritesApplied(String store, int count, long lag) implements Effect {}
+    record Unfinished() implements OfStore {}
 
     /**
-     * How far this member has been filled with what others hold changed.
+     * Delivers messages to the subscribers of a topic, in order and without duplicates. Includes local messages.
      *
-     * @param filling how far it is
-     */
-    record FillingChanged(Filling filling) implements Effect {}
-
-    /**
-     * Long work was cut into steps, and more of it is left: to be answered with {@link Input.Proceed} as soon as what waits
-     * on the node's thread has had its turn.
-     */
-    record Unfinished() implements Effect {}
-
-    /**
-     * Messages for the subscribers of a topic, in order, each exactly once. Also this member's own.
-     *
-     * @param topic the topic, or the {@linkplain dev.grapevine.protocol.frame.StreamName name} of its critical stream
-     * @param origin who published
-     * @param first sequence of the first payload
+     * @param topic the {@linkplain StreamName stream name}: the topic or its critical stream
+     * @param origin the publisher
+     * @param first the sequence number of the first payload
      * @param payloads consecutive messages
      */
-    record Deliver(String topic, Origin origin, long first, List<Bytes> payloads) implements Effect {}
+    record Deliver(String topic, Origin origin, long first, List<Bytes> payloads) implements OfTopic {}
 
     /**
-     * Publishers that wait for {@linkplain PublishRoom#credit credit} may have some again.
+     * Reports messages that are permanently lost.
      *
-     * @param stream the stream's name
+     * @param topic the {@linkplain StreamName stream name}: the topic or its critical stream
+     * @param origin the publisher
+     * @param from the first lost sequence number
+     * @param to the last lost sequence number, inclusive
      */
-    record CreditAvailable(String stream) implements Effect {}
+    record Gap(String topic, Origin origin, long from, long to) implements OfTopic {}
 
     /**
-     * Messages for a subscriber with backpressure come from a publisher that cannot be limited.
+     * Reports possible tail loss: a publisher is gone without having sent its final digest to all members, so it may
+     * have published more than was delivered or reported as a gap.
      *
-     * @param stream the stream's name
-     * @param cause the reason, for the log
+     * @param next the first sequence number that may be missing, for each of its {@linkplain StreamName streams} known
+     *     here; 0 if the stream has pending deliveries, after which the loss is reported
+     * @param wasAway whether this member was partitioned from the publisher, which may then have started other streams
      */
-    record BackpressureBypassed(String stream, String cause) implements Effect {}
-
-    /**
-     * Messages that will never come.
-     *
-     * @param topic the topic, or the {@linkplain dev.grapevine.protocol.frame.StreamName name} of its critical stream
-     * @param origin who published them
-     * @param from first sequence lost
-     * @param to last sequence lost, inclusive
-     */
-    record Gap(String topic, Origin origin, long from, long to) implements Effect {}
-
-    /**
-     * A publisher is gone without having told all members what it said last: it may have published more than what was delivered
-     * or told as a gap.
-     *
-     * @param publisher who
-     * @param next the first sequence that may be missing, by the {@linkplain dev.grapevine.protocol.frame.StreamName names} of
-     *     its streams that are known here; 0 where something is yet to be delivered, behind which this is told
-     * @param wasAway whether this member was cut off from it for a while, so that it may have begun other streams too
-     */
-    record Unheard(Origin publisher, Map<String, Long> next, boolean wasAway) implements Effect {
+    record Unheard(Origin publisher, Map<String, Long> next, boolean wasAway) implements OfTopic {
 
         /**
-         * What may be missing of a stream. Whoever may have begun streams of which nothing is known here is said to have begun
-         * those that are not critical.
-         *
-         * @param stream the stream's name
-         * @return the first sequence that may be missing; null if there is none
+         * Returns the first sequence number of a stream that may be missing, or null if none is. After a partition,
+         * every unknown stream that is not critical is assumed to have been started.
          */
         public @Nullable Long nextOf(String stream) {
             long unknown = wasAway && !StreamName.isCritical(stream) ? 1 : 0;
@@ -235,80 +202,64 @@ public sealed interface Effect {
         }
     }
 
-    /**
-     * Messages for one subscription that began at the retained window: some that were retained, or what all subscribers are
-     * given. For each stream in order, each exactly once.
-     *
-     * @param subscription the number of the {@link Input.Replay}
-     * @param messages the messages
-     */
-    record Replayed(long subscription, Deliver messages) implements Effect {}
+    /** Publishers that wait for {@linkplain PublishRoom#credit credit} on a stream may have some again. */
+    record CreditAvailable(String stream) implements OfTopic {}
 
     /**
-     * Messages that will never come to a subscription that began at the retained window.
+     * A subscriber with backpressure receives messages from a publisher that cannot be slowed down.
      *
-     * @param subscription the number of the {@link Input.Replay}
-     * @param gap which
+     * @param cause the reason, for the log
      */
-    record ReplayGap(long subscription, Gap gap) implements Effect {}
+    record BackpressureBypassed(String stream, String cause) implements OfTopic {}
 
     /**
-     * More is retained for a subscription: to be answered with {@link Input.ReplayRoom} once it takes some.
+     * Delivers retained or live messages to one replaying subscription, in order per stream and without duplicates.
      *
-     * @param subscription the number of the {@link Input.Replay}
+     * @param subscription the id from {@link Input.Replay}
      */
-    record ReplayWaits(long subscription) implements Effect {}
+    record Replayed(long subscription, Deliver messages) implements OfTopic {}
 
     /**
-     * The visible value of a key changed.
+     * Reports messages that a replaying subscription will never receive.
      *
-     * @param store the store
-     * @param key the key
-     * @param value the winning value now, or null if the key is gone
-     * @param writer who wrote or removed it
+     * @param subscription the id from {@link Input.Replay}
      */
-    record StoreChanged(String store, Bytes key, @Nullable Bytes value, Origin writer) implements Effect {}
+    record ReplayGap(long subscription, Gap gap) implements OfTopic {}
 
     /**
-     * A store took in the whole state of a peer: any number of keys changed in one go.
+     * More retained messages are available. Answered by {@link Input.ReplayRoom} when the subscription has demand.
      *
-     * @param store the store
-     * @param before what it held until now
-     * @param entries what it holds from now on
-     * @param from who handed the state over; counts as the remover of the keys that are gone
+     * @param subscription the id from {@link Input.Replay}
      */
-    record StoreFilled(String store, SortedTree<Siblings> before, SortedTree<Siblings> entries, Origin from)
-            implements Effect {}
+    record ReplayWaits(long subscription) implements OfTopic {}
 
     /**
-     * Something from outside was not accepted.
+     * Input from outside was rejected.
      *
-     * @param reason under which it is counted
-     * @param peer whose fault it was, if known
-     * @param detail for the log at debug level
+     * @param reason the reason under which it is counted
+     * @param peer the peer at fault, if known
+     * @param detail a description for the debug log
      */
-    record Rejected(RejectReason reason, @Nullable Origin peer, String detail) implements Effect {}
+    record Rejected(RejectReason reason, @Nullable Origin peer, String detail) implements OfDiagnostics {}
+
+    /** Counts occurrences of a protocol event. */
+    record Noted(ProtocolEvent event, long count) implements OfDiagnostics {}
+
+    /** A direct probe was acknowledged after the given round-trip time. */
+    record RoundTrip(Origin peer, long nanos) implements OfDiagnostics {}
+
+    /** The gossip rate was adapted. */
+    record Tuned(Tuning tuning) implements OfDiagnostics {}
+
+    /** Membership needs a temporary link to a member, for an indirect probe. */
+    record LinkWanted(Member member) implements Internal {}
 
     /**
-     * Something worth counting happened.
-     *
-     * @param event what
-     * @param count how often
+     * A linked peer became a neighbour: any linked peer in a full mesh, otherwise a member of the active view. Repeated
+     * when its link is replaced.
      */
-    record Noted(ProtocolEvent event, long count) implements Effect {}
+    record NeighbourUp(Origin peer) implements Internal {}
 
-    /**
-     * A probe was answered directly.
-     *
-     * @param peer who answered
-     * @param nanos how long it took, in nanoseconds
-     */
-    record RoundTrip(Origin peer, long nanos) implements Effect {}
-
-    /**
-     * The pace of gossip has changed.
-     *
-     * @param tuning how it goes now, and why
-     */
-    record Tuned(Tuning tuning) implements Effect {}
+    /** A peer ceased to be a neighbour, whether or not it still has a link. */
+    record NeighbourDown(Origin peer) implements Internal {}
 }

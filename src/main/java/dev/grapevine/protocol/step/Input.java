@@ -13,235 +13,135 @@ import java.util.Map;
 import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** What a core can be told. */
+/** An event or a command for a protocol core. Every input except {@link Tick} belongs to one family. */
 public sealed interface Input {
 
-    /** Time has passed. Comes about every {@code tickInterval}, or as seldom as the core allows; late ticks are not made up for. */
+    /** An event from the transport or from seed resolution. */
+    sealed interface OfLink extends Input {}
+
+    /** A command that changes this member's own membership. */
+    sealed interface OfMembership extends Input {}
+
+    /** A command from a local publisher or subscriber. */
+    sealed interface OfTopic extends Input {}
+
+    /** A command for the replicated stores. */
+    sealed interface OfStore extends Input {}
+
+    /**
+     * Starts a gossip round. Rounds come every {@code tickInterval}, or less often if the core is idle; missed rounds
+     * are not made up for.
+     */
     record Tick() implements Input {}
 
+    /** Frames arrived on a peer's link, in order. */
+    record Received(Origin peer, List<Frame> frames) implements OfLink {}
+
     /**
-     * A link to a peer is open and both sides have shown who they are.
+     * A link is open and the handshake is complete.
      *
      * @param peer the peer as it described itself in the handshake
-     * @param dialled the address of the {@link Effect.Dial} that led there, which need not be the one that the peer gives
-     *     itself; null if the peer opened the connection
+     * @param dialled the address of the {@link Effect.Dial} that opened the link, which may differ from the peer's
+     *     advertised address; null if the peer opened it
      * @param version the newest protocol version in the peer's hello
      */
-    record LinkUp(Member peer, @Nullable Address dialled, int version) implements Input {}
+    record LinkUp(Member peer, @Nullable Address dialled, int version) implements OfLink {}
+
+    /** The link to a peer is closed. */
+    record LinkDown(Origin peer, LinkLoss cause) implements OfLink {}
 
     /**
-     * The link to a peer is gone.
+     * An {@link Effect.Dial} did not produce a link.
      *
-     * @param peer whose link
-     * @param cause why
-     */
-    record LinkDown(Origin peer, LinkLoss cause) implements Input {}
-
-    /**
-     * A dial asked for by {@link Effect.Dial} did not give a link.
-     *
-     * @param address what was dialled
-     * @param cause why not
      * @param detail the transport's description, which names the address
      */
-    record DialFailed(Address address, DialFailure cause, String detail) implements Input {
+    record DialFailed(Address address, DialFailure cause, String detail) implements OfLink {
 
-        /** A failure without further details. */
+        /** Creates a failure without further details. */
         public DialFailed(Address address, DialFailure cause) {
             this(address, cause, "No link to " + address);
         }
     }
 
     /**
-     * Frames arrived on the link of a peer, in their order.
+     * Replaces the seed addresses with a new resolution.
      *
-     * @param peer who sent them
-     * @param frames the frames
+     * @param incomplete whether a lookup failed or returned nothing
      */
-    record Received(Origin peer, List<Frame> frames) implements Input {}
+    record Seeds(List<Address> seeds, boolean incomplete) implements OfLink {
 
-    /**
-     * Announce this member and seek others.
-     *
-     * @param seeds addresses to try, in no order; may be empty
-     * @param more whether {@link Seeds} may follow: until then, having none does not mean that none are named
-     * @param expectedMembers the configured size of the cluster, or 0
-     */
-    record Join(List<Address> seeds, boolean more, int expectedMembers) implements Input {
-        /** Joins a cluster of unknown size. */
-        public Join(List<Address> seeds, boolean more) {
-            this(seeds, more, 0);
-        }
-    }
-
-    /**
-     * The seeds are now these (a resolver ran again).
-     *
-     * @param seeds addresses to try
-     * @param incomplete whether a look-up failed or returned nothing
-     */
-    record Seeds(List<Address> seeds, boolean incomplete) implements Input {
-
-        /** The result of a single look-up. */
+        /** Creates the result of a single lookup. */
         public Seeds(List<Address> seeds) {
             this(seeds, seeds.isEmpty());
         }
     }
 
     /**
-     * This member has other labels from now on.
+     * Joins the cluster.
      *
-     * @param metadata the labels, within the limits of {@link Member}
+     * @param seeds the addresses to try, in any order; may be empty
+     * @param more whether {@link Seeds} may follow, so that an empty list does not mean that no seeds are configured
+     * @param expectedMembers the configured size of the cluster, or 0
      */
-    record UpdateMetadata(Map<String, String> metadata) implements Input {}
+    record Join(List<Address> seeds, boolean more, int expectedMembers) implements OfMembership {
+        /** Joins a cluster of unknown size. */
+        public Join(List<Address> seeds, boolean more) {
+            this(seeds, more, 0);
+        }
+    }
 
-    /** Announce that this member goes, and hand over as {@link HandOver}. Ends with {@link Effect.LeaveConfirmed}. */
-    record Leave() implements Input {}
+    /** Replaces this member's metadata, which must be within the limits of {@link Member}. */
+    record UpdateMetadata(Map<String, String> metadata) implements OfMembership {}
+
+    /** Leaves the cluster and hands over state like {@link HandOver}. Completed by {@link Effect.LeaveConfirmed}. */
+    record Leave() implements OfMembership {}
 
     /**
-     * Wait until members that stay have what only this one holds. Ends with {@link Effect.HandedOver}, always, within the
-     * limit that was set.
+     * Publishes messages.
+     *
+     * @param topic the {@linkplain dev.grapevine.protocol.frame.StreamName stream name}: the topic or its critical
+     *     stream
+     * @param payloads the messages in order, each within the payload limit
      */
-    record HandOver() implements Input {}
+    record Publish(String topic, List<Bytes> payloads) implements OfTopic {}
+
+    /**
+     * The demand of the local subscribers of a stream changed.
+     *
+     * @param demand the limit for all of the stream's publishers together
+     */
+    record DemandChanged(String stream, Demand demand) implements OfTopic {}
 
     /** The node has left and accepts no more messages, so its streams are final. */
-    record EndPublishing() implements Input {}
+    record EndPublishing() implements OfTopic {}
 
-    /** The answer to {@link Effect.Unfinished}: go on with the next step of long work. */
-    record Proceed() implements Input {}
-
-    /**
-     * Publish messages.
-     *
-     * @param topic the topic, or the {@linkplain dev.grapevine.protocol.frame.StreamName name} of its critical stream
-     * @param payloads the messages in their order, each within the payload limit
-     */
-    record Publish(String topic, List<Bytes> payloads) implements Input {}
+    /** A command from a subscription that replays retained messages. */
+    sealed interface OfReplay extends OfTopic {}
 
     /**
-     * The demand of this member's subscribers has changed.
+     * Starts a subscription that first receives the retained messages of its topic. Until {@link ReplayEnd}, it is
+     * served only by {@link Effect.Replayed} and {@link Effect.ReplayGap}.
      *
-     * @param stream the stream's name
-     * @param demand the limit for all its publishers together
-     */
-    record DemandChanged(String stream, Demand demand) implements Input {}
-
-    /** What subscriptions that began at the retained window want. */
-    sealed interface OfReplay extends Input permits Replay, ReplayRoom, ReplayEnd {}
-
-    /**
-     * A subscription begins that is to be given first what is still retained of its topic. All that it is given comes as
-     * {@link Effect.Replayed} and {@link Effect.ReplayGap} from now on, until {@link ReplayEnd}.
-     *
-     * @param subscription a number that no other one of this node has
-     * @param topic the topic
+     * @param subscription an id that is unique within this node
      */
     record Replay(long subscription, String topic) implements OfReplay {}
 
     /**
-     * A subscription that {@link Effect.ReplayWaits} told of takes more of what is retained.
+     * Requests more retained messages, in response to {@link Effect.ReplayWaits}.
      *
-     * @param subscription which
-     * @param messages how many at most until it is told of again, at least 1
+     * @param messages the maximum to deliver before the next {@link Effect.ReplayWaits}; at least 1
      */
     record ReplayRoom(long subscription, int messages) implements OfReplay {}
 
-    /**
-     * A subscription that began at the retained window is over.
-     *
-     * @param subscription which
-     */
+    /** Ends a replaying subscription. */
     record ReplayEnd(long subscription) implements OfReplay {}
 
     /**
-     * Write or remove a key of a store.
+     * Declares that this member uses a store, even if it never writes to it.
      *
-     * @param store the store
-     * @param key the key
-     * @param value the value, or null to remove the key
+     * @param expiry null unless the store is opened as a map with a TTL
      */
-    record Write(String store, Bytes key, @Nullable Bytes value) implements Input {}
-
-    /**
-     * Several writes to a store, which peers are told together.
-     *
-     * @param store the store
-     * @param writes each to this store, in their order
-     */
-    record Writes(String store, List<Write> writes) implements Input {}
-
-    /**
-     * Write or remove a key as follows from what the store holds.
-     *
-     * @param store the store
-     * @param decision is asked once, within the step
-     */
-    record Update(String store, Decision decision) implements Input {
-
-        /** Decides what a key is to hold. Must be quick, and must not throw. */
-        @FunctionalInterface
-        public interface Decision {
-
-            /**
-             * Decides.
-             *
-             * @param entries what readers see of the store
-             * @return the writes, if any
-             */
-            List<Write> decide(SortedTree<Siblings> entries);
-
-            /** The key whose current value the decision depends on, if confirmed writes can change it. */
-            default @Nullable Bytes reads() {
-                return null;
-            }
-        }
-    }
-
-    /** Apply the confirmed writes of a key that are still reading from their replicas, so that the next step sees them. */
-    record FlushKey(String store, Bytes key) implements Input {}
-
-    /**
-     * Write or remove a key, and wait until other members have done so.
-     *
-     * @param key the key that is written
-     * @param update evaluated when the replicas have been read
-     * @param wanted whom to wait for
-     */
-    record ConfirmedWrite(Bytes key, Update update, Confirm wanted) implements Input {}
-
-    /**
-     * Wait until members have applied the same as this one. Ends with {@link Effect.Confirmed}, always.
-     *
-     * @param id a number that no other one of this node has
-     * @param store the store
-     * @param members how many, this one included, where so many are present
-     * @param ofAll whether that follows from how many there are
-     * @param majority whether only recovered members count for reading
-     * @param what who is to have what
-     * @param limit how long it may take, in nanoseconds
-     */
-    record Confirm(
-            long id, String store, IntUnaryOperator members, boolean ofAll, boolean majority, What what, long limit)
-            implements Input {
-
-        /** Who is to have what. */
-        public enum What {
-            /** The others are to have all that this member has written so far. */
-            WRITTEN,
-            /** This member is to have all that the others have by now. */
-            CAUGHT_UP,
-            /** Both are to have all that either has by now. */
-            CONVERGED
-        }
-    }
-
-    /**
-     * This member uses a store, whether or not it ever writes to it.
-     *
-     * @param store the store
-     * @param expiry null unless it is opened as a map with a TTL
-     */
-    record OpenStore(String store, @Nullable Expiry expiry) implements Input {
+    record OpenStore(String store, @Nullable Expiry expiry) implements OfStore {
         /** Opens a store that is not a map with a TTL. */
         public OpenStore(String store) {
             this(store, null);
@@ -249,10 +149,90 @@ public sealed interface Input {
     }
 
     /**
-     * How a map expires its entries.
+     * The expiry policy of a map.
      *
-     * @param timeToLive the default in milliseconds
+     * @param timeToLive the default TTL in milliseconds
      * @param perSibling whether concurrent values of a key outlive the latest one
      */
     record Expiry(long timeToLive, boolean perSibling) {}
+
+    /**
+     * Writes or removes a key.
+     *
+     * @param value the value, or null to remove the key
+     */
+    record Write(String store, Bytes key, @Nullable Bytes value) implements OfStore {}
+
+    /** Applies several writes to one store in order, and replicates them as one batch. */
+    record Writes(String store, List<Write> writes) implements OfStore {}
+
+    /**
+     * Applies writes that depend on the current entries of a store.
+     *
+     * @param decision evaluated once, within the step
+     */
+    record Update(String store, Decision decision) implements OfStore {
+
+        /** Computes the writes of an update. Must be fast and must not throw. */
+        @FunctionalInterface
+        public interface Decision {
+
+            /** Returns the writes to apply, possibly none, given the visible entries of the store. */
+            List<Write> decide(SortedTree<Siblings> entries);
+
+            /** Returns the key whose current value the decision depends on, if confirmed writes can change it. */
+            default @Nullable Bytes reads() {
+                return null;
+            }
+        }
+    }
+
+    /**
+     * Applies the confirmed writes of a key that are still reading from their replicas, so that the next step sees
+     * them.
+     */
+    record FlushKey(String store, Bytes key) implements OfStore {}
+
+    /**
+     * Writes or removes a key and waits until other replicas have applied the write.
+     *
+     * @param update evaluated after the replicas have been read
+     * @param wanted the replicas to wait for
+     */
+    record ConfirmedWrite(Bytes key, Update update, Confirm wanted) implements OfStore {}
+
+    /**
+     * Waits until this member and other replicas have applied the same writes. Always completed by
+     * {@link Effect.Confirmed}.
+     *
+     * @param id an id that is unique within this node
+     * @param members maps the number of present members to the number required, both including this one
+     * @param ofAll whether the required number depends on the size of the cluster
+     * @param majority whether only members that finished their initial sync count for reading
+     * @param what the direction to confirm
+     * @param limit the timeout in nanoseconds
+     */
+    record Confirm(
+            long id, String store, IntUnaryOperator members, boolean ofAll, boolean majority, What what, long limit)
+            implements OfStore {
+
+        /** The direction in which writes must have been replicated. */
+        public enum What {
+            /** The other replicas have all of this member's earlier writes. */
+            WRITTEN,
+            /** This member has all writes that the other replicas had at the request. */
+            CAUGHT_UP,
+            /** Both sides have all writes that either had at the request. */
+            CONVERGED
+        }
+    }
+
+    /**
+     * Waits until the remaining members have the writes that only this member holds. Always completed by
+     * {@link Effect.HandedOver} within the hand-over timeout.
+     */
+    record HandOver() implements OfStore {}
+
+    /** Continues long work, in response to {@link Effect.Unfinished}. */
+    record Proceed() implements OfStore {}
 }

@@ -7,6 +7,7 @@ import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.runtime.support.ConflatedState;
 import dev.grapevine.runtime.support.ConflatedState.Change;
+import dev.grapevine.runtime.support.LatestValue;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -24,11 +25,7 @@ public final class MembershipView {
     private final ConflatedState<MemberId, Standing> members = new ConflatedState<>();
 
     /** The present members in the order of their origins: one list a step, so that nobody sees a step by halves. */
-    private final ConflatedState<String, List<Member>> view = new ConflatedState<>();
-
-    public MembershipView() {
-        view.put("", List.of());
-    }
+    private final LatestValue<List<Member>> view = new LatestValue<>(List.of());
 
     /** What a step changes, in order; returns it as somebody sees it who misses nothing. */
     public List<MembershipEvent> changed(List<Effect.MemberChanged> changes) {
@@ -65,12 +62,11 @@ public final class MembershipView {
     }
 
     private void look() {
-        view.put("", members.states().values().stream().map(Standing::member).toList());
+        view.set(members.states().values().stream().map(Standing::member).toList());
     }
 
     public List<Member> members() {
-        List<Member> now = view.get("");
-        return now == null ? List.of() : now;
+        return view.get();
     }
 
     /** How many members are present and not suspected. */
@@ -81,7 +77,7 @@ public final class MembershipView {
     }
 
     public Flux<List<Member>> views(Scheduler delivery) {
-        return view.changes(delivery).map(Change::state);
+        return view.changes(delivery);
     }
 
     public Flux<MembershipEvent> events(Scheduler delivery) {

@@ -1,9 +1,8 @@
 package dev.grapevine.runtime.cluster;
 
 import dev.grapevine.membership.Quorum;
-import dev.grapevine.runtime.support.ConflatedState;
+import dev.grapevine.runtime.support.LatestValue;
 import java.time.Instant;
-import java.util.Objects;
 import java.util.function.LongSupplier;
 import reactor.core.publisher.Flux;
 import reactor.core.scheduler.Scheduler;
@@ -13,7 +12,7 @@ public final class QuorumView {
 
     private final int expected;
     private final LongSupplier wallMillis;
-    private final ConflatedState<String, Quorum> state = new ConflatedState<>();
+    private final LatestValue<Quorum> state;
 
     /**
      * Nobody is present.
@@ -24,7 +23,7 @@ public final class QuorumView {
     public QuorumView(int expected, LongSupplier wallMillis) {
         this.expected = expected;
         this.wallMillis = wallMillis;
-        state.put("", new Quorum(0, expected, false, now()));
+        this.state = new LatestValue<>(new Quorum(0, expected, false, now()));
     }
 
     private Instant now() {
@@ -33,34 +32,30 @@ public final class QuorumView {
 
     /** So many members are present, this one included. */
     public void present(int members) {
-        Quorum before = latest();
+        Quorum before = state.get();
         if (members != before.present()) {
             boolean isMajority = members > Math.max(members, expected) / 2;
             Instant since = isMajority == before.isMajority() ? before.since() : now();
-            state.put("", new Quorum(members, expected, isMajority, since));
+            state.set(new Quorum(members, expected, isMajority, since));
         }
-    }
-
-    private Quorum latest() {
-        return Objects.requireNonNull(state.get(""));
     }
 
     /** How things stand; fails if nobody knows how many there are to be. */
     public Quorum current() {
         checkExpected();
-        return latest();
+        return state.get();
     }
 
     /** How things stand, then each change. */
     public Flux<Quorum> changes(Scheduler delivery) {
         checkExpected();
-        return state.changes(delivery).map(ConflatedState.Change::state);
+        return state.changes(delivery);
     }
 
     private void checkExpected() {
         if (expected == 0) {
             throw new IllegalStateException(
-                    "Nobody knows what a majority is: set expectedMembers (grapevine.expected-members)");
+                    "Cannot compute a majority: expectedMembers (grapevine.expected-members) is not set");
         }
     }
 

@@ -139,7 +139,7 @@ public final class DataTypeFactory {
             StoreType type, String name, Codec<K> keys, Codec<V> values, MapOptions<V> options) {
         HandleRegistry.checkName(name);
         boolean isOpen = parts.views().stores().isOpened(type.store(name));
-        MapView<K, V> map = parts.catalogue().open(type, name, keys, values, options);
+        MapView<K, V> map = parts.handles().open(type, name, keys, values, options);
         StoreView view = parts.views().stores().of(type.store(name));
         Duration timeToLive = type == StoreType.EXPIRING_MAP ? options.timeToLive() : null;
         if ((timeToLive != null

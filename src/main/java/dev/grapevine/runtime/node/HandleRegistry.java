@@ -8,7 +8,6 @@ import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.ingress.Ingress;
-import dev.grapevine.runtime.store.ConfirmationTracker;
 import dev.grapevine.runtime.store.MapView;
 import dev.grapevine.runtime.store.MergedEntries;
 import dev.grapevine.runtime.store.OpenStore;
@@ -32,30 +31,27 @@ import reactor.core.scheduler.Scheduler;
 public final class HandleRegistry {
 
     private final NodeViews views;
-    private final Ingress submissions;
-    private final ConfirmationTracker confirming;
+    private final Ingress ingress;
     private final ReplayRegistry replays;
     private final Scheduler delivery;
-    private final AcknowledgeTimeouts acknowledging;
+    private final AcknowledgeTimeouts acknowledgements;
     private final Backlog backlog;
     private final GrapevineObserver observer;
     private final LongSupplier wallMillis;
 
     HandleRegistry(
             NodeViews views,
-            Ingress submissions,
-            ConfirmationTracker confirming,
+            Ingress ingress,
             ReplayRegistry replays,
-            AcknowledgeTimeouts acknowledging,
+            AcknowledgeTimeouts acknowledgements,
             Backlog backlog,
             Environment environment,
             GrapevineObserver observer) {
         this.views = views;
-        this.submissions = submissions;
-        this.confirming = confirming;
+        this.ingress = ingress;
         this.replays = replays;
         this.delivery = environment.delivery();
-        this.acknowledging = acknowledging;
+        this.acknowledgements = acknowledgements;
         this.backlog = backlog;
         this.observer = observer;
         this.wallMillis = environment.wallMillis();
@@ -76,10 +72,10 @@ public final class HandleRegistry {
                                 name,
                                 codec,
                                 isCausal,
-                                submissions,
+                                ingress,
                                 replays,
                                 delivery,
-                                acknowledging,
+                                acknowledgements,
                                 observer,
                                 used,
                                 backlog));
@@ -111,8 +107,8 @@ public final class HandleRegistry {
                     new OpenStore(
                             type.store(name),
                             view,
-                            submissions,
-                            confirming,
+                            ingress,
+                            views.confirmations(),
                             views.quorum(),
                             delivery,
                             observer,

@@ -73,7 +73,7 @@ public final class JoinLeaveCoordinator {
         if (status.state() != NodeState.LEFT) {
             return Mono.empty();
         }
-        parts.submissions().endWrites();
+        parts.ingress().endWrites();
         Mono<Long> begin = Mono.fromRunnable(() -> parts.commands().accept(new Input.HandOver()));
         return Flux.merge(parts.views().handedOver().take(1), begin) // in this order: the answer may come at once
                 .doOnNext(parts.log()::leftBehind)
@@ -82,7 +82,7 @@ public final class JoinLeaveCoordinator {
 
     /** Refuses further messages and repeats the final digest, without which peers would report a gap. On the event loop. */
     void endPublishing() {
-        parts.submissions().endPublishing();
+        parts.ingress().endPublishing();
         if (status.state() == NodeState.LEFT) {
             parts.commands().accept(new Input.EndPublishing());
         }

@@ -73,19 +73,16 @@ public final class NodeBinder {
         Member described = self.member();
         parts.log().named(config.cluster(), described);
         parts.handshake().identify(described, links);
-        parts.catalogue().maps().forEach(map -> parts.commands()
+        parts.handles().maps().forEach(map -> parts.commands()
                 .accept(new Input.OpenStore(map, parts.views().stores().of(map).expiry())));
         parts.replays().open(transport.scheduler());
         parts.backlog().warnings().node(parts.log().node());
         parts.backlog().open(described.origin(), transport.scheduler());
-        loop(begun, described, admission)
-                .life()
+        Mono.defer(() -> new NodeLoop(parts, begun, admission).run(seeds(transport)))
                 .takeUntilOther(status.stopping())
-                // A peer that has been full for too long stops holding up publishers without any event of its own.
-                .subscribe(step -> admission.resume(), error -> shutdown.failed(error)
-                        .subscribe());
+                .subscribe(null, error -> shutdown.failed(error).subscribe());
         endpoint.tls().subscribe(this::tlsChanged);
-        parts.submissions().open(admission);
+        parts.ingress().open(admission);
         parts.views().stores().tracker().run().subscribe();
         return begun;
     }
@@ -93,30 +90,6 @@ public final class NodeBinder {
     private void tlsChanged(TlsStatus status) {
         parts.views().tlsChanged(status);
         parts.observer().tlsChanged(status);
-    }
-
-    private NodeLoop loop(BoundResources begun, Member described, AdmissionController admission) {
-        return new NodeLoop(
-                described,
-                config.settings(),
-                config.environment(),
-                begun.scheduler(),
-                begun.endpoint(),
-                begun.links(),
-                parts.handshake(),
-                parts.commands(),
-                new EffectDispatcher(
-                        described.origin(),
-                        begun.scheduler(),
-                        begun.links(),
-                        parts.views(),
-                        parts.replays(),
-                        parts.acknowledging(),
-                        parts.backlog(),
-                        admission,
-                        parts.log(),
-                        parts.observer()),
-                seeds(begun.transport()));
     }
 
     /** From joining on, what the seeds are, and whenever that changes. */

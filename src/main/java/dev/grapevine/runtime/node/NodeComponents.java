@@ -1,29 +1,22 @@
 package dev.grapevine.runtime.node;
 
 import dev.grapevine.observe.GrapevineObserver;
-import dev.grapevine.runtime.cluster.QuorumView;
+import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.ingress.Ingress;
 import dev.grapevine.runtime.link.NodeHandshake;
-import dev.grapevine.runtime.store.ConfirmationTracker;
 import dev.grapevine.runtime.support.CommandQueue;
 import dev.grapevine.runtime.support.SafeObserver;
 import dev.grapevine.runtime.topic.AcknowledgeTimeouts;
 import dev.grapevine.runtime.topic.Backlog;
 import dev.grapevine.runtime.topic.ReplayRegistry;
-import java.util.List;
 
 /**
- * What a node has from the start, bound or not.
+ * The components that a node has from its creation, whether or not it is bound.
  *
- * @param config what it is built from
- * @param observer is told what happens; whatever it throws harms nobody
- * @param handshake whom it admits
- * @param log what people read of how it fares
- * @param views what the outside sees of it
- * @param commands the way to its core
- * @param replays its subscriptions that began at the retained window
- * @param submissions what its users publish and write
- * @param catalogue the topics and maps that it has opened
+ * @param observer the user's observer, guarded so that its exceptions do not reach the node
+ * @param commands the queue of local commands for the core
+ * @param ingress the entry point of publish calls and writes
+ * @param handles the open topics and maps
  */
 public record NodeComponents(
         NodeConfig config,
@@ -35,35 +28,29 @@ public record NodeComponents(
         NodeViews views,
         CommandQueue commands,
         ReplayRegistry replays,
-        AcknowledgeTimeouts acknowledging,
+        AcknowledgeTimeouts acknowledgements,
         Backlog backlog,
-        Ingress submissions,
-        HandleRegistry catalogue) {
+        Ingress ingress,
+        HandleRegistry handles) {
 
     private static final int MAX_CALLS = 65_536;
     private static final long MAX_CALL_BYTES = 64 << 20;
 
     public static NodeComponents of(NodeConfig config) {
+        Environment environment = config.environment();
         GrapevineObserver observer = new SafeObserver(config.observer());
-        NodeViews views = new NodeViews(
-                new QuorumView(config.expectedMembers(), config.environment().wallMillis()));
-        NodeLog log = new NodeLog(
-                config.cluster(), config.seeds(), config.environment().nanos(), () -> views.members()
-                        .members()
-                        .size());
         CommandQueue commands = new CommandQueue();
+        NodeViews views = new NodeViews(commands, config.expectedMembers(), environment.wallMillis());
+        NodeLog log = new NodeLog(config.cluster(), config.seeds(), environment.nanos(), () -> views.members()
+                .members()
+                .size());
         ReplayRegistry replays = new ReplayRegistry(commands);
-        AcknowledgeTimeouts acknowledging =
-                new AcknowledgeTimeouts(config.environment().nanos());
-        Backlog backlog = new Backlog(
-                config.backlogBytes(), commands, config.environment().nanos(), observer);
-        ConfirmationTracker confirming = new ConfirmationTracker(
-                commands, () -> List.copyOf(views.members().members()), config.expectedMembers());
-        views.confirming(confirming);
-        Ingress submissions = new Ingress(MAX_CALLS, MAX_CALL_BYTES, commands, config.settings(), config.environment());
+        AcknowledgeTimeouts acknowledgements = new AcknowledgeTimeouts(environment.nanos());
+        Backlog backlog = new Backlog(config.backlogBytes(), commands, environment.nanos(), observer);
+        Ingress ingress = new Ingress(MAX_CALLS, MAX_CALL_BYTES, commands, config.settings(), environment);
         return new NodeComponents(
                 config,
-                new NodeStatus(config.environment().lifecycle()),
+                new NodeStatus(environment.lifecycle()),
                 new LocalMember(config),
                 observer,
                 new NodeHandshake(config.cluster(), observer, log.refusals()),
@@ -71,18 +58,10 @@ public record NodeComponents(
                 views,
                 commands,
                 replays,
-                acknowledging,
+                acknowledgements,
                 backlog,
-                submissions,
-                new HandleRegistry(
-                        views,
-                        submissions,
-                        confirming,
-                        replays,
-                        acknowledging,
-                        backlog,
-                        config.environment(),
-                        observer));
+                ingress,
+                new HandleRegistry(views, ingress, replays, acknowledgements, backlog, environment, observer));
     }
 
     boolean hasSeeds() {

@@ -183,7 +183,7 @@ final class NodeLog {
     }
 
     /** The others had forgotten this member, and would take nothing of what it wrote meanwhile. */
-    void writtenAnew(long operations) {
+    void writesReissued(long operations) {
         log.warn(
                 "{} was away for so long that its cluster had forgotten it: {} writes and removals in replicated maps that only"
                         + " it had were made anew",

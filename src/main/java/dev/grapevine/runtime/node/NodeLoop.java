@@ -5,123 +5,119 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.NodeCore;
 import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.protocol.step.DialFailure;
-import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.runtime.Environment;
-import dev.grapevine.runtime.link.NodeHandshake;
+import dev.grapevine.runtime.ingress.AdmissionController;
 import dev.grapevine.runtime.link.PeerLinks;
-import dev.grapevine.runtime.support.CommandQueue;
 import dev.grapevine.runtime.support.LogSanitizer;
 import dev.grapevine.transport.Endpoint;
 import dev.grapevine.transport.LinkRefusedException;
-import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * A member as one pipeline: ticks, what users want, and what peers send are merged into the core, and what the core
- * wants is carried out. All of it runs on the transport's thread.
+ * The event loop of a node as a Reactor stream. Inputs from timers, users and peers are merged into the core, and each
+ * step of the core is multicast to the pipelines that apply its effects. Everything runs on the transport's thread.
  */
 final class NodeLoop {
 
     private static final Logger log = LoggerFactory.getLogger(NodeLoop.class);
 
-    private final Member self;
-    private final NodeSettings settings;
-    private final long tickNanos;
+    private final NodeComponents node;
     private final Environment environment;
-    private final Scheduler scheduler;
     private final Endpoint endpoint;
     private final PeerLinks links;
-    private final NodeHandshake handshake;
-    private final CommandQueue commands;
+    private final AdmissionController admission;
+    private final long tickNanos;
+    private final NodeCore core;
+    private final NodeTimers timers;
+    private final GossipRoundPipeline gossip;
+    private final MembershipPipeline membership;
+    private final AntiEntropyPipeline antiEntropy;
     private final EffectDispatcher dispatcher;
-    private final Flux<Input> seeds;
 
-    NodeLoop(
-            Member self,
-            NodeSettings settings,
-            Environment environment,
-            Scheduler scheduler,
-            Endpoint endpoint,
-            PeerLinks links,
-            NodeHandshake handshake,
-            CommandQueue commands,
-            EffectDispatcher dispatcher,
-            Flux<Input> seeds) {
-        this.self = self;
-        this.settings = settings;
+    /** Has no queue: subscribers process a step synchronously, in the order in which they subscribed. */
+    private final Sinks.Many<Step> steps = Sinks.unsafe().many().multicast().directAllOrNothing();
+
+    NodeLoop(NodeComponents node, BoundResources bound, AdmissionController admission) {
+        Member self = node.self().member();
+        NodeSettings settings = node.config().settings();
+        Scheduler eventLoop = bound.scheduler();
+        this.node = node;
+        this.environment = node.config().environment();
+        this.endpoint = bound.endpoint();
+        this.links = bound.links();
+        this.admission = admission;
         this.tickNanos = settings.tickInterval().toNanos();
-        this.environment = environment;
-        this.scheduler = scheduler;
-        this.endpoint = endpoint;
-        this.links = links;
-        this.handshake = handshake;
-        this.commands = commands;
-        this.dispatcher = dispatcher;
-        this.seeds = seeds;
+        this.core = new NodeCore(self, settings, environment.random(), environment.now());
+        this.timers = new NodeTimers(node, links);
+        this.gossip =
+                new GossipRoundPipeline(settings.tickInterval(), eventLoop, environment.nanos(), this::untilRound);
+        this.membership = new MembershipPipeline(self.origin(), node.views(), node.log(), node.observer());
+        this.antiEntropy =
+                new AntiEntropyPipeline(node.views(), node.log(), node.observer(), node.commands(), eventLoop);
+        this.dispatcher = new EffectDispatcher(self.origin(), node, eventLoop, links, admission);
+        node.handshake().consult(core::judge);
+        links.consult(core.publishRoom());
+        node.views().stores().consult(core::entries);
     }
 
-    /**
-     * The life of the node.
-     *
-     * @return one element a step, after its effects were carried out
-     */
-    Flux<List<Effect>> life() {
-        return Flux.defer(() -> {
-            // The core is mutable, so each subscription has its own.
-            NodeCore core = new NodeCore(self, settings, environment.random(), environment.now());
-            handshake.consult(core::judge);
-            links.consult(core.publishRoom());
-            dispatcher.consult(core::entries);
-            Ticker ticker = new Ticker(
-                    settings.tickInterval(), scheduler, () -> environment.now().nanos());
-            return Flux.merge(ticker.ticks(), commands.flux(), accepted(), dialled(), seeds)
-                    .map(input -> step(core, input, ticker));
-        });
+    /** Runs the node until the subscription is cancelled or a step fails. Allows one subscriber. */
+    Mono<Void> run(Flux<Input> seeds) {
+        Flux<Step> steps = this.steps.asFlux();
+        Flux<Input> inputs =
+                Flux.merge(gossip.gossipRounds(steps), node.commands().flux(), accepted(), dialled(), seeds);
+        return Mono.when(applyEffects(steps), inputs.doOnNext(this::step));
     }
 
-    private List<Effect> step(NodeCore core, Input input, Ticker ticker) {
+    /** Subscribes the effect pipelines. Their order ensures that the views are updated before anything is sent or delivered. */
+    Mono<Void> applyEffects(Flux<Step> steps) {
+        return Mono.when(
+                membership.membershipChanges(steps),
+                antiEntropy.antiEntropyDiffs(steps),
+                steps.doOnNext(this::dispatch));
+    }
+
+    private void step(Input input) {
         try {
             Time now = environment.now();
-            List<Effect> effects = core.step(input, now);
-            dispatcher.carryOut(effects);
-            goOn(effects);
-            if (input instanceof Input.Tick) {
-                dispatcher.tick(now);
+            Sinks.EmitResult result = steps.tryEmitNext(new Step(input, now, core.step(input, now)));
+            if (result == Sinks.EmitResult.FAIL_OVERFLOW) { // other failures mean that the node has stopped
+                result.orThrow();
             }
-            ticker.stepped(now, time -> planTick(core, time));
-            return effects;
+            // After every step, because a lagging peer stops holding up publishers without an event of its own.
+            admission.resume();
         } catch (Throwable error) {
-            // What Reactor takes for fatal it throws on, past the pipeline, which would then stand still unseen.
-            throw new IllegalStateException("A step failed: " + input.getClass().getSimpleName(), error);
+            // Reactor rethrows fatal errors past the subscriber, which would silently stall the node.
+            throw new IllegalStateException(
+                    "Failed to process input " + input.getClass().getSimpleName(), error);
         }
     }
 
-    /** Long work of the core goes on when the sockets and clocks have had their turn. */
-    private void goOn(List<Effect> effects) {
-        for (int i = 0; i < effects.size(); i++) {
-            if (effects.get(i) instanceof Effect.Unfinished) {
-                scheduler.schedule(() -> commands.accept(new Input.Proceed()), 1, TimeUnit.NANOSECONDS);
-                return;
-            }
+    private void dispatch(Step step) {
+        dispatcher.dispatch(step.effects());
+        if (step.input() instanceof Input.Tick) {
+            timers.tick(step.time());
         }
     }
 
-    private long planTick(NodeCore core, Time now) {
+    private long untilRound(Time now) {
         long wait = core.planTick(now);
-        return wait <= tickNanos ? wait : Math.max(tickNanos, Math.min(wait, dispatcher.untilTick(now)));
+        return wait <= tickNanos ? wait : Math.max(tickNanos, Math.min(wait, timers.untilTick(now)));
     }
 
+    /** Emits the events and frames of the links that the transport opened on its own. */
     private Flux<Input> accepted() {
         return endpoint.accepted()
                 .flatMap(link -> link.dialled() ? links.renewal(link) : links.session(link, null), Integer.MAX_VALUE);
     }
 
+    /** Emits the events and frames of the links that the core dialled. */
     private Flux<Input> dialled() {
         return dispatcher.dials().flatMap(this::dial, Integer.MAX_VALUE);
     }
@@ -130,17 +126,17 @@ final class NodeLoop {
         return endpoint.connect(address)
                 .flatMapMany(link -> links.session(link, address))
                 .switchIfEmpty(Flux.just(new Input.DialFailed(address, DialFailure.DUPLICATE)))
-                .onErrorResume(error -> Flux.just(failure(address, error)));
+                .onErrorResume(error -> Flux.just(dialFailure(address, error)));
     }
 
-    private Input.DialFailed failure(Address address, Throwable error) {
+    private Input.DialFailed dialFailure(Address address, Throwable error) {
         if (error instanceof LinkRefusedException refused) {
-            log.debug("{}", refused.getMessage());
-            handshake.refusals().refused(address, refused.failure(), String.valueOf(refused.getMessage()));
-            return new Input.DialFailed(
-                    address, refused.failure(), LogSanitizer.sanitize(String.valueOf(refused.getMessage())));
+            String message = String.valueOf(refused.getMessage());
+            log.debug("{}", message);
+            node.handshake().refusals().refused(address, refused.failure(), message);
+            return new Input.DialFailed(address, refused.failure(), LogSanitizer.sanitize(message));
         }
-        log.warn("Dialling {} failed in a way that no transport should", address, error);
+        log.warn("Failed to dial {}: the transport signalled an error other than LinkRefusedException", address, error);
         return new Input.DialFailed(address, DialFailure.UNREACHABLE);
     }
 }

@@ -27,15 +27,15 @@ public final class NodeShutdown {
 
     private final NodeComponents parts;
     private final NodeStatus status;
-    private final JoinLeaveCoordinator participation;
+    private final JoinLeaveCoordinator joinLeave;
     private final Mono<Void> stopped = Mono.defer(this::stopNow).cache();
     private final Mono<Void> closed = Mono.defer(this::closeNow).cache();
     private final Sinks.Empty<Void> linksClosed = Sinks.empty();
 
-    public NodeShutdown(NodeComponents parts, JoinLeaveCoordinator participation) {
+    public NodeShutdown(NodeComponents parts, JoinLeaveCoordinator joinLeave) {
         this.parts = parts;
         this.status = parts.status();
-        this.participation = participation;
+        this.joinLeave = joinLeave;
     }
 
     /**
@@ -60,16 +60,16 @@ public final class NodeShutdown {
 
     /** Says that the pipeline failed; gives everything back on subscription. */
     Mono<Void> failed(Throwable error) {
-        parts.submissions().ending();
+        parts.ingress().ending();
         log.error("{} failed and stops; this is a defect of Grapevine", cluster(), error);
         return closed;
     }
 
     private Mono<Void> stopNow() {
         BoundResources bound = status.requestStop();
-        parts.submissions().ending();
+        parts.ingress().ending();
         if (bound == null) {
-            logged("Ending the calls", parts.submissions()::close);
+            logged("Ending the calls", parts.ingress()::close);
             logged("Completing the streams", parts.views()::complete);
             // A bind that is under way finds out by itself and gives its port back.
             return status.bindingUnderWay().then().onErrorComplete().then(threadsGivenBack(Mono.empty()));
@@ -79,10 +79,10 @@ public final class NodeShutdown {
                 awaited(bound.scheduler(), DRAIN_LIMIT, () -> bound.links().isDrained());
         Mono<Void> gone = awaited(
                         bound.scheduler(), FETCH_LIMIT, () -> bound.links().isFetched())
-                .then(Mono.defer(participation::leaveNow).subscribeOn(bound.scheduler()))
-                .then(Mono.defer(participation::handOver).subscribeOn(bound.scheduler()))
+                .then(Mono.defer(joinLeave::leaveNow).subscribeOn(bound.scheduler()))
+                .then(Mono.defer(joinLeave::handOver).subscribeOn(bound.scheduler()))
                 .then(drained)
-                .then(Mono.fromRunnable(participation::endPublishing))
+                .then(Mono.fromRunnable(joinLeave::endPublishing))
                 .then(drained);
         return gone.takeUntilOther(status.stopping()).onErrorComplete().then(closed);
     }
@@ -104,9 +104,9 @@ public final class NodeShutdown {
         return Mono.fromRunnable(() -> {
                     parts.handshake().setOpen(false);
                     status.becomeStopped();
-                    logged("Ending the calls", parts.submissions()::close);
+                    logged("Ending the calls", parts.ingress()::close);
                     logged("Completing the streams", parts.views()::complete);
-                    logged("Giving up what was to be given again", parts.acknowledging()::tick);
+                    logged("Giving up what was to be given again", parts.acknowledgements()::tick);
                     logged("Reporting lost messages", parts.backlog()::close);
                     logged("Ending the log", parts.log()::end);
                 })
@@ -159,7 +159,8 @@ public final class NodeShutdown {
         return awaited(
                 timer,
                 USERS_GRACE,
-                () -> parts.backlog().messages() == 0 && !parts.acknowledging().isHandling());
+                () -> parts.backlog().messages() == 0
+                        && !parts.acknowledgements().isHandling());
     }
 
     private void warnOfBacklog() {
@@ -169,7 +170,7 @@ public final class NodeShutdown {
                     "{} stopped with up to {} messages that subscribers have not taken; they are lost if the process exits now",
                     parts.log().node(),
                     messages);
-        } else if (parts.acknowledging().isHandling()) {
+        } else if (parts.acknowledgements().isHandling()) {
             log.warn(
                     "{} stopped with unfinished handlers; their messages are lost if the process exits now",
                     parts.log().node());

@@ -10,47 +10,53 @@ import dev.grapevine.runtime.cluster.QuorumView;
 import dev.grapevine.runtime.store.ComparisonView;
 import dev.grapevine.runtime.store.ConfirmationTracker;
 import dev.grapevine.runtime.store.StoreViews;
-import dev.grapevine.runtime.support.ConflatedState;
+import dev.grapevine.runtime.support.CommandQueue;
 import dev.grapevine.runtime.support.DrainSubscription;
+import dev.grapevine.runtime.support.LatestValue;
 import dev.grapevine.runtime.topic.MessageBatch;
 import dev.grapevine.runtime.topic.TopicViews;
 import dev.grapevine.tls.TlsStatus;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Scheduler;
 
-/** What the outside sees of a node: members, topics, stores, and whether it has found others. */
+/**
+ * The state of a node that users read and subscribe to: members, topics, stores, health and readiness. Updated on the
+ * event loop and read from any thread.
+ */
 public final class NodeViews {
 
     private final MembershipView members = new MembershipView();
     private final TopicViews topics = new TopicViews();
     private final StoreViews stores = new StoreViews();
-    private final ConflatedState<String, JoinState> joinState = new ConflatedState<>();
-    private final ConflatedState<String, NodeHealth> health = new ConflatedState<>();
-    private final ConflatedState<String, Tuning> tuning = new ConflatedState<>();
-    private final ConflatedState<String, Filling> filling = new ConflatedState<>();
-    private final Sinks.Many<Long> handedOver = Sinks.many().multicast().directBestEffort();
-    private final Sinks.Empty<Void> left = Sinks.empty();
-    private final List<DrainSubscription<?>> given = new ArrayList<>();
     private final ComparisonView comparisons = new ComparisonView();
     private final QuorumView quorum;
-    private @Nullable ConfirmationTracker confirming;
+    private final ConfirmationTracker confirmations;
+    private final LatestValue<JoinState> joinState = new LatestValue<>();
+    private final LatestValue<NodeHealth> health = new LatestValue<>(NodeHealth.GOOD);
+    private final LatestValue<Tuning> tuning = new LatestValue<>();
+    private final LatestValue<Filling> filling = new LatestValue<>(Filling.SEEKING);
+    private final Sinks.Many<Long> handedOver = Sinks.many().multicast().directBestEffort();
+    private final Sinks.Empty<Void> left = Sinks.empty();
     private volatile @Nullable TlsStatus tls;
 
-    /** Views of a node that does not know how many members there are to be. */
+    /** The subscriptions that have received elements since the last {@link #wake()}. */
+    private final List<DrainSubscription<?>> pending = new ArrayList<>();
+
+    /** Creates the views of a node that is not connected to a core and has no expected cluster size. */
     NodeViews() {
-        this(new QuorumView(0, () -> 0));
+        this(new CommandQueue(), 0, () -> 0);
     }
 
-    NodeViews(QuorumView quorum) {
-        this.quorum = quorum;
-        health.put("", NodeHealth.GOOD);
-        filling.put("", Filling.SEEKING);
+    NodeViews(CommandQueue commands, int expectedMembers, LongSupplier wallMillis) {
+        this.quorum = new QuorumView(expectedMembers, wallMillis);
+        this.confirmations = new ConfirmationTracker(commands, members::members, expectedMembers);
     }
 
     public MembershipView members() {
@@ -61,87 +67,91 @@ public final class NodeViews {
         return quorum;
     }
 
+    public ComparisonView comparisons() {
+        return comparisons;
+    }
+
     TopicViews topics() {
         return topics;
-    }
-
-    /** Puts a run into the buffers of the subscribers; they begin with it once they are woken. On the node's thread. */
-    void offer(String stream, MessageBatch run) {
-        topics.offer(stream, run, given::add);
-    }
-
-    /** Tells the subscribers of all topics that a publisher may have said more; on the node's thread. */
-    void offer(Effect.Unheard unheard) {
-        topics.offer(unheard, given::add);
-    }
-
-    /** Whether subscribers wait to be woken. */
-    boolean isAnyGiven() {
-        return !given.isEmpty();
-    }
-
-    /** Wakes the subscribers that were given something. On the node's thread. */
-    void wake() {
-        for (int i = 0; i < given.size(); i++) {
-            given.get(i).wake();
-        }
-        given.clear();
     }
 
     StoreViews stores() {
         return stores;
     }
 
-    /** Shows readers what a step has made of the stores; their subscribers are told once they are woken. On the node's thread. */
-    void showStores(List<Effect> effects) {
-        stores.show(effects, given::add);
+    ConfirmationTracker confirmations() {
+        return confirmations;
+    }
+
+    /** Queues a batch for the subscribers of a stream, which receive it after {@link #wake()}. */
+    void offer(String stream, MessageBatch batch) {
+        topics.offer(stream, batch, pending::add);
+    }
+
+    /** Queues a notice of possible tail loss for the subscribers of all topics. */
+    void offer(Effect.Unheard unheard) {
+        topics.offer(unheard, pending::add);
+    }
+
+    /** Makes a diff visible to readers immediately, and to subscribers after {@link #wake()}. */
+    void updateStores(List<Effect.OfStore> diff) {
+        stores.show(diff, pending::add);
+    }
+
+    boolean hasPendingSubscribers() {
+        return !pending.isEmpty();
+    }
+
+    void wake() {
+        for (int i = 0; i < pending.size(); i++) {
+            pending.get(i).wake();
+        }
+        pending.clear();
     }
 
     void joinChanged(JoinState state) {
-        joinState.put("", state);
-    }
-
-    void healthChanged(NodeHealth changed) {
-        health.put("", changed);
-    }
-
-    public Flux<NodeHealth> health(Scheduler delivery) {
-        return health.changes(delivery).map(ConflatedState.Change::state);
-    }
-
-    void tuned(Tuning changed) {
-        tuning.put("", changed);
-    }
-
-    public Flux<Tuning> tuning(Scheduler delivery) {
-        return tuning.changes(delivery).map(ConflatedState.Change::state);
+        joinState.set(state);
     }
 
     public Flux<JoinState> joinStates(Scheduler delivery) {
-        return joinState.changes(delivery).map(ConflatedState.Change::state);
-    }
-
-    public NodeHealth currentHealth() {
-        NodeHealth now = health.get("");
-        return now == null ? NodeHealth.GOOD : now;
+        return joinState.changes(delivery);
     }
 
     public Optional<JoinState> currentJoinState() {
-        return Optional.ofNullable(joinState.get(""));
+        return joinState.find();
+    }
+
+    void healthChanged(NodeHealth changed) {
+        health.set(changed);
+    }
+
+    public Flux<NodeHealth> health(Scheduler delivery) {
+        return health.changes(delivery);
+    }
+
+    public NodeHealth currentHealth() {
+        return health.get();
+    }
+
+    void tuned(Tuning changed) {
+        tuning.set(changed);
+    }
+
+    public Flux<Tuning> tuning(Scheduler delivery) {
+        return tuning.changes(delivery);
     }
 
     void fillingChanged(Filling changed) {
-        filling.put("", changed);
+        filling.set(changed);
     }
 
-    /** How far the node has been filled with what others hold: the latest, then each change. */
+    /** Emits the progress of the initial sync, and then each change. */
     public Flux<Filling> filling(Scheduler delivery) {
-        return filling.changes(delivery).map(ConflatedState.Change::state);
+        return filling.changes(delivery);
     }
 
     public Filling currentFilling() {
-        Filling now = filling.get("");
-        return now == null ? Filling.SEEKING : now;
+        return filling.get();
     }
 
     void tlsChanged(TlsStatus changed) {
@@ -156,24 +166,9 @@ public final class NodeViews {
         handedOver.tryEmitNext(operations);
     }
 
-    /** The end of each hand-over from now on, with how many operations were left behind; on the node's thread. */
+    /** Emits, on the event loop, the number of operations that each future hand-over leaves behind. */
     Flux<Long> handedOver() {
         return handedOver.asFlux();
-    }
-
-    /** Who is told how waiting for other members ends. */
-    void confirming(ConfirmationTracker calls) {
-        confirming = calls;
-    }
-
-    public ComparisonView comparisons() {
-        return comparisons;
-    }
-
-    void confirmed(Effect.Confirmed end) {
-        if (confirming != null) {
-            confirming.confirmed(end);
-        }
     }
 
     void leaveConfirmed() {
@@ -184,12 +179,10 @@ public final class NodeViews {
         return left.asMono();
     }
 
-    /** No more will come. */
+    /** Completes all streams and ends the calls that wait for confirmations. */
     void complete() {
         left.tryEmitEmpty();
-        if (confirming != null) {
-            confirming.close();
-        }
+        confirmations.close();
         joinState.complete();
         health.complete();
         tuning.complete();

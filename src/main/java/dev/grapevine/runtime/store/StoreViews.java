@@ -93,7 +93,7 @@ public final class StoreViews {
      * @param effects the effects of the step
      * @param given takes the subscribers that have to be woken
      */
-    public void show(List<Effect> effects, Consumer<? super DrainSubscription<?>> given) {
+    public void show(List<Effect.OfStore> effects, Consumer<? super DrainSubscription<?>> given) {
         for (int i = 0; i < effects.size(); i++) {
             String store = changed(effects.get(i));
             if (store != null) {

@@ -3,43 +3,28 @@ package dev.grapevine.runtime.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.bytes.Bytes;
-import dev.grapevine.clock.Dot;
-import dev.grapevine.clock.HybridTimestamp;
 import dev.grapevine.codec.Codecs;
-import dev.grapevine.crdt.Sibling;
-import dev.grapevine.crdt.Siblings;
-import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
-import dev.grapevine.membership.MemberStatus;
+import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.Origin;
-import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.LinkLoss;
 import dev.grapevine.protocol.step.Time;
-import dev.grapevine.runtime.ingress.AdmissionController;
 import dev.grapevine.runtime.link.Outbox;
 import dev.grapevine.runtime.link.PeerLinks;
-import dev.grapevine.runtime.store.StoreView;
-import dev.grapevine.runtime.support.CommandQueue;
-import dev.grapevine.runtime.topic.AcknowledgeTimeouts;
-import dev.grapevine.runtime.topic.Backlog;
-import dev.grapevine.runtime.topic.Nowhere;
-import dev.grapevine.runtime.topic.ReplayRegistry;
-import dev.grapevine.runtime.topic.TopicChannel;
 import dev.grapevine.topic.AcknowledgeOptions;
+import dev.grapevine.topic.Topic;
 import dev.grapevine.transport.Link;
-import dev.grapevine.transport.LinkLimits;
 import dev.grapevine.wire.Hello;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.RejectedExecutionException;
@@ -63,23 +48,11 @@ class EffectDispatcherTest {
     private boolean gone;
     private boolean standsStill;
     private final Scheduler loop = Schedulers.fromExecutor(this::execute);
-    private final GrapevineObserver observer = new GrapevineObserver() {};
-    private final PeerLinks links = new PeerLinks(SELF.id(), LinkLimits.DEFAULT, loop, () -> 0, observer);
-    private final NodeViews views = new NodeViews();
-    private final ReplayRegistry replays = new ReplayRegistry(new CommandQueue());
-    private final AcknowledgeTimeouts acknowledging = new AcknowledgeTimeouts(() -> 0);
-    private final Backlog backlog = new Backlog(1L << 30, new CommandQueue(), () -> 0, GrapevineObserver.NONE);
-    private final EffectDispatcher dispatcher = new EffectDispatcher(
-            SELF,
-            loop,
-            links,
-            views,
-            replays,
-            acknowledging,
-            backlog,
-            new AdmissionController(links, loop),
-            new NodeLog("c", List.of(), () -> 0, () -> 1),
-            observer);
+    private final NodeFixture fixture = new NodeFixture(loop);
+    private final PeerLinks links = fixture.links;
+    private final EffectDispatcher dispatcher =
+            new EffectDispatcher(SELF, fixture.node, loop, links, fixture.admission());
+    private final NodeTimers timers = new NodeTimers(fixture.node, links);
 
     /** As the transport does, writes at once and flushes at the end of the turn. */
     private final Link peer = new Link() {
@@ -117,20 +90,9 @@ class EffectDispatcherTest {
         public void close() {}
     };
 
-    private final TopicChannel<String> channel = new TopicChannel<>(
-            "t",
-            Codecs.utf8(),
-            false,
-            new Nowhere(),
-            replays,
-            Schedulers.immediate(),
-            acknowledging,
-            observer,
-            new HashSet<>(),
-            backlog);
+    private final Topic<String> channel = fixture.node.handles().topic("t", Codecs.utf8(), false);
 
     EffectDispatcherTest() {
-        views.topics().of("t", subscribed -> channel);
         channel.messages().subscribe(message -> told.add(message.value()));
     }
 
@@ -163,7 +125,7 @@ class EffectDispatcherTest {
     @Test
     void subscribersHereAreWokenBehindTheFlushOfWhatTheStepSends() {
         links.session(peer, null).subscribe();
-        dispatcher.carryOut(List.of(deliver(1), send(1)));
+        dispatcher.dispatch(List.of(deliver(1), send(1)));
         assertThat(told).isEmpty();
         endOfTurn();
         assertThat(told).containsExactly("flushed", "m1");
@@ -172,8 +134,8 @@ class EffectDispatcherTest {
     @Test
     void aStepThatSendsNothingWakesThemAtOnceInOrderBehindWhatWaitsStill() {
         links.session(peer, null).subscribe();
-        dispatcher.carryOut(List.of(deliver(1), send(1)));
-        dispatcher.carryOut(List.of(deliver(2)));
+        dispatcher.dispatch(List.of(deliver(1), send(1)));
+        dispatcher.dispatch(List.of(deliver(2)));
         assertThat(told).containsExactly("m1", "m2");
         endOfTurn();
         assertThat(told).containsExactly("m1", "m2", "flushed");
@@ -183,49 +145,36 @@ class EffectDispatcherTest {
     void whereTheLoopIsGoneTheyAreWokenAllTheSame() {
         links.session(peer, null).subscribe();
         gone = true;
-        dispatcher.carryOut(List.of(deliver(1), send(1)));
+        dispatcher.dispatch(List.of(deliver(1), send(1)));
         assertThat(told).containsExactly("m1");
-    }
-
-    @Test
-    void whatAStoreHoldsIsReadableBeforeAnythingElseThatTheStepTells() {
-        Bytes key = Bytes.utf8("k");
-        Sibling write = new Sibling(new Dot(SELF, 1), new HybridTimestamp(1, 0), Bytes.utf8("v"));
-        SortedTree<Siblings> held = SortedTree.<Siblings>empty().with(key, Siblings.of(List.of(write)));
-        dispatcher.consult(store -> store.equals("s") ? held : SortedTree.empty());
-        StoreView view = views.stores().of("s");
-        channel.messages().subscribe(message -> told.add("read " + view.get(key)));
-        view.changes(Schedulers.immediate()).subscribe(change -> told.add("changed " + change.value()));
-        dispatcher.carryOut(List.of(deliver(1), new Effect.StoreChanged("s", key, write.value(), SELF)));
-        assertThat(told).containsExactly("changed " + write.value(), "m1", "read " + write);
     }
 
     @Test
     void aNodeThatStopsDialsNobody() {
         List<Address> dialled = new ArrayList<>();
         Disposable node = dispatcher.dials().subscribe(dialled::add);
-        dispatcher.carryOut(List.of(new Effect.Dial(new Address("h", 1))));
+        dispatcher.dispatch(List.of(new Effect.Dial(new Address("h", 1))));
         node.dispose();
-        dispatcher.carryOut(List.of(new Effect.Dial(new Address("h", 2)), deliver(1)));
+        dispatcher.dispatch(List.of(new Effect.Dial(new Address("h", 2)), deliver(1)));
         assertThat(dialled).containsExactly(new Address("h", 1));
         assertThat(told).as("what follows in the step").containsExactly("m1");
     }
 
     @Test
     void ticksMayComeAsSeldomAsTheCoreLikesWhereTimeMattersToNobody() {
-        assertThat(dispatcher.untilTick(at(0))).isEqualTo(Long.MAX_VALUE);
+        assertThat(timers.untilTick(at(0))).isEqualTo(Long.MAX_VALUE);
     }
 
     @Test
     void whileASubscriberHasToAcknowledgeTicksComeOften() {
         Disposable subscriber =
                 channel.acknowledgeable(AcknowledgeOptions.DEFAULT).subscribe();
-        assertThat(dispatcher.untilTick(at(0))).isEqualTo(USERS_TICK);
-        assertThat(dispatcher.untilTick(at(100))).as("since the last").isEqualTo(USERS_TICK - 100);
-        dispatcher.tick(at(100));
-        assertThat(dispatcher.untilTick(at(100))).isEqualTo(USERS_TICK);
+        assertThat(timers.untilTick(at(0))).isEqualTo(USERS_TICK);
+        assertThat(timers.untilTick(at(100))).as("since the last").isEqualTo(USERS_TICK - 100);
+        timers.tick(at(100));
+        assertThat(timers.untilTick(at(100))).isEqualTo(USERS_TICK);
         subscriber.dispose();
-        assertThat(dispatcher.untilTick(at(0))).isEqualTo(Long.MAX_VALUE);
+        assertThat(timers.untilTick(at(0))).isEqualTo(Long.MAX_VALUE);
     }
 
     @Test
@@ -233,14 +182,14 @@ class EffectDispatcherTest {
         standsStill = true;
         links.session(peer, null).subscribe();
         Bytes large = Bytes.wrap(new byte[(int) Outbox.HIGH_WATER]);
-        dispatcher.carryOut(
+        dispatcher.dispatch(
                 List.of(new Effect.Send(PEER.origin(), Lane.DATA, new Publications(SELF, "t", 1, List.of(large)))));
-        assertThat(dispatcher.untilTick(at(0))).isEqualTo(USERS_TICK);
+        assertThat(timers.untilTick(at(0))).isEqualTo(USERS_TICK);
     }
 
     @Test
     void whileALineOfTheLogIsGatheredTicksComeOften() {
-        dispatcher.carryOut(List.of(new Effect.MemberChanged(PEER, MemberStatus.ALIVE)));
-        assertThat(dispatcher.untilTick(at(0))).isEqualTo(USERS_TICK);
+        fixture.node.log().membersChanged(List.of(new MembershipEvent(MembershipEvent.Type.JOINED, PEER)), SELF);
+        assertThat(timers.untilTick(at(0))).isEqualTo(USERS_TICK);
     }
 }

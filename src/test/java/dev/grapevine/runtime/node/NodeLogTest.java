@@ -142,7 +142,7 @@ class NodeLogTest {
 
     @Test
     void aNodeThatWasForgottenSaysHowMuchItMadeAnew() {
-        log.writtenAnew(3);
+        log.writesReissued(3);
         assertThat(lines())
                 .containsExactly("WARN shop/till-1 was away for so long that its cluster had forgotten it: 3 writes and"
                         + " removals in replicated maps that only it had were made anew");

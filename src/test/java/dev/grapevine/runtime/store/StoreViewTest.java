@@ -42,7 +42,7 @@ class StoreViewTest {
 
         private final StoreViews views = new StoreViews();
         private SortedTree<Siblings> entries = SortedTree.empty();
-        private List<Effect> step = new ArrayList<>();
+        private List<Effect.OfStore> step = new ArrayList<>();
         private long writes;
 
         Core() {
@@ -91,7 +91,7 @@ class StoreViewTest {
         /** What is done within is told as one change of the whole. */
         void fill(int from, Runnable changes) {
             SortedTree<Siblings> before = entries;
-            List<Effect> told = step;
+            List<Effect.OfStore> told = step;
             step = new ArrayList<>();
             changes.run();
             step = told;

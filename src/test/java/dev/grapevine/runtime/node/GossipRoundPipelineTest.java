@@ -2,29 +2,34 @@ package dev.grapevine.runtime.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.Time;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import reactor.core.Disposable;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Sinks;
+import reactor.test.StepVerifier;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 /** When the ticks of a core come. */
-class TickerTest {
+class GossipRoundPipelineTest {
 
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
-    private final Ticker ticker = new Ticker(Duration.ofMillis(50), time, () -> now().nanos());
+    private final Sinks.Many<Step> steps = Sinks.many().multicast().directAllOrNothing();
     private final List<Long> ticks = new ArrayList<>();
 
     /** How long the core can do without a tick, in milliseconds. */
     private long needs = 50;
 
-    private final Disposable running = ticker.ticks().subscribe(tick -> {
+    private final Disposable running = rounds(() -> now().nanos()).subscribe(tick -> {
         ticks.add(now().wallMillis());
         step();
     });
@@ -35,7 +40,34 @@ class TickerTest {
     }
 
     private void step() {
-        ticker.stepped(now(), any -> TimeUnit.MILLISECONDS.toNanos(needs));
+        steps.tryEmitNext(new Step(new Input.Tick(), now(), List.of()));
+    }
+
+    private Flux<Input> rounds(LongSupplier clock) {
+        return new GossipRoundPipeline(Duration.ofMillis(50), time, clock, any -> TimeUnit.MILLISECONDS.toNanos(needs))
+                .gossipRounds(steps.asFlux());
+    }
+
+    @Test
+    void roundsSlowDownWhenIdleAndResumeAfterAnInput() {
+        running.dispose();
+        needs = 1_000;
+        StepVerifier.withVirtualTime(
+                        () -> rounds(() -> now().nanos()).doOnNext(tick -> step()), () -> time, Long.MAX_VALUE)
+                .expectSubscription()
+                .expectNoEvent(Duration.ofMillis(50))
+                .expectNext(new Input.Tick())
+                .expectNoEvent(Duration.ofSeconds(1))
+                .expectNext(new Input.Tick())
+                .expectNoEvent(Duration.ofMillis(300))
+                .then(() -> needs = 50)
+                .then(this::step)
+                .expectNoEvent(Duration.ofMillis(50))
+                .expectNext(new Input.Tick())
+                .expectNoEvent(Duration.ofMillis(50))
+                .expectNext(new Input.Tick())
+                .thenCancel()
+                .verify(Duration.ofSeconds(10));
     }
 
     private void pass(long millis) {
@@ -81,14 +113,14 @@ class TickerTest {
 
     @Test
     void aClockThatFailsEndsThemWithItsError() {
-        Ticker broken = new Ticker(Duration.ofMillis(50), time, () -> {
+        Flux<Input> broken = rounds(() -> {
             if (now().nanos() > 0) {
                 throw new NoClassDefFoundError("clock");
             }
             return 0;
         });
         List<Throwable> errors = new ArrayList<>();
-        broken.ticks().subscribe(tick -> {}, errors::add);
+        broken.subscribe(tick -> {}, errors::add);
         pass(100);
         assertThat(errors).singleElement().satisfies(error -> assertThat(error)
                 .hasRootCauseInstanceOf(NoClassDefFoundError.class));

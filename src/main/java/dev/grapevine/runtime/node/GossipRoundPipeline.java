@@ -1,0 +1,98 @@
+package dev.grapevine.runtime.node;
+
+import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.Time;
+import java.time.Duration;
+import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Scheduler;
+
+/**
+ * Emits a tick for each gossip round, in which the cores probe members and send digests and rumors. Rounds come only as
+ * often as the cores need them, so an idle member rarely wakes its processor. Confined to the event loop.
+ */
+final class GossipRoundPipeline {
+
+    private static final Input TICK = new Input.Tick();
+
+    private final long interval;
+    private final Scheduler eventLoop;
+    private final LongSupplier nanos;
+    private final ToLongFunction<Time> untilDue;
+
+    private boolean isTimerSet;
+    private long timerAt;
+
+    /** When the next round is due; later than {@link #timerAt} if the round was postponed. */
+    private long dueAt;
+
+    /** Whether the timer fires within one interval, so that no step can need it sooner. */
+    private boolean isImminent;
+
+    /**
+     * Creates the pipeline for one subscriber.
+     *
+     * @param interval the minimum time between two rounds
+     * @param untilDue returns the nanoseconds from a given time until the next round is needed
+     */
+    GossipRoundPipeline(Duration interval, Scheduler eventLoop, LongSupplier nanos, ToLongFunction<Time> untilDue) {
+        this.interval = interval.toNanos();
+        this.eventLoop = eventLoop;
+        this.nanos = nanos;
+        this.untilDue = untilDue;
+    }
+
+    /** Returns the rounds: the first after one interval, each later one when the latest step needs it. */
+    Flux<Input> gossipRounds(Flux<Step> steps) {
+        return steps.filter(step -> !isImminent)
+                .mapNotNull(step -> replan(step.time()))
+                .startWith(Mono.fromSupplier(() -> setTimer(nanos.getAsLong(), interval)))
+                .switchMap(this::awaitRound);
+    }
+
+    /**
+     * Returns the delay of a new timer, or null if the current one fires early enough. Postponing a round leaves the timer
+     * alone, because an early wake-up costs less than resetting it for every acknowledged probe.
+     */
+    private @Nullable Duration replan(Time now) {
+        long wait = untilDue.applyAsLong(now);
+        long at = now.nanos() + wait;
+        if (!isTimerSet || at - timerAt < 0) {
+            return setTimer(now.nanos(), wait);
+        }
+        // The wait is never shorter than an interval, so a steady flow of inputs would otherwise postpone the round
+        // forever.
+        dueAt = wait > interval ? at : timerAt;
+        return null;
+    }
+
+    private Duration setTimer(long now, long wait) {
+        isTimerSet = true;
+        isImminent = wait <= interval;
+        timerAt = now + wait;
+        dueAt = timerAt;
+        return Duration.ofNanos(wait);
+    }
+
+    private Mono<Input> awaitRound(Duration delay) {
+        return Mono.delay(delay, eventLoop).flatMap(fired -> tickIfDue());
+    }
+
+    private Mono<Input> tickIfDue() {
+        try {
+            long now = nanos.getAsLong();
+            if (dueAt - now > 0) {
+                return awaitRound(setTimer(now, dueAt - now));
+            }
+            isTimerSet = false;
+            isImminent = false;
+            return Mono.just(TICK);
+        } catch (Throwable error) {
+            // Reactor rethrows fatal errors to the scheduler, which would silently end the rounds.
+            return Mono.error(new IllegalStateException("Failed to start a gossip round", error));
+        }
+    }
+}

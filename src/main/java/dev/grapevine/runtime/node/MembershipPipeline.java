@@ -1,0 +1,63 @@
+package dev.grapevine.runtime.node;
+
+import dev.grapevine.membership.Origin;
+import dev.grapevine.observe.GrapevineObserver;
+import dev.grapevine.protocol.step.Effect;
+import java.util.List;
+import reactor.core.publisher.Flux;
+
+/** Applies the decisions of the failure detector to the membership view, the quorum, the log and the observer. */
+final class MembershipPipeline {
+
+    private final Origin self;
+    private final NodeViews views;
+    private final NodeLog log;
+    private final GrapevineObserver observer;
+
+    MembershipPipeline(Origin self, NodeViews views, NodeLog log, GrapevineObserver observer) {
+        this.self = self;
+        this.views = views;
+        this.log = log;
+        this.observer = observer;
+    }
+
+    /** Applies the membership effects of each step, and emits them once they are visible and reported. */
+    Flux<List<Effect.OfMembership>> membershipChanges(Flux<Step> steps) {
+        return steps.mapNotNull(step -> step.effectsOf(Effect.OfMembership.class))
+                .doOnNext(this::updateView)
+                .doOnNext(changes -> changes.forEach(this::report));
+    }
+
+    /** Updates the view once per step, so that no reader sees half of a step. */
+    private void updateView(List<Effect.OfMembership> effects) {
+        List<Effect.MemberChanged> changes = effects.stream()
+                .filter(Effect.MemberChanged.class::isInstance)
+                .map(Effect.MemberChanged.class::cast)
+                .toList();
+        if (changes.isEmpty()) {
+            return;
+        }
+        changes.stream().filter(change -> !change.status().isPresent()).forEach(change -> views.comparisons()
+                .memberGone(change.member().origin()));
+        log.membersChanged(views.members().changed(changes), self);
+        views.quorum().present(views.members().answering());
+    }
+
+    private void report(Effect.OfMembership effect) {
+        if (effect instanceof Effect.MemberChanged changed) {
+            observer.memberChanged(changed.member(), changed.status());
+        } else if (effect instanceof Effect.JoinChanged changed) {
+            log.joinChanged(changed);
+            views.joinChanged(changed.state());
+            observer.joinChanged(changed.state());
+        } else if (effect instanceof Effect.HealthChanged changed) {
+            log.healthChanged(changed.health());
+            views.healthChanged(changed.health());
+            observer.healthChanged(changed.health());
+        } else if (effect instanceof Effect.LeaveConfirmed) {
+            views.leaveConfirmed();
+        } else {
+            throw Step.unhandled(effect);
+        }
+    }
+}

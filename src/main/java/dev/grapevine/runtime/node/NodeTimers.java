@@ -1,0 +1,40 @@
+package dev.grapevine.runtime.node;
+
+import dev.grapevine.protocol.step.Time;
+import dev.grapevine.runtime.link.PeerLinks;
+import dev.grapevine.runtime.topic.AcknowledgeTimeouts;
+import dev.grapevine.runtime.topic.Backlog;
+
+/** Runs the periodic work of the runtime at each gossip round, so that a node needs only one timer. */
+final class NodeTimers {
+
+    /** The maximum delay in noticing an acknowledgement timeout, a due log line or a lagging peer. */
+    private static final long MAX_DELAY_NANOS = 250_000_000;
+
+    private final AcknowledgeTimeouts acknowledgements;
+    private final Backlog backlog;
+    private final NodeLog log;
+    private final PeerLinks links;
+    private long lastTick;
+
+    NodeTimers(NodeComponents node, PeerLinks links) {
+        this.acknowledgements = node.acknowledgements();
+        this.backlog = node.backlog();
+        this.log = node.log();
+        this.links = links;
+    }
+
+    void tick(Time now) {
+        lastTick = now.nanos();
+        acknowledgements.tick();
+        backlog.tick();
+        log.tick();
+        links.tellBytes();
+    }
+
+    /** Returns the nanoseconds until this work needs the next tick; not positive if it is overdue. */
+    long untilTick(Time now) {
+        boolean isPending = acknowledgements.isAny() || backlog.needsTicks() || log.isTimed() || links.isAnyFull();
+        return isPending ? lastTick + MAX_DELAY_NANOS - now.nanos() : Long.MAX_VALUE;
+    }
+}
