@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>Digests, requests and answers of topics: {@value #SMALL_AT_ONCE} at once, {@value #SMALL_A_SECOND} a second; a digest
  *       counts once for every {@value #STATES_A_UNIT} streams, and a request that was answered with a part of a large message
  *       does not.
- *   <li>Requests for messages that were not answered, see {@link Questions}.
+ *   <li>Requests for messages that were not answered, see {@link PullResponseTracker}.
  * </ul>
  *
  * <p>Whoever is beyond is given no link for {@value #BAN_SECONDS} s, longer each time. A pure, single-threaded state machine.
@@ -72,19 +72,19 @@ public final class PeerScoreCore {
     private long delivered;
 
     private static final class Standing {
-        private final Allowance offences;
-        private final Allowance hearsay;
-        private final Allowance repeated;
-        private final Allowance small;
-        private final Questions questions = new Questions();
+        private final TokenBucket offences;
+        private final TokenBucket hearsay;
+        private final TokenBucket repeated;
+        private final TokenBucket small;
+        private final PullResponseTracker questions = new PullResponseTracker();
         private long deliveredThen;
         private @Nullable String offence;
 
         private Standing(long delivered, long now) {
-            offences = new Allowance(OFFENCES_AT_ONCE, OFFENCES_A_SECOND, now);
-            hearsay = new Allowance(HEARSAY_AT_ONCE, HEARSAY_A_SECOND, now);
-            repeated = new Allowance(REPEATED_AT_ONCE, 0, now);
-            small = new Allowance(SMALL_AT_ONCE, SMALL_A_SECOND, now);
+            offences = new TokenBucket(OFFENCES_AT_ONCE, OFFENCES_A_SECOND, now);
+            hearsay = new TokenBucket(HEARSAY_AT_ONCE, HEARSAY_A_SECOND, now);
+            repeated = new TokenBucket(REPEATED_AT_ONCE, 0, now);
+            small = new TokenBucket(SMALL_AT_ONCE, SMALL_A_SECOND, now);
             deliveredThen = delivered;
         }
     }
@@ -194,7 +194,7 @@ public final class PeerScoreCore {
         if (standing == null || !COUNTED.contains(reason)) {
             return;
         }
-        Allowance allowance = isItsOwn(frame, reason) ? standing.offences : standing.hearsay;
+        TokenBucket allowance = isItsOwn(frame, reason) ? standing.offences : standing.hearsay;
         if (!allowance.take(1, now.nanos())) {
             standing.offence = "breaks the rules over and over, now " + reason;
         }

@@ -20,7 +20,7 @@ import java.util.List;
  * sees anybody, who comes and goes, and which maps differ from a peer's. It decides nothing; {@link
  * Effect.HealthChanged} tells of every change.
  *
- * <p>A pure, single-threaded state machine. A member that is suspected or dead more than {@value Turns#MOST} times within
+ * <p>A pure, single-threaded state machine. A member that is suspected or dead more than {@value FlapHistory#MOST} times within
  * five minutes flaps, whatever life of it that was, so that an instance that crashes over and over is seen; so does one
  * whose link is lost as often, unless this side closed it. Who leaves is forgotten. Bounded: {@value #MAX_WATCHED}
  * members, of which the one that was calm for longest gives way.
@@ -31,7 +31,7 @@ public final class HealthCore {
     public static final int MAX_WATCHED = 256;
 
     /** The one that was calm for longest first. */
-    private final LinkedHashMap<MemberId, Turns> watched = new LinkedHashMap<>();
+    private final LinkedHashMap<MemberId, FlapHistory> watched = new LinkedHashMap<>();
 
     private NodeHealth told = NodeHealth.GOOD;
     private boolean isolated;
@@ -59,7 +59,7 @@ public final class HealthCore {
      * @param now the time
      */
     public void memberChanged(Member member, MemberStatus status, Time now) {
-        Turns turns = watched.get(member.id());
+        FlapHistory turns = watched.get(member.id());
         unsettled |= turns != null;
         if (status == MemberStatus.LEFT) {
             watched.remove(member.id());
@@ -69,7 +69,7 @@ public final class HealthCore {
                 turns.down = false;
             }
         } else if (turns == null || !turns.down) {
-            Turns restless = touch(member);
+            FlapHistory restless = touch(member);
             restless.down = true;
             restless.fall(now.nanos());
         }
@@ -147,11 +147,11 @@ public final class HealthCore {
         }
         watched.values().removeIf(turns -> turns.isOver(now.nanos()));
         unsettled = false;
-        nextLook = now.nanos() + Turns.WINDOW_NANOS;
+        nextLook = now.nanos() + FlapHistory.WINDOW_NANOS;
         flappingLinks = 0;
         othersThen = others;
         List<Member> flapping = new ArrayList<>();
-        for (Turns turns : watched.values()) {
+        for (FlapHistory turns : watched.values()) {
             if (turns.isFlapping(now.nanos())) {
                 flapping.add(turns.member);
             }
@@ -167,14 +167,14 @@ public final class HealthCore {
         }
     }
 
-    private Turns touch(Member member) {
+    private FlapHistory touch(Member member) {
         unsettled = true;
-        Turns turns = watched.remove(member.id());
+        FlapHistory turns = watched.remove(member.id());
         if (turns == null) {
             if (watched.size() >= MAX_WATCHED) {
                 watched.remove(watched.keySet().iterator().next());
             }
-            turns = new Turns(member);
+            turns = new FlapHistory(member);
         }
         turns.member = member;
         watched.put(member.id(), turns);

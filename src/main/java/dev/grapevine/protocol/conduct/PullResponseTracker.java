@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * Whether a peer answers when it is asked for messages. One request at a time is watched: it counts as unanswered if nothing
  * of what could answer it came within {@link #PATIENCE_NANOS}, although the peer went on speaking.
  */
-final class Questions {
+final class PullResponseTracker {
 
     /** How long an answer may take; requests are repeated after 8 s at the latest. */
     static final long PATIENCE_NANOS = 10_000_000_000L;

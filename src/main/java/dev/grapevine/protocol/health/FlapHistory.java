@@ -3,7 +3,7 @@ package dev.grapevine.protocol.health;
 import dev.grapevine.membership.Member;
 
 /** The latest turns for the worse of one member, of one kind each: how it stands, and its link. */
-final class Turns {
+final class FlapHistory {
 
     /** So many within the window are bad luck; one more is flapping. */
     static final int MOST = 4;
@@ -22,7 +22,7 @@ final class Turns {
     private int falls;
     private int losses;
 
-    Turns(Member member) {
+    FlapHistory(Member member) {
         this.member = member;
     }
 

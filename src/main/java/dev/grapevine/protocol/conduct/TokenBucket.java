@@ -1,7 +1,7 @@
 package dev.grapevine.protocol.conduct;
 
 /** A bucket of tokens: full at first, refilled as time passes or as something is granted, never beyond its size. */
-final class Allowance {
+final class TokenBucket {
 
     private final double size;
     private final double perSecond;
@@ -15,7 +15,7 @@ final class Allowance {
      * @param perSecond how many come back in a second
      * @param now time in nanoseconds
      */
-    Allowance(double size, double perSecond, long now) {
+    TokenBucket(double size, double perSecond, long now) {
         this.size = size;
         this.perSecond = perSecond;
         this.tokens = size;
