@@ -124,9 +124,9 @@ final class JoinBatch {
         if (!held.isEmpty() && held.containsKey(publisher)) {
             show(out);
         } else if (!unseen.isEmpty()) {
-            List<Effect> life = unseen.remove(publisher);
-            if (life != null) {
-                life.forEach(out::add);
+            List<Effect> events = unseen.remove(publisher);
+            if (events != null) {
+                events.forEach(out::add);
             }
         }
     }

@@ -28,7 +28,7 @@ import java.util.function.Predicate;
 final class LeaveCoordinator {
 
     /** A question or its answer may be lost, and who lacks something needs time to fetch it. */
-    private static final long ASK_NANOS = 100_000_000L;
+    private static final long POLL_NANOS = 100_000_000L;
 
     private final AntiEntropyCore stores;
     private final Predicate<Origin> stays;
@@ -46,7 +46,7 @@ final class LeaveCoordinator {
     private boolean confirmed;
     private boolean handingOver;
     private long until;
-    private long nextQuestion;
+    private long nextPoll;
 
     /** What was given up: it is not waited for again unless somebody comes who could take it. */
     private long givenUp;
@@ -104,7 +104,7 @@ final class LeaveCoordinator {
         stores.flushWrites();
         target = stores.snapshot();
         until = now.nanos() + limit;
-        nextQuestion = now.nanos();
+        nextPoll = now.nanos();
     }
 
     /** The others have confirmed that this member goes, or were waited for long enough. */
@@ -141,8 +141,8 @@ final class LeaveCoordinator {
             announcement.run();
         }
         if (waits && linked) {
-            if (now.nanos() - nextQuestion >= 0) {
-                nextQuestion = now.nanos() + ASK_NANOS;
+            if (now.nanos() - nextPoll >= 0) {
+                nextPoll = now.nanos() + POLL_NANOS;
                 stores.handOver(target, stays, out);
             }
         } else if (!leaving || (announced && confirmed)) {

@@ -13,55 +13,55 @@ import org.jspecify.annotations.Nullable;
 /** Sees how peers behave: from the frames they send, and from what the other cores make of these. */
 final class PeerMonitor {
 
-    private final PeerScoreCore conduct = new PeerScoreCore();
+    private final PeerScoreCore scores = new PeerScoreCore();
 
     /** Whose frame is being looked at, or null. */
     private @Nullable Origin sender;
 
     /** The frame that is being looked at, or null. */
-    private @Nullable Frame looked;
+    private @Nullable Frame current;
 
     void linkUp(Origin peer, Time now) {
-        conduct.linkUp(peer, now);
+        scores.linkUp(peer, now);
     }
 
     void linkDown(Origin peer) {
-        conduct.linkDown(peer);
+        scores.linkDown(peer);
     }
 
     /** A frame is looked at from now on. */
     void begins(Origin peer, Frame frame, Time now) {
         sender = peer;
-        looked = frame;
-        conduct.received(peer, frame, now);
+        current = frame;
+        scores.received(peer, frame, now);
     }
 
     /** It was looked at; for what its sender is banned from now on, or null. */
     @Nullable String ends(Time now) {
         Origin peer = sender;
         sender = null;
-        looked = null;
-        return peer == null ? null : conduct.ban(peer, now);
+        current = null;
+        return peer == null ? null : scores.ban(peer, now);
     }
 
     /** A core does something, maybe for the frame that is being looked at. */
     void seen(Effect effect, Time now) {
         if (effect instanceof Effect.Deliver deliver) {
-            conduct.delivered(deliver.payloads().size());
+            scores.delivered(deliver.payloads().size());
         } else if (effect instanceof Effect.Send send && send.frame() instanceof DisseminationFrame.Pull pull) {
-            conduct.asked(send.to(), pull, now);
+            scores.asked(send.to(), pull, now);
         } else if (effect instanceof Effect.Send send && send.frame() instanceof DisseminationFrame.Chunk) {
-            conduct.served(send.to());
-        } else if (sender == null || looked == null) {
+            scores.served(send.to());
+        } else if (sender == null || current == null) {
             return;
         } else if (effect instanceof Effect.Rejected rejected && sender.equals(rejected.peer())) {
-            conduct.rejected(sender, looked, rejected.reason(), now);
+            scores.rejected(sender, current, rejected.reason(), now);
         } else if (effect instanceof Effect.Noted noted && noted.event() == ProtocolEvent.DUPLICATE_MESSAGE) {
-            conduct.repeated(sender, noted.count(), now);
+            scores.repeated(sender, noted.count(), now);
         }
     }
 
     boolean isBanned(MemberId member, Time now) {
-        return conduct.isBanned(member, now);
+        return scores.isBanned(member, now);
     }
 }

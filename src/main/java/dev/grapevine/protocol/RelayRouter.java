@@ -29,19 +29,19 @@ import org.jspecify.annotations.Nullable;
 final class RelayRouter {
 
     /** How long a link may take to come before somebody is asked to relay. */
-    private static final long PATIENCE_NANOS = 3_000_000_000L;
+    private static final long LINK_GRACE_NANOS = 3_000_000_000L;
 
     /** How often each end says that it is there, */
-    private static final long CALL_NANOS = 1_000_000_000L;
+    private static final long HEARTBEAT_NANOS = 1_000_000_000L;
 
     /** and after which silence the way counts as closed. */
-    private static final long SILENCE_NANOS = 5_000_000_000L;
+    private static final long ROUTE_TIMEOUT_NANOS = 5_000_000_000L;
 
     /** Who has been asked in vain as often as this is asked ever more seldom, */
     private static final int QUICK_TRIES = 8;
 
     /** but at least as often. */
-    private static final long SLOWEST_NANOS = 30_000_000_000L;
+    private static final long MAX_RETRY_NANOS = 30_000_000_000L;
 
     private final Origin self;
     private final String zone;
@@ -52,7 +52,7 @@ final class RelayRouter {
     /** Where the linked peers stand that have said so. */
     private final Map<Origin, String> zones = new HashMap<>();
 
-    private final TreeMap<Origin, Detour> detours = new TreeMap<>();
+    private final TreeMap<Origin, Route> routes = new TreeMap<>();
 
     /**
      * There are no detours.
@@ -79,7 +79,7 @@ final class RelayRouter {
 
     /** There is a link: topics have taken it in the place of the detour. */
     void linkUp(Member peer) {
-        detours.remove(peer.origin());
+        routes.remove(peer.origin());
         if (!peer.zone().isEmpty()) {
             zones.put(peer.origin(), peer.zone());
             updateZone(peer.origin());
@@ -90,7 +90,7 @@ final class RelayRouter {
     void linkDown(Origin peer, Time now, Effects out) {
 
         zones.remove(peer);
-        for (Map.Entry<Origin, Detour> each : detours.entrySet()) {
+        for (Map.Entry<Origin, Route> each : routes.entrySet()) {
             if (peer.equals(each.getValue().via)) {
                 close(each.getKey(), each.getValue(), now, out);
             }
@@ -99,9 +99,9 @@ final class RelayRouter {
 
     /** A member is present no longer. */
     void memberGone(Origin member, Time now, Effects out) {
-        Detour detour = detours.remove(member);
-        if (detour != null) {
-            close(member, detour, now, out);
+        Route route = routes.remove(member);
+        if (route != null) {
+            close(member, route, now, out);
         }
     }
 
@@ -112,16 +112,16 @@ final class RelayRouter {
      * @return who is reached by way of others
      */
     List<Member> tick(Map<Origin, Member> present, Time now, Effects out) {
-        if (detours.isEmpty() && linked.size() >= present.size() - 1) {
+        if (routes.isEmpty() && linked.size() >= present.size() - 1) {
             return List.of();
         }
-        List<Origin> gone = detours.keySet().stream()
+        List<Origin> gone = routes.keySet().stream()
                 .filter(member -> !present.containsKey(member))
                 .toList();
         gone.forEach(member -> memberGone(member, now, out));
         for (Origin member : present.keySet()) {
             if (!member.equals(self) && !linked.contains(member)) {
-                call(member, detours.computeIfAbsent(member, unlinked -> new Detour(now.nanos())), now, out);
+                heartbeat(member, routes.computeIfAbsent(member, unlinked -> new Route(now.nanos())), now, out);
             }
         }
         return present.values().stream()
@@ -130,28 +130,28 @@ final class RelayRouter {
     }
 
     private boolean isOpen(Origin member) {
-        Detour detour = detours.get(member);
-        return detour != null && detour.isOpen;
+        Route route = routes.get(member);
+        return route != null && route.isOpen;
     }
 
-    private void call(Origin member, Detour detour, Time now, Effects out) {
-        if (detour.isOpen && now.nanos() - detour.heardAt >= SILENCE_NANOS) {
-            close(member, detour, now, out);
+    private void heartbeat(Origin member, Route route, Time now, Effects out) {
+        if (route.isOpen && now.nanos() - route.heardAt >= ROUTE_TIMEOUT_NANOS) {
+            close(member, route, now, out);
         }
-        if (now.nanos() - detour.nextCall < 0) {
+        if (now.nanos() - route.nextHeartbeat < 0) {
             return;
         }
-        if (!detour.isOpen) {
-            detour.via = next(member, detour);
+        if (!route.isOpen) {
+            route.via = next(member, route);
         }
-        if (detour.via != null) {
-            out.add(relayed(detour.via, member, Lane.CONTROL, new DisseminationFrame.StreamDigest(List.of())));
+        if (route.via != null) {
+            out.add(relayed(route.via, member, Lane.CONTROL, new DisseminationFrame.StreamDigest(List.of())));
         }
-        long slower = detour.isOpen ? 1 : Math.max(1, detour.tries / QUICK_TRIES);
-        detour.nextCall = now.nanos() + Math.min(SLOWEST_NANOS, slower * CALL_NANOS);
+        long slower = route.isOpen ? 1 : Math.max(1, route.tries / QUICK_TRIES);
+        route.nextHeartbeat = now.nanos() + Math.min(MAX_RETRY_NANOS, slower * HEARTBEAT_NANOS);
     }
 
-    private @Nullable Origin next(Origin member, Detour detour) {
+    private @Nullable Origin next(Origin member, Route route) {
         List<Origin> all = linked.stream()
                 .filter(peer -> capabilities.supports(peer, Capability.RELAY))
                 .toList();
@@ -161,14 +161,14 @@ final class RelayRouter {
 
         // Both ends begin with the same one.
         int first = Math.floorMod(self.hashCode() + member.hashCode(), all.size());
-        return all.get((first + detour.tries++) % all.size());
+        return all.get((first + route.tries++) % all.size());
     }
 
-    private void close(Origin member, Detour detour, Time now, Effects out) {
-        if (detour.isOpen) {
-            detour.isOpen = false;
-            detour.tries = 0;
-            detour.nextCall = now.nanos();
+    private void close(Origin member, Route route, Time now, Effects out) {
+        if (route.isOpen) {
+            route.isOpen = false;
+            route.tries = 0;
+            route.nextHeartbeat = now.nanos();
             topics.linkDown(member, now, out);
             capabilities.remove(member);
         }
@@ -178,23 +178,23 @@ final class RelayRouter {
     void receive(Origin from, Relayed relayed, Map<Origin, Member> present, Time now, Effects out) {
         Origin sender = relayed.sender();
         if (from.equals(sender)) {
-            passOn(relayed, out);
+            forward(relayed, out);
             if (relayed.to().contains(self)) {
                 topics.receive(sender, relayed.frame(), now, out);
             }
-        } else if (linked.contains(sender) && comesFromElsewhere(sender, from)) {
+        } else if (linked.contains(sender) && isCrossZoneRelay(sender, from)) {
             topics.receive(sender, relayed.frame(), now, out);
         } else if (!present.containsKey(sender) || linked.contains(sender)) {
             out.add(new Effect.Rejected(RejectReason.FORGED_ORIGIN, from, "Relays what " + sender + " says"));
         } else {
-            Detour detour = detours.computeIfAbsent(sender, unlinked -> new Detour(now.nanos()));
-            detour.heardAt = now.nanos();
-            if (!detour.isOpen) {
-                detour.isOpen = true;
-                detour.via = from;
+            Route route = routes.computeIfAbsent(sender, unlinked -> new Route(now.nanos()));
+            route.heardAt = now.nanos();
+            if (!route.isOpen) {
+                route.isOpen = true;
+                route.via = from;
                 capabilities.negotiate(sender, relayed.version());
-                detour.nextCall = now.nanos();
-                call(sender, detour, now, out);
+                route.nextHeartbeat = now.nanos();
+                heartbeat(sender, route, now, out);
                 topics.linkUp(sender, now, out);
             }
             topics.receive(sender, relayed.frame(), now, out);
@@ -202,11 +202,11 @@ final class RelayRouter {
     }
 
     /** Whether somebody of this zone passes on what was said in another. */
-    private boolean comesFromElsewhere(Origin sender, Origin relay) {
+    private boolean isCrossZoneRelay(Origin sender, Origin relay) {
         return !zone.isEmpty() && zone.equals(zones.get(relay)) && !zone.equals(zones.getOrDefault(sender, zone));
     }
 
-    private void passOn(Relayed relayed, Effects out) {
+    private void forward(Relayed relayed, Effects out) {
         Relayed last = new Relayed(relayed.sender(), List.of(), relayed.lane(), relayed.frame(), relayed.version());
         for (Origin receiver : relayed.to()) {
             if (linked.contains(receiver) && !receiver.equals(relayed.sender())) {
@@ -217,12 +217,12 @@ final class RelayRouter {
 
     /** What topics say to a member goes by its detour, if it has one. */
     Effect route(Effect effect) {
-        if (!detours.isEmpty()
+        if (!routes.isEmpty()
                 && effect instanceof Effect.Send send
                 && send.frame() instanceof DisseminationFrame frame) {
-            Detour detour = detours.get(send.to());
-            if (detour != null && detour.isOpen && detour.via != null) {
-                return relayed(detour.via, send.to(), send.lane(), frame);
+            Route route = routes.get(send.to());
+            if (route != null && route.isOpen && route.via != null) {
+                return relayed(route.via, send.to(), send.lane(), frame);
             }
         }
         return effect;
@@ -233,16 +233,16 @@ final class RelayRouter {
     }
 
     /** The way to one member. */
-    private static final class Detour {
+    private static final class Route {
 
         private @Nullable Origin via;
         private boolean isOpen;
         private int tries;
         private long heardAt;
-        private long nextCall;
+        private long nextHeartbeat;
 
-        Detour(long now) {
-            nextCall = now + PATIENCE_NANOS;
+        Route(long now) {
+            nextHeartbeat = now + LINK_GRACE_NANOS;
         }
     }
 }

@@ -60,8 +60,8 @@ final class StepEffects {
     }
 
     /** A core does something. */
-    void add(Effect said) {
-        Effect effect = route.apply(said);
+    void add(Effect emitted) {
+        Effect effect = route.apply(emitted);
         if (effect instanceof Effect.JoinChanged joined) {
             joins.changed(joined, shown);
             return;

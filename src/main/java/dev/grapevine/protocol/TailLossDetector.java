@@ -27,13 +27,13 @@ import java.util.TreeSet;
 final class TailLossDetector {
 
     /** So long before a link is lost, or after it is back, this member refutes at the most if it was removed. */
-    private static final long NEAR_NANOS = 10_000_000_000L;
+    private static final long REFUTATION_WINDOW_NANOS = 10_000_000_000L;
 
     /** Within so long a time a member whose process has ended is known to be dead. */
-    private static final long MOMENT_NANOS = 2_000_000_000L;
+    private static final long CRASH_DETECTION_NANOS = 2_000_000_000L;
 
     /** Within so long a time after a link has opened a publisher has told how far its streams are. */
-    private static final long TOLD_NANOS = 1_000_000_000L;
+    private static final long DIGEST_DELAY_NANOS = 1_000_000_000L;
 
     private static final class Loss {
         private final long since;
@@ -79,11 +79,11 @@ final class TailLossDetector {
     }
 
     /** A peer has said something of topics. What it publishes when it has said all is to be followed by that word again. */
-    void heard(Origin peer, DisseminationFrame said) {
-        if (said.equals(StreamDigest.LAST)) {
+    void heard(Origin peer, DisseminationFrame frame) {
+        if (frame.equals(StreamDigest.LAST)) {
             finished.add(peer);
         } else if (!finished.isEmpty()
-                && said instanceof Pushed pushed
+                && frame instanceof Pushed pushed
                 && pushed.origin().equals(peer)) {
             finished.remove(peer);
         }
@@ -120,12 +120,13 @@ final class TailLossDetector {
      */
     void removed(Origin member, MemberStatus status, boolean isPartial, long now) {
         Loss loss = lost.get(member);
-        boolean isJustLost = loss != null && now - loss.since < MOMENT_NANOS; // as of a process that was killed
+        boolean isJustLost =
+                loss != null && now - loss.since < CRASH_DETECTION_NANOS; // as of a process that was killed
         boolean wasSuspected = suspected.remove(member); // it may have left where nobody heard its last words
         if (status == MemberStatus.DEAD || !isPartial || wasSuspected) {
             // A link may close long after a partition began, and a departure that was not heard on it shows that.
             boolean wasReachable = isJustLost && (status == MemberStatus.DEAD || finished.contains(member));
-            tell(member, !wasReachable && !isPartial);
+            report(member, !wasReachable && !isPartial);
         }
         joins.silent(member);
         forget(member);
@@ -136,12 +137,12 @@ final class TailLossDetector {
         suspected.remove(member);
         boolean isCutShort = forget(member) && !isPartial; // else others have the rest
         if (wasDead || isCutShort) {
-            tell(member, !isPartial);
+            report(member, !isPartial);
         }
         joins.silent(member);
     }
 
-    private void tell(Origin member, boolean wasAway) {
+    private void report(Origin member, boolean wasAway) {
         if (joins.isShown(member)) {
             topics.unheard(member, wasAway, out);
         }
@@ -166,10 +167,12 @@ final class TailLossDetector {
             } else if (!loss.isBack) {
                 loss.isBack = true;
                 loss.backAt = now;
-            } else if (hasRefuted && refutedAt - loss.since >= -NEAR_NANOS && now - loss.backAt >= TOLD_NANOS) {
+            } else if (hasRefuted
+                    && refutedAt - loss.since >= -REFUTATION_WINDOW_NANOS
+                    && now - loss.backAt >= DIGEST_DELAY_NANOS) {
                 all.remove();
                 topics.memberBack(entry.getKey(), out);
-            } else if (now - loss.backAt > NEAR_NANOS) {
+            } else if (now - loss.backAt > REFUTATION_WINDOW_NANOS) {
                 all.remove();
             }
         }

@@ -26,15 +26,15 @@ import org.jspecify.annotations.Nullable;
  * what it was told was a lie); the allowances are far beyond that.
  *
  * <ul>
- *   <li>What no honest peer sends, messages and digests that cannot be: {@value #OFFENCES_AT_ONCE} at once,
- *       {@value #OFFENCES_A_SECOND} a second.
+ *   <li>What no honest peer sends, messages and digests that cannot be: {@value #OFFENCE_BURST} at once,
+ *       {@value #OFFENCES_PER_SECOND} a second.
  *   <li>What an honest peer may send because others lied to it, or because it does not know yet what is known here (it passes
  *       on what it heard of members, asks for what it was told of, and forwards while it finds the cluster too large for a
- *       mesh): {@value #HEARSAY_AT_ONCE} at once, {@value #HEARSAY_A_SECOND} a second.
+ *       mesh): {@value #SECOND_HAND_BURST} at once, {@value #SECOND_HAND_PER_SECOND} a second.
  *   <li>Messages that were there already: as many as were delivered from anybody since, or asked for from this peer (a
- *       critical message comes over every link, a repair may overlap); {@value #REPEATED_AT_ONCE} beyond.
- *   <li>Digests, requests and answers of topics: {@value #SMALL_AT_ONCE} at once, {@value #SMALL_A_SECOND} a second; a digest
- *       counts once for every {@value #STATES_A_UNIT} streams, and a request that was answered with a part of a large message
+ *       critical message comes over every link, a repair may overlap); {@value #DUPLICATE_BURST} beyond.
+ *   <li>Digests, requests and answers of topics: {@value #CONTROL_BURST} at once, {@value #CONTROL_PER_SECOND} a second; a digest
+ *       counts once for every {@value #STREAMS_PER_TOKEN} streams, and a request that was answered with a part of a large message
  *       does not.
  *   <li>Requests for messages that were not answered, see {@link PullResponseTracker}.
  * </ul>
@@ -52,39 +52,39 @@ public final class PeerScoreCore {
             RejectReason.UNREQUESTED_CHUNK,
             RejectReason.TOO_MANY_REQUESTS);
 
-    static final int OFFENCES_AT_ONCE = 1_024;
-    static final int OFFENCES_A_SECOND = 32;
-    static final int HEARSAY_AT_ONCE = 65_536;
-    static final int HEARSAY_A_SECOND = 4_096;
-    static final int REPEATED_AT_ONCE = 262_144;
-    static final int SMALL_AT_ONCE = 65_536;
-    static final int SMALL_A_SECOND = 4_096;
-    static final int STATES_A_UNIT = 64;
+    static final int OFFENCE_BURST = 1_024;
+    static final int OFFENCES_PER_SECOND = 32;
+    static final int SECOND_HAND_BURST = 65_536;
+    static final int SECOND_HAND_PER_SECOND = 4_096;
+    static final int DUPLICATE_BURST = 262_144;
+    static final int CONTROL_BURST = 65_536;
+    static final int CONTROL_PER_SECOND = 4_096;
+    static final int STREAMS_PER_TOKEN = 64;
     static final int BAN_SECONDS = 60;
 
     /** Most members of which offences are remembered; the one that was banned longest ago is forgotten. */
-    static final int MOST_OFFENDERS = 1_024;
+    static final int MAX_OFFENDERS = 1_024;
 
-    private static final int MOST_BANS = 16;
+    private static final int MAX_BAN_FACTOR = 16;
 
-    private final Map<Origin, Standing> linked = new HashMap<>();
+    private final Map<Origin, Score> linked = new HashMap<>();
     private final LinkedHashMap<MemberId, Ban> bans = new LinkedHashMap<>();
     private long delivered;
 
-    private static final class Standing {
+    private static final class Score {
         private final TokenBucket offences;
-        private final TokenBucket hearsay;
+        private final TokenBucket secondHand;
         private final TokenBucket repeated;
-        private final TokenBucket small;
-        private final PullResponseTracker questions = new PullResponseTracker();
+        private final TokenBucket control;
+        private final PullResponseTracker pulls = new PullResponseTracker();
         private long deliveredThen;
         private @Nullable String offence;
 
-        private Standing(long delivered, long now) {
-            offences = new TokenBucket(OFFENCES_AT_ONCE, OFFENCES_A_SECOND, now);
-            hearsay = new TokenBucket(HEARSAY_AT_ONCE, HEARSAY_A_SECOND, now);
-            repeated = new TokenBucket(REPEATED_AT_ONCE, 0, now);
-            small = new TokenBucket(SMALL_AT_ONCE, SMALL_A_SECOND, now);
+        private Score(long delivered, long now) {
+            offences = new TokenBucket(OFFENCE_BURST, OFFENCES_PER_SECOND, now);
+            secondHand = new TokenBucket(SECOND_HAND_BURST, SECOND_HAND_PER_SECOND, now);
+            repeated = new TokenBucket(DUPLICATE_BURST, 0, now);
+            control = new TokenBucket(CONTROL_BURST, CONTROL_PER_SECOND, now);
             deliveredThen = delivered;
         }
     }
@@ -101,7 +101,7 @@ public final class PeerScoreCore {
      * @param now the time
      */
     public void linkUp(Origin peer, Time now) {
-        linked.putIfAbsent(peer, new Standing(delivered, now.nanos()));
+        linked.putIfAbsent(peer, new Score(delivered, now.nanos()));
     }
 
     /**
@@ -130,10 +130,10 @@ public final class PeerScoreCore {
      * @param now the time
      */
     public void asked(Origin peer, Pull pull, Time now) {
-        Standing standing = linked.get(peer);
-        if (standing != null) {
-            standing.repeated.grant(Math.min(REPEATED_AT_ONCE, pull.to() - pull.from() + 1));
-            standing.questions.asked(pull, now.nanos());
+        Score score = linked.get(peer);
+        if (score != null) {
+            score.repeated.grant(Math.min(DUPLICATE_BURST, pull.to() - pull.from() + 1));
+            score.pulls.asked(pull, now.nanos());
         }
     }
 
@@ -145,28 +145,28 @@ public final class PeerScoreCore {
      * @param now the time
      */
     public void received(Origin peer, Frame frame, Time now) {
-        Standing standing = linked.get(peer);
-        if (standing == null) {
+        Score score = linked.get(peer);
+        if (score == null) {
             return;
         }
         if (frame instanceof DisseminationFrame topics) {
-            standing.questions.spoke(topics);
+            score.pulls.received(topics);
             // Flow control grows with the traffic, so no fixed rate fits it.
             boolean isContent = frame instanceof Publications
                     || frame instanceof Chunk
                     || frame instanceof Credit
                     || frame instanceof CreditRequest;
-            if (!isContent && !standing.small.take(cost(topics), now.nanos())) {
-                standing.offence = "digests and requests without end";
+            if (!isContent && !score.control.take(cost(topics), now.nanos())) {
+                score.offence = "digests and requests without end";
             }
         }
-        if (standing.questions.isSilent(now.nanos())) {
-            standing.offence = "answers no request for messages";
+        if (score.pulls.isUnresponsive(now.nanos())) {
+            score.offence = "answers no request for messages";
         }
     }
 
     private static int cost(DisseminationFrame frame) {
-        return frame instanceof StreamDigest digest ? 1 + digest.streams().size() / STATES_A_UNIT : 1;
+        return frame instanceof StreamDigest digest ? 1 + digest.streams().size() / STREAMS_PER_TOKEN : 1;
     }
 
     /**
@@ -175,9 +175,9 @@ public final class PeerScoreCore {
      * @param peer who
      */
     public void served(Origin peer) {
-        Standing standing = linked.get(peer);
-        if (standing != null) {
-            standing.small.grant(1);
+        Score score = linked.get(peer);
+        if (score != null) {
+            score.control.grant(1);
         }
     }
 
@@ -190,18 +190,18 @@ public final class PeerScoreCore {
      * @param now the time
      */
     public void rejected(Origin peer, Frame frame, RejectReason reason, Time now) {
-        Standing standing = linked.get(peer);
-        if (standing == null || !COUNTED.contains(reason)) {
+        Score score = linked.get(peer);
+        if (score == null || !COUNTED.contains(reason)) {
             return;
         }
-        TokenBucket allowance = isItsOwn(frame, reason) ? standing.offences : standing.hearsay;
-        if (!allowance.take(1, now.nanos())) {
-            standing.offence = "breaks the rules over and over, now " + reason;
+        TokenBucket bucket = isOwnFault(frame, reason) ? score.offences : score.secondHand;
+        if (!bucket.take(1, now.nanos())) {
+            score.offence = "breaks the rules over and over, now " + reason;
         }
     }
 
     /** Whether nothing that others do can make an honest peer send this. */
-    private static boolean isItsOwn(Frame frame, RejectReason reason) {
+    private static boolean isOwnFault(Frame frame, RejectReason reason) {
         return reason == RejectReason.UNREQUESTED_CHUNK
                 || (reason == RejectReason.INVALID_RANGE
                         && (frame instanceof Publications
@@ -218,14 +218,14 @@ public final class PeerScoreCore {
      * @param now the time
      */
     public void repeated(Origin peer, long count, Time now) {
-        Standing standing = linked.get(peer);
-        if (standing == null) {
+        Score score = linked.get(peer);
+        if (score == null) {
             return;
         }
-        standing.repeated.grant(delivered - standing.deliveredThen);
-        standing.deliveredThen = delivered;
-        if (!standing.repeated.take(count, now.nanos())) {
-            standing.offence = "repeats messages without end";
+        score.repeated.grant(delivered - score.deliveredThen);
+        score.deliveredThen = delivered;
+        if (!score.repeated.take(count, now.nanos())) {
+            score.offence = "repeats messages without end";
         }
     }
 
@@ -237,16 +237,16 @@ public final class PeerScoreCore {
      * @return what it has done, or null if nothing
      */
     public @Nullable String ban(Origin peer, Time now) {
-        Standing standing = linked.get(peer);
-        String offence = standing == null ? null : standing.offence;
+        Score score = linked.get(peer);
+        String offence = score == null ? null : score.offence;
         if (offence == null) {
             return null;
         }
         linked.remove(peer);
         Ban before = bans.remove(peer.id());
-        int count = before == null ? 1 : Math.min(MOST_BANS, before.count + 1);
+        int count = before == null ? 1 : Math.min(MAX_BAN_FACTOR, before.count + 1);
         bans.put(peer.id(), new Ban(count, now.nanos() + (long) count * BAN_SECONDS * 1_000_000_000L));
-        if (bans.size() > MOST_OFFENDERS) {
+        if (bans.size() > MAX_OFFENDERS) {
             bans.remove(bans.keySet().iterator().next());
         }
         return offence;

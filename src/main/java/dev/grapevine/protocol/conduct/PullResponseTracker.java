@@ -10,15 +10,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Whether a peer answers when it is asked for messages. One request at a time is watched: it counts as unanswered if nothing
- * of what could answer it came within {@link #PATIENCE_NANOS}, although the peer went on speaking.
+ * of what could answer it came within {@link #TIMEOUT_NANOS}, although the peer went on speaking.
  */
 final class PullResponseTracker {
 
     /** How long an answer may take; requests are repeated after 8 s at the latest. */
-    static final long PATIENCE_NANOS = 10_000_000_000L;
+    static final long TIMEOUT_NANOS = 10_000_000_000L;
 
     /** So many in a row that were not answered are no loss. */
-    static final int MOST_UNANSWERED = 32;
+    static final int MAX_UNANSWERED = 32;
 
     private @Nullable Pull watched;
     private long asked;
@@ -32,7 +32,7 @@ final class PullResponseTracker {
     }
 
     /** The peer said something. */
-    void spoke(DisseminationFrame frame) {
+    void received(DisseminationFrame frame) {
         if (watched != null && answers(frame, watched)) {
             watched = null;
             unanswered = 0;
@@ -40,13 +40,13 @@ final class PullResponseTracker {
     }
 
     /** Whether it has not answered too often; looked at when the peer has just spoken. */
-    boolean isSilent(long now) {
-        if (watched == null || now - asked < PATIENCE_NANOS) {
+    boolean isUnresponsive(long now) {
+        if (watched == null || now - asked < TIMEOUT_NANOS) {
             return false;
         }
         watched = null;
         unanswered++;
-        return unanswered >= MOST_UNANSWERED;
+        return unanswered >= MAX_UNANSWERED;
     }
 
     private static boolean answers(DisseminationFrame frame, Pull pull) {

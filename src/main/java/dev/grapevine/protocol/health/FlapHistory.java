@@ -6,7 +6,7 @@ import dev.grapevine.membership.Member;
 final class FlapHistory {
 
     /** So many within the window are bad luck; one more is flapping. */
-    static final int MOST = 4;
+    static final int MAX_FAILURES = 4;
 
     /** For how long a turn counts: five minutes. */
     static final long WINDOW_NANOS = 300_000_000_000L;
@@ -17,9 +17,9 @@ final class FlapHistory {
     /** Whether it is suspected or dead: what makes it worse from there is no new turn. */
     boolean down;
 
-    private final long[] fell = new long[MOST + 1];
-    private final long[] lost = new long[MOST + 1];
-    private int falls;
+    private final long[] failedAt = new long[MAX_FAILURES + 1];
+    private final long[] lostAt = new long[MAX_FAILURES + 1];
+    private int failures;
     private int losses;
 
     FlapHistory(Member member) {
@@ -27,31 +27,31 @@ final class FlapHistory {
     }
 
     /** It was alive and is not. */
-    void fall(long now) {
-        fell[falls++ % fell.length] = now;
+    void recordFailure(long now) {
+        failedAt[failures++ % failedAt.length] = now;
     }
 
     /** Its link was lost. */
-    void lose(long now) {
-        lost[losses++ % lost.length] = now;
+    void recordLinkLoss(long now) {
+        lostAt[losses++ % lostAt.length] = now;
     }
 
     boolean isFlapping(long now) {
-        return isTooMany(falls, fell, now) || hasFlappingLink(now);
+        return isTooMany(failures, failedAt, now) || hasFlappingLink(now);
     }
 
     boolean hasFlappingLink(long now) {
-        return isTooMany(losses, lost, now);
+        return isTooMany(losses, lostAt, now);
     }
 
     /** Whether nothing of it counts any more. */
-    boolean isOver(long now) {
-        return isOld(falls, fell, now) && isOld(losses, lost, now);
+    boolean isExpired(long now) {
+        return isOld(failures, failedAt, now) && isOld(losses, lostAt, now);
     }
 
     /** When the next turn ceases to count that makes a difference: the latest of a kind, or the oldest that is kept. */
     long nextChange(long now) {
-        return Math.min(nextEnd(falls, fell, now), nextEnd(losses, lost, now));
+        return Math.min(nextEnd(failures, failedAt, now), nextEnd(losses, lostAt, now));
     }
 
     private static long nextEnd(int count, long[] times, long now) {
@@ -67,7 +67,7 @@ final class FlapHistory {
 
     /** The oldest turn that is kept is the one that the next would replace. */
     private static boolean isTooMany(int count, long[] times, long now) {
-        return count > MOST && now - times[count % times.length] < WINDOW_NANOS;
+        return count > MAX_FAILURES && now - times[count % times.length] < WINDOW_NANOS;
     }
 
     private static boolean isOld(int count, long[] times, long now) {

@@ -20,7 +20,7 @@ import java.util.List;
  * sees anybody, who comes and goes, and which maps differ from a peer's. It decides nothing; {@link
  * Effect.HealthChanged} tells of every change.
  *
- * <p>A pure, single-threaded state machine. A member that is suspected or dead more than {@value FlapHistory#MOST} times within
+ * <p>A pure, single-threaded state machine. A member that is suspected or dead more than {@value FlapHistory#MAX_FAILURES} times within
  * five minutes flaps, whatever life of it that was, so that an instance that crashes over and over is seen; so does one
  * whose link is lost as often, unless this side closed it. Who leaves is forgotten. Bounded: {@value #MAX_WATCHED}
  * members, of which the one that was calm for longest gives way.
@@ -33,7 +33,7 @@ public final class HealthCore {
     /** The one that was calm for longest first. */
     private final LinkedHashMap<MemberId, FlapHistory> watched = new LinkedHashMap<>();
 
-    private NodeHealth told = NodeHealth.GOOD;
+    private NodeHealth reported = NodeHealth.GOOD;
     private boolean isolated;
     private List<String> diverged = List.of();
     private List<Member> relayed = List.of();
@@ -43,7 +43,7 @@ public final class HealthCore {
     private boolean unsettled;
 
     /** When the next of the turns ceases to count. */
-    private long nextLook;
+    private long nextExpiry;
 
     private int flappingLinks;
     private int othersThen;
@@ -59,19 +59,19 @@ public final class HealthCore {
      * @param now the time
      */
     public void memberChanged(Member member, MemberStatus status, Time now) {
-        FlapHistory turns = watched.get(member.id());
-        unsettled |= turns != null;
+        FlapHistory history = watched.get(member.id());
+        unsettled |= history != null;
         if (status == MemberStatus.LEFT) {
             watched.remove(member.id());
         } else if (status == MemberStatus.ALIVE) {
-            if (turns != null) {
-                turns.member = member;
-                turns.down = false;
+            if (history != null) {
+                history.member = member;
+                history.down = false;
             }
-        } else if (turns == null || !turns.down) {
-            FlapHistory restless = touch(member);
-            restless.down = true;
-            restless.fall(now.nanos());
+        } else if (history == null || !history.down) {
+            FlapHistory failed = touch(member);
+            failed.down = true;
+            failed.recordFailure(now.nanos());
         }
     }
 
@@ -84,7 +84,7 @@ public final class HealthCore {
      */
     public void linkDown(Member member, LinkLoss cause, Time now) {
         if (cause != LinkLoss.LOCAL) {
-            touch(member).lose(now.nanos());
+            touch(member).recordLinkLoss(now.nanos());
         }
     }
 
@@ -136,48 +136,49 @@ public final class HealthCore {
      * @param out takes the effects
      */
     public void settle(int score, int others, Time now, Effects out) {
-        boolean turned = unsettled || now.nanos() - nextLook >= 0 || (flappingLinks > 0 && others != othersThen);
-        boolean same = score == told.score()
-                && isolated == told.isolated()
-                && diverged.equals(told.diverged())
-                && relayed.equals(told.relayed())
-                && clocksAhead.equals(told.clocksAhead());
-        if (same && !turned) {
+        boolean historyChanged =
+                unsettled || now.nanos() - nextExpiry >= 0 || (flappingLinks > 0 && others != othersThen);
+        boolean same = score == reported.score()
+                && isolated == reported.isolated()
+                && diverged.equals(reported.diverged())
+                && relayed.equals(reported.relayed())
+                && clocksAhead.equals(reported.clocksAhead());
+        if (same && !historyChanged) {
             return; // nearly always: a step then costs nothing
         }
-        watched.values().removeIf(turns -> turns.isOver(now.nanos()));
+        watched.values().removeIf(history -> history.isExpired(now.nanos()));
         unsettled = false;
-        nextLook = now.nanos() + FlapHistory.WINDOW_NANOS;
+        nextExpiry = now.nanos() + FlapHistory.WINDOW_NANOS;
         flappingLinks = 0;
         othersThen = others;
         List<Member> flapping = new ArrayList<>();
-        for (FlapHistory turns : watched.values()) {
-            if (turns.isFlapping(now.nanos())) {
-                flapping.add(turns.member);
+        for (FlapHistory history : watched.values()) {
+            if (history.isFlapping(now.nanos())) {
+                flapping.add(history.member);
             }
-            flappingLinks += turns.hasFlappingLink(now.nanos()) ? 1 : 0;
-            nextLook = Math.min(nextLook, turns.nextChange(now.nanos()));
+            flappingLinks += history.hasFlappingLink(now.nanos()) ? 1 : 0;
+            nextExpiry = Math.min(nextExpiry, history.nextChange(now.nanos()));
         }
         flapping.sort(Comparator.comparing(Member::id));
         boolean linksFlapping = flappingLinks > 0 && 2 * flappingLinks >= others;
         NodeHealth health = new NodeHealth(score, isolated, flapping, linksFlapping, diverged, relayed, clocksAhead);
-        if (!health.equals(told)) {
-            told = health;
+        if (!health.equals(reported)) {
+            reported = health;
             out.add(new Effect.HealthChanged(health));
         }
     }
 
     private FlapHistory touch(Member member) {
         unsettled = true;
-        FlapHistory turns = watched.remove(member.id());
-        if (turns == null) {
+        FlapHistory history = watched.remove(member.id());
+        if (history == null) {
             if (watched.size() >= MAX_WATCHED) {
                 watched.remove(watched.keySet().iterator().next());
             }
-            turns = new FlapHistory(member);
+            history = new FlapHistory(member);
         }
-        turns.member = member;
-        watched.put(member.id(), turns);
-        return turns;
+        history.member = member;
+        watched.put(member.id(), history);
+        return history;
     }
 }

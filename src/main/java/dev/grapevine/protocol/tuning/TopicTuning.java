@@ -27,31 +27,31 @@ final class TopicTuning {
     /** About what it takes to tell a peer of one stream. */
     private static final int STREAM_BYTES = 100;
 
-    private static final long LEAST_AT_ONCE = 64 << 10;
-    private static final long MOST_AT_ONCE = 4 << 20;
+    private static final long MIN_BURST = 64 << 10;
+    private static final long MAX_BURST = 4 << 20;
 
     /** Repairs go out on ticks, so what is saved up lasts for two of the usual length. */
     private static final long TICKS_NANOS = 100_000_000;
 
     private final TuningSettings settings;
-    private final TopicPace set;
+    private final TopicPace configured;
 
-    TopicTuning(TuningSettings settings, TopicPace set) {
+    TopicTuning(TuningSettings settings, TopicPace configured) {
         this.settings = settings;
-        this.set = set;
+        this.configured = configured;
     }
 
     TopicPace pace(double loss, long roundTrip, int links) {
         Set<Reason> reasons = EnumSet.noneOf(Reason.class);
-        long digests = set.digestInterval().toNanos();
-        long retry = set.pullRetry().toNanos();
+        long digests = configured.digestInterval().toNanos();
+        long retry = configured.pullRetry().toNanos();
         if (settings.adaptive() && loss >= TuningCore.IGNORED_LOSS) {
-            double part = Math.sqrt(TuningCore.IGNORED_LOSS / Math.min(loss, TuningCore.MOST_LOSS));
+            double part = Math.sqrt(TuningCore.IGNORED_LOSS / Math.min(loss, TuningCore.MAX_LOSS));
             digests = (long) Math.ceil(digests * part);
             retry = (long) Math.ceil(retry * part);
             reasons.add(Reason.LOSS);
         }
-        long answer = settings.adaptive() ? Math.min(roundTrip, TuningCore.LONGEST_NANOS) : 0;
+        long answer = settings.adaptive() ? Math.min(roundTrip, TuningCore.MAX_INTERVAL_NANOS) : 0;
         if (answer > Math.min(digests, retry)) {
             digests = Math.max(digests, answer);
             retry = Math.max(retry, answer);
@@ -68,15 +68,15 @@ final class TopicTuning {
         reasons.add(Reason.BUDGET);
         long forDigests = all / DIGEST_PART;
         long forRepairs = all - forDigests;
-        long round = (long) Math.min(TuningCore.LONGEST_NANOS, links * STREAM_BYTES * 1e9 / forDigests);
+        long round = (long) Math.min(TuningCore.MAX_INTERVAL_NANOS, links * STREAM_BYTES * 1e9 / forDigests);
         double delay = Math.max(answer, TICKS_NANOS) / 1e9;
-        long atOnce = (long) Math.max(LEAST_AT_ONCE, Math.min(MOST_AT_ONCE, forRepairs * delay));
+        long burst = (long) Math.max(MIN_BURST, Math.min(MAX_BURST, forRepairs * delay));
         return new TopicPace(
                 Duration.ofNanos(Math.max(digests, round)),
                 Duration.ofNanos(retry),
                 forDigests,
                 forRepairs,
-                atOnce,
+                burst,
                 reasons);
     }
 }

@@ -20,10 +20,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>Where a share ε of what is sent is lost, a fanout f works like f (1 − ε): it rises to f / (1 − ε), at most to
- *       {@value #MOST_FANOUT} and at most doubled. Below {@value #IGNORED_LOSS} it stays, since few probes tell so little.
+ *       {@value #MAX_FANOUT} and at most doubled. Below {@value #IGNORED_LOSS} it stays, since few probes tell so little.
  *   <li>A round lasts at least as long as an answer takes (Demers et al. 1987 count in cycles in which contacts are over),
- *       and says as much more as it is longer, up to {@value #MOST_BATCH} bytes.
- *   <li>If that costs more than the budget, first batches shrink, to {@value #LEAST_BATCH} bytes at the least (a packet); then
+ *       and says as much more as it is longer, up to {@value #MAX_BATCH} bytes.
+ *   <li>If that costs more than the budget, first batches shrink, to {@value #MIN_BATCH} bytes at the least (a packet); then
  *       rounds become longer, up to 5 s; then the fanout falls.
  * </ul>
  *
@@ -32,41 +32,41 @@ import org.jspecify.annotations.Nullable;
 public final class TuningCore {
 
     /** The highest fanout that loss makes. */
-    static final int MOST_FANOUT = 16;
+    static final int MAX_FANOUT = 16;
 
     /** Loss below this changes nothing. */
     static final double IGNORED_LOSS = 0.05;
 
     /** Loss above this is not made up for: something else is broken. */
-    static final double MOST_LOSS = 0.5;
+    static final double MAX_LOSS = 0.5;
 
-    static final int LEAST_BATCH = 1400;
-    static final int MOST_BATCH = 48 << 10;
+    static final int MIN_BATCH = 1400;
+    static final int MAX_BATCH = 48 << 10;
 
     /** The longest round that a budget or a round trip makes. */
-    static final long LONGEST_NANOS = 5_000_000_000L;
+    static final long MAX_INTERVAL_NANOS = 5_000_000_000L;
 
     private static final int WINDOW_SECONDS = 5;
     private static final long WINDOW_NANOS = WINDOW_SECONDS * 1_000_000_000L;
 
     /** With so many answers older ones count half: the loss is that of the last 20 to 40, however slowly they come. */
-    private static final double MANY = 40;
+    private static final double DECAY_SAMPLES = 40;
 
     /** Fewer answers than this tell nothing. */
-    private static final double FEW = 10;
+    private static final double MIN_SAMPLES = 10;
 
     /** A change of interval or batch by less than this is none, so that the pace does not follow every flicker. */
-    private static final double FLICKER = 0.25;
+    private static final double HYSTERESIS = 0.25;
 
     private final TuningSettings settings;
-    private final Pace writesSet;
+    private final Pace configuredWrites;
     private final TopicTuning topics;
     private final RoundTrips roundTrips = new RoundTrips();
     private double answered;
-    private double answeredThroughOthers;
-    private long nextLook;
-    private @Nullable Pace membershipSet;
-    private @Nullable Tuning told;
+    private double answeredIndirectly;
+    private long nextEvaluation;
+    private @Nullable Pace configuredMembership;
+    private @Nullable Tuning current;
 
     /**
      * A core that has measured nothing.
@@ -78,9 +78,9 @@ public final class TuningCore {
      */
     public TuningCore(TuningSettings settings, Pace writes, TopicPace topics, Time now) {
         this.settings = settings;
-        this.writesSet = writes;
+        this.configuredWrites = writes;
         this.topics = new TopicTuning(settings, topics);
-        this.nextLook = now.nanos() + WINDOW_NANOS;
+        this.nextEvaluation = now.nanos() + WINDOW_NANOS;
     }
 
     /**
@@ -90,15 +90,15 @@ public final class TuningCore {
      * @param count how often
      */
     public void noted(ProtocolEvent event, long count) {
-        boolean throughOthers = event == ProtocolEvent.PROBE_ACKED_INDIRECTLY;
-        if (!throughOthers && event != ProtocolEvent.PROBE_ACKED) {
+        boolean indirect = event == ProtocolEvent.PROBE_ACKED_INDIRECTLY;
+        if (!indirect && event != ProtocolEvent.PROBE_ACKED) {
             return;
         }
         answered += count;
-        answeredThroughOthers += throughOthers ? count : 0;
-        if (answered > MANY) {
+        answeredIndirectly += indirect ? count : 0;
+        if (answered > DECAY_SAMPLES) {
             answered /= 2;
-            answeredThroughOthers /= 2;
+            answeredIndirectly /= 2;
         }
     }
 
@@ -122,15 +122,18 @@ public final class TuningCore {
      * @return the decision that holds
      */
     public Tuning tick(int members, int links, Pace membership, Time now, Effects out) {
-        Tuning before = told;
-        boolean due = now.nanos() - nextLook >= 0;
-        if (before != null && !due && membershipSet != null && membership.fanout() == membershipSet.fanout()) {
+        Tuning before = current;
+        boolean due = now.nanos() - nextEvaluation >= 0;
+        if (before != null
+                && !due
+                && configuredMembership != null
+                && membership.fanout() == configuredMembership.fanout()) {
             return before;
         }
-        membershipSet = membership;
+        configuredMembership = membership;
         Tuning next = decide(members, links, membership);
         if (due) {
-            nextLook = now.nanos() + WINDOW_NANOS;
+            nextEvaluation = now.nanos() + WINDOW_NANOS;
         }
         if (before != null
                 && isAlike(before.membership(), next.membership())
@@ -138,13 +141,13 @@ public final class TuningCore {
                 && isAlike(before.topics(), next.topics())) {
             return before;
         }
-        told = next;
+        current = next;
         out.add(new Effect.Tuned(next));
         return next;
     }
 
     private Tuning decide(int members, int links, Pace membership) {
-        double loss = answered < FEW ? 0 : answeredThroughOthers / answered;
+        double loss = answered < MIN_SAMPLES ? 0 : answeredIndirectly / answered;
         long roundTrip = roundTrips.bound();
         return new Tuning(
                 members,
@@ -152,24 +155,24 @@ public final class TuningCore {
                 Duration.ofNanos(roundTrip),
                 settings.bytesPerSecond(),
                 pace(membership, loss, roundTrip),
-                pace(writesSet, loss, roundTrip),
+                pace(configuredWrites, loss, roundTrip),
                 topics.pace(loss, roundTrip, links));
     }
 
-    private Pace pace(Pace set, double loss, long roundTrip) {
+    private Pace pace(Pace configured, double loss, long roundTrip) {
         Set<Reason> reasons = EnumSet.noneOf(Reason.class);
-        reasons.addAll(set.reasons());
-        int fanout = set.fanout();
-        long interval = set.interval().toNanos();
-        int batch = set.batchBytes();
+        reasons.addAll(configured.reasons());
+        int fanout = configured.fanout();
+        long interval = configured.interval().toNanos();
+        int batch = configured.batchBytes();
         if (settings.adaptive() && loss >= IGNORED_LOSS) {
-            int more = (int) Math.ceil(fanout / (1 - Math.min(loss, MOST_LOSS)));
-            fanout = Math.max(fanout, Math.min(MOST_FANOUT, more));
+            int more = (int) Math.ceil(fanout / (1 - Math.min(loss, MAX_LOSS)));
+            fanout = Math.max(fanout, Math.min(MAX_FANOUT, more));
             reasons.add(Reason.LOSS);
         }
-        if (settings.adaptive() && roundTrip > interval && interval < LONGEST_NANOS) {
-            long longer = Math.min(roundTrip, LONGEST_NANOS);
-            batch = (int) Math.max(batch, Math.min(MOST_BATCH, batch * (double) longer / interval));
+        if (settings.adaptive() && roundTrip > interval && interval < MAX_INTERVAL_NANOS) {
+            long longer = Math.min(roundTrip, MAX_INTERVAL_NANOS);
+            batch = (int) Math.max(batch, Math.min(MAX_BATCH, batch * (double) longer / interval));
             interval = longer;
             reasons.add(Reason.ROUND_TRIP);
         }
@@ -185,10 +188,11 @@ public final class TuningCore {
         }
         Set<Reason> reasons = EnumSet.of(Reason.BUDGET);
         reasons.addAll(wanted.reasons());
-        int least = Math.min(LEAST_BATCH, wanted.batchBytes());
-        int batch = (int) Math.max(least, round / wanted.fanout());
+        int min = Math.min(MIN_BATCH, wanted.batchBytes());
+        int batch = (int) Math.max(min, round / wanted.fanout());
         double longer = Math.max(
-                seconds, Math.min(LONGEST_NANOS / 1e9, (double) wanted.fanout() * batch / wanted.bytesPerSecond()));
+                seconds,
+                Math.min(MAX_INTERVAL_NANOS / 1e9, (double) wanted.fanout() * batch / wanted.bytesPerSecond()));
         int fanout = (int) Math.max(1, Math.min(wanted.fanout(), wanted.bytesPerSecond() * longer / batch));
         return new Pace(fanout, Duration.ofNanos((long) (longer * 1e9)), batch, wanted.bytesPerSecond(), reasons);
     }
@@ -208,6 +212,6 @@ public final class TuningCore {
     }
 
     private static boolean isNear(long a, long b) {
-        return Math.abs(a - b) <= FLICKER * a;
+        return Math.abs(a - b) <= HYSTERESIS * a;
     }
 }

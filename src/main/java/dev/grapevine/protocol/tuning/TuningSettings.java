@@ -16,7 +16,7 @@ package dev.grapevine.protocol.tuning;
  */
 public record TuningSettings(boolean adaptive, long bytesPerSecond, long topicBytesPerSecond) {
 
-    /** The least budget that is not none: with less, a round would be longer than {@link TuningCore#LONGEST_NANOS}. */
+    /** The least budget that is not none: with less, a round would be longer than {@link TuningCore#MAX_INTERVAL_NANOS}. */
     public static final long LEAST_BYTES_PER_SECOND = 1024;
 
     /** The least budget of topics that is not none: with less, a single frame of repair would take more than 5 s. */
@@ -36,9 +36,9 @@ public record TuningSettings(boolean adaptive, long bytesPerSecond, long topicBy
         zeroOrAtLeast(LEAST_TOPIC_BYTES_PER_SECOND, topicBytesPerSecond, "topicBytesPerSecond");
     }
 
-    private static void zeroOrAtLeast(long least, long value, String name) {
-        if (value != 0 && value < least) {
-            throw new IllegalArgumentException(name + " is 0 or at least " + least + ", not " + value);
+    private static void zeroOrAtLeast(long min, long value, String name) {
+        if (value != 0 && value < min) {
+            throw new IllegalArgumentException(name + " is 0 or at least " + min + ", not " + value);
         }
     }
 

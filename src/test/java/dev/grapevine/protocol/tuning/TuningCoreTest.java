@@ -94,7 +94,7 @@ class TuningCoreTest {
         assertThat(look(core, Pace.of(12, Duration.ofMillis(200), 1400))
                         .membership()
                         .fanout())
-                .isEqualTo(TuningCore.MOST_FANOUT);
+                .isEqualTo(TuningCore.MAX_FANOUT);
     }
 
     @Test
@@ -108,7 +108,7 @@ class TuningCoreTest {
         assertThat(far.membership().interval()).isEqualTo(far.roundTrip());
         assertThat(far.membership().batchBytes()).isBetween(32 << 10, (32 << 10) + 40);
         assertThat(far.membership().reasons()).containsExactly(Reason.ROUND_TRIP);
-        assertThat(far.writes().batchBytes()).as("the most there is").isEqualTo(TuningCore.MOST_BATCH);
+        assertThat(far.writes().batchBytes()).as("the most there is").isEqualTo(TuningCore.MAX_BATCH);
     }
 
     @Test
