@@ -3,26 +3,25 @@ package dev.grapevine.membership;
 import java.util.regex.Pattern;
 
 /**
- * Where a member listens. The host is a name or a literal address and is resolved each time it is dialled, never
- * earlier.
+ * The network address of a member. A host name is resolved each time it is dialled, never in advance.
  *
- * @param host a host name or an IPv4 or IPv6 literal without brackets, 1 to 255 characters
- * @param port 1 to 65535; 0 only in an address to bind, where it asks for any free port
+ * @param host a host name, or an IPv4 or IPv6 literal without brackets; 1 to 255 characters
+ * @param port 1 to 65535, or 0 in a bind address to request any free port
  */
 public record Address(String host, int port) implements Comparable<Address> {
 
-    /** Longest host that an address can have, in characters. */
+    /** The maximum length of a host, in characters. */
     public static final int MAX_HOST_LENGTH = 255;
 
-    /** A name without anything that only a list or an address with a port has; or, with colons, an IPv6 literal. */
+    /** Matches a name without list or port separators, or an IPv6 literal. */
     private static final Pattern IS_HOST =
             Pattern.compile("[^\\s,:/\\[\\]]+|[0-9A-Fa-f.]*:[0-9A-Fa-f:.]*(%[^\\s,:/]+)?");
 
     /**
-     * Checks the parts.
+     * Validates the host and port.
      *
-     * @throws IllegalArgumentException if the host is blank or too long, contains white space, a comma or a slash, or
-     *     contains a colon and is no IPv6 literal; or if the port is out of range
+     * @throws IllegalArgumentException if the host is blank or too long, contains whitespace, a comma or a slash, or
+     *     contains a colon without being an IPv6 literal; or if the port is out of range
      */
     public Address {
         if (host.isBlank()
@@ -36,12 +35,12 @@ public record Address(String host, int port) implements Comparable<Address> {
     }
 
     /**
-     * Reads {@code host:port}, {@code [ipv6]:port}, or a host alone, which gets the default port.
+     * Parses {@code host:port}, {@code [ipv6]:port}, or a host without a port.
      *
-     * @param text the address
-     * @param defaultPort port where the text names none
+     * @param text the text to parse
+     * @param defaultPort the port to use if the text has none
      * @return the address
-     * @throws IllegalArgumentException if the text is no address; the message says what is wrong with it
+     * @throws IllegalArgumentException if the text is not a valid address
      */
     public static Address parse(String text, int defaultPort) {
         String trimmed = text.trim();

@@ -5,33 +5,33 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A member and what it says of itself. The origin identifies it; all else are labels.
+ * A cluster member, as it describes itself. The origin identifies it; the other components are descriptive.
  *
- * @param origin identity and epoch
- * @param name a name for people, such as {@code orders-3}; need not be unique; 1 to 128 characters
- * @param address where peers dial it
- * @param zone failure domain, such as an availability zone; empty when unknown; up to 64 characters
- * @param metadata labels of its own, at most {@value #MAX_METADATA_ENTRIES} with at most {@value #MAX_METADATA_CHARS}
- *     characters in all; unmodifiable and in key order
+ * @param origin the member's id and epoch
+ * @param name a human-readable name, such as {@code orders-3}, which need not be unique; 1 to 128 characters
+ * @param address the address at which peers connect to it
+ * @param zone its failure domain, such as an availability zone, or empty if unknown; up to 64 characters
+ * @param metadata application-defined labels: at most {@value #MAX_METADATA_ENTRIES} entries and
+ *     {@value #MAX_METADATA_CHARS} characters in total; unmodifiable and sorted by key
  */
 public record Member(Origin origin, String name, Address address, String zone, Map<String, String> metadata) {
 
-    /** Most labels that a member can have. */
+    /** The maximum number of metadata entries. */
     public static final int MAX_METADATA_ENTRIES = 64;
 
-    /** Most characters that all keys and values of the labels together can have. */
+    /** The maximum total length of all metadata keys and values, in characters. */
     public static final int MAX_METADATA_CHARS = 4096;
 
-    /** Longest name, in characters. */
+    /** The maximum length of a name, in characters. */
     public static final int MAX_NAME_LENGTH = 128;
 
-    /** Longest zone, in characters. */
+    /** The maximum length of a zone, in characters. */
     public static final int MAX_ZONE_LENGTH = 64;
 
     /**
-     * Checks the limits and copies the metadata.
+     * Validates the limits and copies the metadata.
      *
-     * @throws IllegalArgumentException if a limit is exceeded
+     * @throws IllegalArgumentException if the name is blank or a limit is exceeded
      */
     public Member {
         if (name.isBlank() || name.length() > MAX_NAME_LENGTH) {
@@ -45,10 +45,10 @@ public record Member(Origin origin, String name, Address address, String zone, M
     }
 
     /**
-     * Checks labels against the limits.
+     * Validates metadata against the limits.
      *
-     * @param metadata the labels
-     * @throws IllegalArgumentException if they are too many, too long, or no text that UTF-8 can carry
+     * @param metadata the metadata to validate
+     * @throws IllegalArgumentException if it has too many entries or characters, or cannot be encoded as UTF-8
      */
     public static void checkMetadata(Map<String, String> metadata) {
         int chars = 0;
@@ -70,10 +70,10 @@ public record Member(Origin origin, String name, Address address, String zone, M
     }
 
     /**
-     * The same member with other labels.
+     * Returns this member with the given metadata.
      *
-     * @param metadata the labels to have
-     * @return a changed copy
+     * @param metadata the new metadata
+     * @return a copy, or this member if the metadata is unchanged
      * @throws IllegalArgumentException if a limit is exceeded
      */
     public Member withMetadata(Map<String, String> metadata) {
@@ -81,9 +81,9 @@ public record Member(Origin origin, String name, Address address, String zone, M
     }
 
     /**
-     * The member's id.
+     * Returns the member's id.
      *
-     * @return the id of the origin
+     * @return the id of its origin
      */
     public MemberId id() {
         return origin.id();

@@ -3,8 +3,8 @@ package dev.grapevine.membership;
 import java.util.HexFormat;
 
 /**
- * The 128-bit identity of a member. Two processes never share one at the same time; a process that keeps its id across
- * restarts is told apart from its earlier life by the epoch of its {@link Origin}.
+ * The 128-bit identity of a member. Two processes never share an id at the same time. If a process keeps its id across
+ * restarts, the epoch of its {@link Origin} distinguishes the runs.
  *
  * @param high the upper 64 bits
  * @param low the lower 64 bits
@@ -12,11 +12,11 @@ import java.util.HexFormat;
 public record MemberId(long high, long low) implements Comparable<MemberId> {
 
     /**
-     * Reads the form that {@link #toString()} writes.
+     * Parses the format of {@link #toString()}.
      *
      * @param text 32 hexadecimal digits
      * @return the id
-     * @throws IllegalArgumentException if the text has another form
+     * @throws IllegalArgumentException if the text has any other format
      */
     public static MemberId parse(String text) {
         if (text.length() != 32) {

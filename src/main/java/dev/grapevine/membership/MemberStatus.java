@@ -1,18 +1,21 @@
 package dev.grapevine.membership;
 
-/** How a member stands in the view of the member that tells. */
+/** The status of a member in the local node's view of the cluster. */
 public enum MemberStatus {
-    /** Believed to be working. */
+    /** The member is considered operational. */
     ALIVE,
-    /** Did not answer probes; still in the view, and it will be removed unless it is heard of again in time. */
+    /**
+     * The member did not answer probes. It is still in the view, and is removed unless it refutes the suspicion in
+     * time.
+     */
     SUSPECT,
-    /** Announced that it goes: out of the view. It may still serve what it has begun until its links close. */
+    /** The member left gracefully and is not in the view. It may complete in-flight work until its links close. */
     LEFT,
-    /** Declared dead: out of the view. It may come back by refuting, or with a higher epoch. */
+    /** The member was declared dead and is not in the view. It can return by refuting that, or with a higher epoch. */
     DEAD;
 
     /**
-     * Whether a member of this status belongs to the view.
+     * Returns whether a member with this status is in the view.
      *
      * @return true for {@link #ALIVE} and {@link #SUSPECT}
      */

@@ -1,31 +1,32 @@
 package dev.grapevine.membership;
 
 /**
- * A change of the view, as one subscriber sees it: each event follows from the event that this subscriber saw last of
- * the same member, so a slow subscriber may see fewer changes but never a contradiction. Where a member was suspected, or recovered, and
- * changed its labels as well in the meantime, that is one event, of the former type.
+ * A membership change, relative to the last event that the same subscriber received for the member. Changes are
+ * conflated, so a slow subscriber may receive fewer events, but never an inconsistent sequence. If a member was
+ * suspected or recovered and also changed its metadata in the meantime, the result is a single {@code SUSPECTED} or
+ * {@code RECOVERED} event.
  *
- * @param type what changed
- * @param member the member as it is now known
+ * @param type the kind of change
+ * @param member the current description of the member
  */
 public record MembershipEvent(Type type, Member member) {
 
-    /** What changed. */
+    /** The kind of change. */
     public enum Type {
         /**
-         * Entered the view, with its labels if they could be had at once; also each member that is in the view when the subscription
-         * begins.
+         * The member entered the view. The event includes its metadata if that was available promptly. Also emitted for
+         * each member that is in the view when the subscription starts.
          */
         JOINED,
-        /** Is suspected to have failed. */
+        /** The member is suspected of having failed. */
         SUSPECTED,
-        /** Was suspected and is not any more. */
+        /** The suspicion against the member was cleared. */
         RECOVERED,
-        /** Changed its labels, or was replaced by a new life of the same id. */
+        /** The member changed its metadata, or restarted with the same id and a new epoch. */
         UPDATED,
-        /** Announced that it goes. */
+        /** The member left gracefully. */
         LEFT,
-        /** Declared dead. */
+        /** The member was declared dead. */
         DIED
     }
 }

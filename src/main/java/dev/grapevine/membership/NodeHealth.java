@@ -3,24 +3,25 @@ package dev.grapevine.membership;
 import java.util.List;
 
 /**
- * How well a member can judge the others, and who gives it cause for doubt. All of it is seen from one member; another
- * may see it differently.
+ * The health of a node and of its connections to the cluster. This is a local observation; other nodes may report
+ * differently.
  *
- * @param score the local health score of Lifeguard (Dadgar, Phillips, Currey 2018, section IV-A): 0 when this member is
- *     answered in time, up to {@value #MAX_SCORE} when it is not, so that it suspects itself first and waits up to nine
- *     times as long before it suspects another
- * @param isolated whether this member sees nobody although it expects somebody: seeds are named and a first try reached
- *     none, or others were known before and not all of them announced that they leave
- * @param flapping members that come and go: suspected, dead or disconnected more than four times within five minutes, in
- *     the order of their ids, as last described; at most 256
- * @param linksFlapping whether links to at least half of the other members are lost so often: rather this member's own
- *     network than theirs
- * @param diverged names of the maps whose content here differs from a peer's although both have applied the same
- *     operations, in order; at most {@value #MAX_DIVERGED}. Empty unless something is broken
- * @param relayed members to whom this one has no link, because of a firewall or NAT for instance, and whom topics reach by way of
- *     others, in order. Beyond a full mesh most members are reached so, and none is named
- * @param clocksAhead members whose wall clocks are ahead of this member's by more than {@code AntiEntropySettings.maxDrift} (60 s), as
- *     their writes to maps of the last minute show; many of them rather say that this member's clock is behind
+ * @param score Lifeguard's local health score (Dadgar, Phillips, Currey, 2018, section IV-A): 0 if this node's probes
+ *     are answered in time, and up to {@value #MAX_SCORE} if not. A node with a high score assumes that it is the slow
+ *     one, and waits up to nine times as long before it suspects another member
+ * @param isolated whether this node sees no other member although it expects some: it has seeds and the first attempt
+ *     reached none, or it knew other members and not all of them left gracefully
+ * @param flapping the members that were suspected, dead or disconnected more than four times within five minutes, with
+ *     their latest description, sorted by id; at most 256
+ * @param linksFlapping whether the links to at least half of the other members are lost that often, which points to
+ *     this node's own network
+ * @param diverged the sorted names of the maps whose local content differs from a peer's although both have applied the
+ *     same operations; at most {@value #MAX_DIVERGED}. Any entry indicates a fault
+ * @param relayed the sorted members that have no direct link to this node, for example because of a firewall or NAT, so
+ *     that topic traffic is relayed. Empty in partial-view mode, where that is the norm
+ * @param clocksAhead the members whose wall clocks are ahead of this node's by more than
+ *     {@code AntiEntropySettings.maxDrift} (60 s), judged by their map writes in the last minute. Many entries suggest
+ *     that the local clock is behind
  */
 public record NodeHealth(
         int score,
@@ -34,16 +35,16 @@ public record NodeHealth(
     /** The worst score. */
     public static final int MAX_SCORE = 8;
 
-    /** Most maps that are named as different. */
+    /** The maximum number of maps listed in {@link #diverged()}. */
     public static final int MAX_DIVERGED = 16;
 
-    /** Nothing is wrong: how every member begins. */
+    /** The health of a node without problems, which is the initial state. */
     public static final NodeHealth GOOD = new NodeHealth(0, false, List.of(), false);
 
     /**
-     * Copies the lists.
+     * Validates the score and copies the lists.
      *
-     * @throws IllegalArgumentException if the score is not within 0 to {@value #MAX_SCORE}
+     * @throws IllegalArgumentException if the score is not between 0 and {@value #MAX_SCORE}
      */
     public NodeHealth {
         if (score < 0 || score > MAX_SCORE) {
@@ -56,7 +57,7 @@ public record NodeHealth(
     }
 
     /**
-     * The health of a member whose maps do not differ from its peers', and that reaches everybody itself.
+     * Creates a health value without diverged maps, relayed members or clocks that are ahead.
      *
      * @param score see {@link #score()}
      * @param isolated see {@link #isolated()}

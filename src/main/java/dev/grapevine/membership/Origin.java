@@ -3,12 +3,12 @@ package dev.grapevine.membership;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One life of a member: its id and the epoch of that start. Sequences, dots and links belong to an origin, so nothing
- * of an earlier life is ever mistaken for the present one.
+ * One run of a member, identified by its id and the epoch of its start. Sequence numbers, dots and links belong to an
+ * origin, so state from before a restart is never mistaken for current state.
  *
- * @param id the member
- * @param epoch rises at each start of the same member (by default the wall clock in milliseconds at the start);
- *     positive
+ * @param id the member's id
+ * @param epoch a positive number that increases with each start of the member; by default the wall-clock time of the
+ *     start in milliseconds
  */
 public record Origin(MemberId id, long epoch) implements Comparable<Origin> {
 
@@ -18,7 +18,7 @@ public record Origin(MemberId id, long epoch) implements Comparable<Origin> {
         return byId != 0 ? byId : Long.compare(epoch, other.epoch);
     }
 
-    /** Written out, since it is asked for every claim that is heard. */
+    /** Compares the id and epoch. Implemented explicitly because it runs for every received rumor. */
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof Origin origin

@@ -3,11 +3,11 @@ package dev.grapevine.membership;
 import java.time.Instant;
 
 /**
- * Whether this member is on the larger side of the cluster, as far as it sees.
+ * The local node's view of whether it is in the majority of the cluster.
  *
- * @param present how many members are present and not suspected, this one included; 0 before it has joined
- * @param expected how many there are to be
- * @param isMajority whether more than half of those are present
- * @param since when that was last otherwise, by this member's clock
+ * @param present the number of members that are present and not suspected, including this one; 0 before the join
+ * @param expected the expected number of members
+ * @param isMajority whether more than half of the expected members are present
+ * @param since the time at which {@code isMajority} last changed, by the local clock
  */
 public record Quorum(int present, int expected, boolean isMajority, Instant since) {}

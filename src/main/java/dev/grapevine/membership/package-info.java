@@ -1,5 +1,5 @@
 /**
- * Who a member is and how it stands: values only, with no dependency on the rest of the library.
+ * Value types for the identity, status and health of cluster members. They do not depend on the rest of the library.
  */
 @NullMarked
 package dev.grapevine.membership;

@@ -10,7 +10,7 @@ import dev.grapevine.protocol.tuning.TuningCore;
 import dev.grapevine.protocol.writes.RumorCore;
 import org.jspecify.annotations.Nullable;
 
-/** Gives the cores the pace that follows from what they measure. */
+/** Feeds measurements to the {@link TuningCore} and applies the resulting rates to the other cores. */
 final class GossipTuner {
 
     private final TuningCore tuning;
@@ -41,8 +41,7 @@ final class GossipTuner {
         tuning.roundTrip(nanos);
     }
 
-    @SuppressWarnings(
-            "ReferenceEquality") // an unchanged decision is the same object, and to compare values takes a while
+    @SuppressWarnings("ReferenceEquality") // an unchanged decision is the same object, and equals() is slower
     void tick(int links, Time now, Effects out) {
         Tuning tuned = tuning.tick(swim.present().size(), links, swim.setPace(), now, out);
         if (tuned != pace) {

@@ -12,59 +12,60 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * When those who join are shown to users: one that comes alone at once, those of a burst together, so that a cluster that
- * starts at once shows few intermediate sizes. (Rapid batches in the same way, though by consensus: Suresh and others,
- * "Stable and Consistent Membership at Scale with Rapid", USENIX ATC 2018, section 4.) Only what is shown waits; the other
- * cores know of every member at once.
+ * Batches the join events that subscribers see. A single join is emitted immediately and a burst of joins together, so
+ * a cluster that starts all at once shows few intermediate sizes. Rapid batches similarly, though by consensus (Suresh
+ * et al., "Stable and Consistent Membership at Scale with Rapid", USENIX ATC 2018, section 4). Only the events are
+ * delayed; the other cores learn of every member immediately.
  *
- * <p>A burst lasts as long as the next join comes within its window, which is the quiet time at first and grows with the
- * logarithm of those who have joined in it, as the rounds do in which news spreads. Who opens a burst is shown at once, and
- * those who follow when the window has passed without a join, at the latest {@value #MOST_QUIETS} quiet times after the
- * first that is held. What happens to a member meanwhile is shown as part of its join, and one that goes meanwhile is never
- * shown, unless a message of it is delivered. Whoever was shown is never held: its suspicion, death and departure are told at once.
+ * <p>A burst continues while each join arrives within a window. The window starts at the quiet time and grows with the
+ * logarithm of the burst's size, like the number of gossip rounds. The first join of a burst is emitted immediately.
+ * The others are held until a window passes without a join, and for at most {@value #MOST_QUIETS} quiet times after the
+ * first held one. Changes to a held member are merged into its join event, and a member that goes while it is held is
+ * never emitted unless one of its messages is delivered. Once a member has been emitted, its suspicion, death or leave
+ * is never delayed.
  *
- * <p>Bounded by the table of membership, which bounds who is present, and by the links over which messages may come.
+ * <p>The state is bounded by the member table and by the links over which messages can arrive.
  */
 final class JoinBatch {
 
-    /** How many quiet times a member is held back at the most. */
+    /** The maximum time that a join is held, in quiet times. */
     static final int MOST_QUIETS = 32;
 
     private final long quiet;
     private final TreeMap<Origin, Effect.MemberChanged> held = new TreeMap<>();
 
-    /** Those that went while they were held, with their join and their end, as long as messages of them may come. */
+    /** The join and removal events of members that went while held, kept as long as their messages may still arrive. */
     private final TreeMap<Origin, List<Effect>> unseen = new TreeMap<>();
 
-    /** That others were found, which is told together with them. */
+    /** The change to {@code JOINED}, which is emitted together with the held members. */
     private Effect.@Nullable JoinChanged found;
 
-    /** How many have joined in the present burst, or the last. */
+    /** The number of joins in the current or last burst. */
     private int burst;
 
     private long lastJoin;
     private long firstHeld;
 
-    /** Whether somebody went out of the view in this step: who joins in the same step takes the place. */
+    /** Whether a member was removed in this step. A join in the same step replaces it and is not held. */
     private boolean vacated;
 
     JoinBatch(Duration quiet) {
         this.quiet = quiet.toNanos();
     }
 
-    /** This member joins, which opens a burst: whom it finds is shown together, be it one or thousands. */
+    /** Starts a burst at the local join, so the members that the node discovers are emitted together. */
     void begin(long now) {
         burst = 1;
         lastJoin = now;
     }
 
     /**
-     * Another member stands differently.
+     * Handles a status change of a remote member.
      *
-     * @param change how it stands now
-     * @param known whether it was present before, shown or held
-     * @param now the time, in nanoseconds
-     * @param out takes what is shown
+     * @param change the member and its new status
+     * @param known whether it was present before, either emitted or held
+     * @param now the current time in nanoseconds
+     * @param out receives the events for subscribers
      */
     void changed(Effect.MemberChanged change, boolean known, long now, Effects out) {
         Origin origin = change.member().origin();
@@ -104,7 +105,7 @@ final class JoinBatch {
         held.put(change.member().origin(), change);
     }
 
-    /** Whether others were found changed. That it is so is told when they are shown. */
+    /** Handles a change of the join state. {@code JOINED} is delayed until the held members are emitted. */
     void changed(Effect.JoinChanged change, Effects out) {
         found = null;
         if (change.state() == JoinState.JOINED && !held.isEmpty()) {
@@ -114,12 +115,12 @@ final class JoinBatch {
         }
     }
 
-    /** Twice as many take one round of gossip more. */
+    /** Returns the window, which grows by one quiet time whenever the burst doubles. */
     private long window() {
         return quiet * (Integer.SIZE - Integer.numberOfLeadingZeros(burst));
     }
 
-    /** Users are about to be given a message of a member: they see the member first, and its end if it has gone. */
+    /** Emits a held publisher, and its removal if it is gone, before one of its messages is delivered. */
     void heard(Origin publisher, Effects out) {
         if (!held.isEmpty() && held.containsKey(publisher)) {
             show(out);
@@ -131,12 +132,12 @@ final class JoinBatch {
         }
     }
 
-    /** Whether users were shown a member, be it there or gone. */
+    /** Returns whether the member's join has been emitted, whether or not it is still present. */
     boolean isShown(Origin member) {
         return !held.containsKey(member) && !unseen.containsKey(member);
     }
 
-    /** Nothing of a member that has gone can be delivered any more. */
+    /** Discards the held events of a removed member whose messages cannot arrive any more. */
     void silent(Origin member) {
         unseen.remove(member);
     }
@@ -151,7 +152,7 @@ final class JoinBatch {
         }
     }
 
-    /** Shows all that are held. */
+    /** Emits all held joins. */
     void show(Effects out) {
         List<Effect> shown = new ArrayList<>(held.values());
         if (found != null) {

@@ -14,20 +14,22 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
- * How a member goes without taking with it what only it holds.
+ * Coordinates a graceful leave that hands over the data that only this node holds.
  *
  * <ol>
- *   <li>If it holds something alone and has no link yet, it waits for one: who has announced that it goes finds nobody any more.
- *   <li>It announces that it goes. Others that go too know of it from then on and do not count on it.
- *   <li>It asks members that stay what they have applied, until together they have everything that it held at the announcement.
+ *   <li>If the node holds such data and has no link yet, it waits for one, because it stops dialling once it has
+ *       announced the leave.
+ *   <li>It announces the leave, so that other leaving nodes do not hand their data over to it.
+ *   <li>It polls the remaining members for what they have applied, until together they cover everything that it held at
+ *       the announcement.
  * </ol>
  *
- * <p>Handing over takes no longer than the limit. What is written after the announcement is handed over in the same way when that
- * is asked for again.
+ * <p>The handover is limited by a timeout. Writes made after the announcement are handed over in the same way by
+ * {@link #handOver}.
  */
 final class LeaveCoordinator {
 
-    /** A question or its answer may be lost, and who lacks something needs time to fetch it. */
+    /** The polling interval. A request or response may be lost, and peers need time to fetch what they lack. */
     private static final long POLL_NANOS = 100_000_000L;
 
     private final AntiEntropyCore stores;
@@ -35,7 +37,7 @@ final class LeaveCoordinator {
     private final long limit;
     private final BooleanSupplier owesMessages;
 
-    /** Announces that this member goes. */
+    /** Announces the leave. */
     private final Runnable announcement;
 
     /** What is handed over. A snapshot, because under steady writes no answer of a peer covers the current state. */
@@ -48,17 +50,18 @@ final class LeaveCoordinator {
     private long until;
     private long nextPoll;
 
-    /** What was given up: it is not waited for again unless somebody comes who could take it. */
+    /** The amount of data that was abandoned. It is not waited for again unless a new link opens. */
     private long givenUp;
 
     /**
-     * Nothing goes yet.
+     * Creates an idle coordinator.
      *
-     * @param stores what is to be handed over
-     * @param stays whether a linked peer stays in the cluster, as far as is known
-     * @param limit how long handing over may take
-     * @param owesMessages whether peers have yet to fetch what was published during the join, which delays the announcement
-     * @param announcement tells the others that this member goes; {@link #confirmed} follows
+     * @param stores the stores to hand over
+     * @param stays whether a linked peer is expected to stay in the cluster
+     * @param limit the timeout of a handover
+     * @param owesMessages whether peers have yet to fetch what was published during the join, which delays the
+     *     announcement
+     * @param announcement announces the leave; {@link #confirmed} is called afterwards
      */
     LeaveCoordinator(
             AntiEntropyCore stores,
@@ -73,12 +76,12 @@ final class LeaveCoordinator {
         this.announcement = announcement;
     }
 
-    /** Whether it waits for something. */
+    /** Returns whether a leave or handover is in progress. */
     boolean isUnderWay() {
         return leaving || handingOver;
     }
 
-    /** Whether it may go on after an input: of frames matter those that confirm, and what peers have applied of a store. */
+    /** Returns whether the input can cause progress. Only leave confirmations and store digests matter among frames. */
     boolean waitsFor(Input input) {
         return isUnderWay()
                 && ((announced && confirmed)
@@ -86,7 +89,7 @@ final class LeaveCoordinator {
                         || received.frames().stream().anyMatch(AntiEntropyFrame.StoreDigest.class::isInstance));
     }
 
-    /** The member goes; ends with {@link Effect.LeaveConfirmed}. */
+    /** Starts the leave, which ends with {@link Effect.LeaveConfirmed}. */
     void leave(Time now) {
         if (!leaving && !announced) {
             leaving = true;
@@ -94,7 +97,7 @@ final class LeaveCoordinator {
         }
     }
 
-    /** What came since is handed over too; ends with {@link Effect.HandedOver}. */
+    /** Starts a handover of the current state, which ends with {@link Effect.HandedOver}. */
     void handOver(Time now) {
         handingOver = true;
         begin(now);
@@ -107,30 +110,30 @@ final class LeaveCoordinator {
         nextPoll = now.nanos();
     }
 
-    /** The others have confirmed that this member goes, or were waited for long enough. */
+    /** Records that the peers have acknowledged the leave, or that the wait has timed out. */
     void confirmed() {
         confirmed = true;
     }
 
-    /** A link is open: somebody may take what was given up. */
+    /** Records a new link, whose peer may accept the abandoned data. */
     void linkUp() {
         givenUp = 0;
     }
 
     /**
-     * Looks whether it may go on.
+     * Advances the leave or handover as far as possible.
      *
-     * @param seeking whether somebody may still be found for the first time
+     * @param seeking whether a first contact with a peer is still pending
      * @param linked whether there is a link to a peer that stays
-     * @param now the time
-     * @param out takes the effects
+     * @param now the current time
+     * @param out receives the effects
      */
     void look(boolean seeking, boolean linked, Time now, Effects out) {
         if (!isUnderWay()) {
             return;
         }
         if (leaving && !announced) {
-            target = stores.snapshot(); // others still count on this member
+            target = stores.snapshot(); // until the announcement, peers may hand data over to this node
         }
         long alone = stores.heldAlone(target, stays);
         boolean late = now.nanos() - until >= 0 || alone == givenUp;

@@ -10,18 +10,19 @@ import java.time.Duration;
 import java.util.function.UnaryOperator;
 
 /**
- * The settings of every core of a node.
+ * The protocol settings of a node.
  *
- * @param tickInterval how often the core is told that time has passed: how late a deadline can be seen; default 50 ms. A
- *     member that has nothing under way, or in a full mesh does nothing but publish, is told once a second or when a deadline is due
- * @param joinQuiet members that join in a burst are shown together, when nobody has joined for so long times the bits of
- *     their number, at the latest after 32 times as long; zero shows each by itself; default 100 ms
- * @param membership settings of membership
- * @param overlay settings of links
- * @param dissemination settings of topics
- * @param antiEntropy settings of replicated stores
- * @param rumors how writes to stores spread beyond the direct links, where not all members are linked to each other
- * @param tuning whether the pace of gossip and of what topics do about losses follows what is measured, and their byte budgets
+ * @param tickInterval the timer resolution, which bounds how late a deadline is noticed; default 50 ms. A node that is
+ *     idle, or only publishes in a full mesh, ticks once per second or when a deadline is due
+ * @param joinQuiet the quiet time for batching join events; default 100 ms, and zero disables batching. The joins of a
+ *     burst are emitted together once none has arrived for this time multiplied by the bit length of their number, and
+ *     after at most 32 times this time
+ * @param membership the settings of failure detection and membership gossip
+ * @param overlay the settings of links
+ * @param dissemination the settings of topics
+ * @param antiEntropy the settings of replicated stores
+ * @param rumors the settings for gossiping store writes beyond the direct links when the cluster is not a full mesh
+ * @param tuning the adaptive tuning and bandwidth budgets of gossip and topic repair
  */
 public record NodeSettings(
         Duration tickInterval,
@@ -34,11 +35,12 @@ public record NodeSettings(
         TuningSettings tuning) {
 
     /**
-     * Checks what no core checks, and what fits together.
+     * Validates the top-level settings and the constraints between settings.
      *
-     * @throws IllegalArgumentException if the tick interval is not positive or longer than a quarter of the probe interval
-     *     (every tick would look like a pause of this member's own, which excuses all others); if a direct probe may take as
-     *     long as the probe interval; if the quiet time is negative; or if the most of something is less than its least
+     * @throws IllegalArgumentException if {@code tickInterval} is not positive or exceeds a quarter of the probe
+     *     interval (every tick would look like a local pause, and no member would be suspected); if the probe timeout
+     *     is not shorter than the probe interval; if {@code joinQuiet} is negative; or if {@code retryMax} is less than
+     *     {@code retryMin}
      */
     public NodeSettings {
         Duration probeInterval = membership.probeInterval();
@@ -64,7 +66,7 @@ public record NodeSettings(
         }
     }
 
-    /** The defaults. */
+    /** The default settings. */
     public static final NodeSettings DEFAULT = new NodeSettings(
             Duration.ofMillis(50),
             Duration.ofMillis(100),
@@ -76,10 +78,10 @@ public record NodeSettings(
             TuningSettings.DEFAULT);
 
     /**
-     * The same settings with another {@link #tickInterval()}.
+     * Returns a copy with the given {@link #tickInterval()}.
      *
-     * @param tickInterval the value to use
-     * @return a changed copy
+     * @param tickInterval the new value
+     * @return the modified copy
      */
     public NodeSettings withTickInterval(Duration tickInterval) {
         return new NodeSettings(
@@ -87,10 +89,10 @@ public record NodeSettings(
     }
 
     /**
-     * The same settings with another {@link #joinQuiet()}.
+     * Returns a copy with the given {@link #joinQuiet()}.
      *
-     * @param joinQuiet the value to use
-     * @return a changed copy
+     * @param joinQuiet the new value
+     * @return the modified copy
      * @throws IllegalArgumentException if it is negative
      */
     public NodeSettings withJoinQuiet(Duration joinQuiet) {
@@ -99,10 +101,10 @@ public record NodeSettings(
     }
 
     /**
-     * The same settings with another {@link #membership()}.
+     * Returns a copy with modified {@link #membership()} settings.
      *
-     * @param change is given the settings so far and returns those to use
-     * @return a changed copy
+     * @param change receives the current settings and returns the new ones
+     * @return the modified copy
      */
     public NodeSettings withMembership(UnaryOperator<MembershipSettings> change) {
         return new NodeSettings(
@@ -110,10 +112,10 @@ public record NodeSettings(
     }
 
     /**
-     * The same settings with another {@link #overlay()}.
+     * Returns a copy with modified {@link #overlay()} settings.
      *
-     * @param change is given the settings so far and returns those to use
-     * @return a changed copy
+     * @param change receives the current settings and returns the new ones
+     * @return the modified copy
      */
     public NodeSettings withOverlay(UnaryOperator<OverlaySettings> change) {
         return new NodeSettings(
@@ -121,10 +123,10 @@ public record NodeSettings(
     }
 
     /**
-     * The same settings with another {@link #dissemination()}.
+     * Returns a copy with modified {@link #dissemination()} settings.
      *
-     * @param change is given the settings so far and returns those to use
-     * @return a changed copy
+     * @param change receives the current settings and returns the new ones
+     * @return the modified copy
      */
     public NodeSettings withDissemination(UnaryOperator<DisseminationSettings> change) {
         return new NodeSettings(
@@ -132,10 +134,10 @@ public record NodeSettings(
     }
 
     /**
-     * The same settings with another {@link #antiEntropy()}.
+     * Returns a copy with modified {@link #antiEntropy()} settings.
      *
-     * @param change is given the settings so far and returns those to use
-     * @return a changed copy
+     * @param change receives the current settings and returns the new ones
+     * @return the modified copy
      */
     public NodeSettings withAntiEntropy(UnaryOperator<AntiEntropySettings> change) {
         return new NodeSettings(
@@ -143,10 +145,10 @@ public record NodeSettings(
     }
 
     /**
-     * The same settings with another {@link #rumors()}.
+     * Returns a copy with modified {@link #rumors()} settings.
      *
-     * @param change is given the settings so far and returns those to use
-     * @return a changed copy
+     * @param change receives the current settings and returns the new ones
+     * @return the modified copy
      */
     public NodeSettings withRumors(UnaryOperator<RumorSettings> change) {
         return new NodeSettings(
@@ -154,10 +156,10 @@ public record NodeSettings(
     }
 
     /**
-     * The same settings with another {@link #tuning()}.
+     * Returns a copy with modified {@link #tuning()} settings.
      *
-     * @param change is given the settings so far and returns those to use
-     * @return a changed copy
+     * @param change receives the current settings and returns the new ones
+     * @return the modified copy
      */
     public NodeSettings withTuning(UnaryOperator<TuningSettings> change) {
         return new NodeSettings(

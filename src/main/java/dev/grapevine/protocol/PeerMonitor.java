@@ -10,15 +10,15 @@ import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.Time;
 import org.jspecify.annotations.Nullable;
 
-/** Sees how peers behave: from the frames they send, and from what the other cores make of these. */
+/** Feeds the {@link PeerScoreCore} with inbound frames and with the effects that the other cores produce for them. */
 final class PeerMonitor {
 
     private final PeerScoreCore scores = new PeerScoreCore();
 
-    /** Whose frame is being looked at, or null. */
+    /** The sender of the frame being processed, or null. */
     private @Nullable Origin sender;
 
-    /** The frame that is being looked at, or null. */
+    /** The frame being processed, or null. */
     private @Nullable Frame current;
 
     void linkUp(Origin peer, Time now) {
@@ -29,14 +29,14 @@ final class PeerMonitor {
         scores.linkDown(peer);
     }
 
-    /** A frame is looked at from now on. */
+    /** Marks the start of processing a frame. */
     void begins(Origin peer, Frame frame, Time now) {
         sender = peer;
         current = frame;
         scores.received(peer, frame, now);
     }
 
-    /** It was looked at; for what its sender is banned from now on, or null. */
+    /** Marks the end of processing a frame. Returns the offence for which its sender is now banned, or null. */
     @Nullable String ends(Time now) {
         Origin peer = sender;
         sender = null;
@@ -44,7 +44,7 @@ final class PeerMonitor {
         return peer == null ? null : scores.ban(peer, now);
     }
 
-    /** A core does something, maybe for the frame that is being looked at. */
+    /** Scores an effect, which may result from the frame being processed. */
     void seen(Effect effect, Time now) {
         if (effect instanceof Effect.Deliver deliver) {
             scores.delivered(deliver.payloads().size());

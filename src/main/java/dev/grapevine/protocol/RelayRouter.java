@@ -20,27 +20,28 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ways to members that are present and to whom no link can be had, because of a firewall or NAT, while others have one. In a full mesh
- * everybody publishes to everybody, so two such members would never hear each other. A detour goes through one who has links to
- * both, and counts as a link for topics only. Whoever waits for one asks the others in turn.
+ * Routes topic traffic to present members that this node cannot link to, for example because of a firewall or NAT. In a
+ * full mesh every publisher sends directly to every member, so two such members would never receive each other's
+ * messages. A route goes through a peer that is linked to both, and counts as a link for topics only. Candidate relays
+ * are tried in turn.
  *
- * <p>Beyond a full mesh messages are relayed anyway, and there are no detours.
+ * <p>In partial-view mode messages are forwarded anyway, so no routes are used.
  */
 final class RelayRouter {
 
-    /** How long a link may take to come before somebody is asked to relay. */
+    /** The time to wait for a direct link before trying a relay. */
     private static final long LINK_GRACE_NANOS = 3_000_000_000L;
 
-    /** How often each end says that it is there, */
+    /** The interval at which each end of a route sends a heartbeat. */
     private static final long HEARTBEAT_NANOS = 1_000_000_000L;
 
-    /** and after which silence the way counts as closed. */
+    /** The silence after which a route counts as closed. */
     private static final long ROUTE_TIMEOUT_NANOS = 5_000_000_000L;
 
-    /** Who has been asked in vain as often as this is asked ever more seldom, */
+    /** The number of failed attempts after which the retry interval grows by another heartbeat interval. */
     private static final int QUICK_TRIES = 8;
 
-    /** but at least as often. */
+    /** The maximum retry interval. */
     private static final long MAX_RETRY_NANOS = 30_000_000_000L;
 
     private final Origin self;
@@ -49,17 +50,17 @@ final class RelayRouter {
     private final DisseminationCore topics;
     private final PeerCapabilities capabilities;
 
-    /** Where the linked peers stand that have said so. */
+    /** The zones of the linked peers that have one. */
     private final Map<Origin, String> zones = new HashMap<>();
 
     private final TreeMap<Origin, Route> routes = new TreeMap<>();
 
     /**
-     * There are no detours.
+     * Creates a router without routes.
      *
-     * @param self this member
-     * @param linked those to whom there is a link; changed by others
-     * @param topics learns of open and closed ways as of links
+     * @param self the local member
+     * @param linked a live view of the linked peers
+     * @param topics is notified of opened and closed routes as if they were links
      */
     RelayRouter(Member self, Set<Origin> linked, DisseminationCore topics, PeerCapabilities capabilities) {
         this.self = self.origin();
@@ -77,7 +78,7 @@ final class RelayRouter {
         }
     }
 
-    /** There is a link: topics have taken it in the place of the detour. */
+    /** Removes the route to a peer whose new direct link has replaced it. */
     void linkUp(Member peer) {
         routes.remove(peer.origin());
         if (!peer.zone().isEmpty()) {
@@ -86,7 +87,7 @@ final class RelayRouter {
         }
     }
 
-    /** A link is gone, and so are the ways that led over it. */
+    /** Closes the routes that went through a lost link. */
     void linkDown(Origin peer, Time now, Effects out) {
 
         zones.remove(peer);
@@ -97,7 +98,7 @@ final class RelayRouter {
         }
     }
 
-    /** A member is present no longer. */
+    /** Removes the route to a member that left the view. */
     void memberGone(Origin member, Time now, Effects out) {
         Route route = routes.remove(member);
         if (route != null) {
@@ -106,10 +107,10 @@ final class RelayRouter {
     }
 
     /**
-     * Time has passed.
+     * Maintains a route to every present member without a link.
      *
-     * @param present who is to be reached: nobody beyond a full mesh, where all relay
-     * @return who is reached by way of others
+     * @param present the members to reach; empty in partial-view mode
+     * @return the members that are currently reached through a relay
      */
     List<Member> tick(Map<Origin, Member> present, Time now, Effects out) {
         if (routes.isEmpty() && linked.size() >= present.size() - 1) {
@@ -159,7 +160,7 @@ final class RelayRouter {
             return null;
         }
 
-        // Both ends begin with the same one.
+        // Both ends start with the same relay.
         int first = Math.floorMod(self.hashCode() + member.hashCode(), all.size());
         return all.get((first + route.tries++) % all.size());
     }
@@ -174,7 +175,7 @@ final class RelayRouter {
         }
     }
 
-    /** A frame is to be passed on, or has been. */
+    /** Forwards a frame as the relay, or processes one that was relayed to this node. */
     void receive(Origin from, Relayed relayed, Map<Origin, Member> present, Time now, Effects out) {
         Origin sender = relayed.sender();
         if (from.equals(sender)) {
@@ -201,7 +202,7 @@ final class RelayRouter {
         }
     }
 
-    /** Whether somebody of this zone passes on what was said in another. */
+    /** Returns whether a relay in the local zone is forwarding for a sender in another zone. */
     private boolean isCrossZoneRelay(Origin sender, Origin relay) {
         return !zone.isEmpty() && zone.equals(zones.get(relay)) && !zone.equals(zones.getOrDefault(sender, zone));
     }
@@ -215,7 +216,7 @@ final class RelayRouter {
         }
     }
 
-    /** What topics say to a member goes by its detour, if it has one. */
+    /** Redirects a topic frame through the recipient's route, if it has one. */
     Effect route(Effect effect) {
         if (!routes.isEmpty()
                 && effect instanceof Effect.Send send
@@ -232,7 +233,7 @@ final class RelayRouter {
         return new Effect.Send(via, lane, new Relayed(self, List.of(to), lane, frame, capabilities.commonVersion(via)));
     }
 
-    /** The way to one member. */
+    /** The relay route to one member. */
     private static final class Route {
 
         private @Nullable Origin via;

@@ -11,8 +11,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the cores do in one step, in order. Members that join are shown to users when it is time, and before anything that comes
- * from them; what concerns neighbours is kept for the topics.
+ * Collects the effects of one step, in order. Join events are batched, but always precede the member's messages.
+ * Neighbour changes are queued separately for the topics.
  */
 final class StepEffects {
 
@@ -20,13 +20,13 @@ final class StepEffects {
     private final PeerMonitor conduct;
     private final HealthCore health;
 
-    /** What a core says to whom there is no link may go by way of others. */
+    /** Redirects frames for unlinked members through a relay. */
     private final UnaryOperator<Effect> route;
 
-    /** Neighbours that came and went in this step, of whom topics have not been told yet. */
+    /** The neighbour changes of this step that the topics have not received yet. */
     private final ArrayDeque<Effect> neighbours = new ArrayDeque<>();
 
-    /** Takes what users are to see of the cluster now. */
+    /** Receives the membership events that are released to subscribers. */
     private final Effects shown = this::show;
 
     private List<Effect> effects = new ArrayList<>();
@@ -44,22 +44,22 @@ final class StepEffects {
         now = time;
     }
 
-    /** All so far; the caller owns the list once the step is over. */
+    /** Returns the effects so far. The caller owns the list once the step has ended. */
     List<Effect> effects() {
         return effects;
     }
 
-    /** Something that no core has to know. */
+    /** Adds an effect that no other core needs to observe. */
     void tell(Effect effect) {
         effects.add(effect);
     }
 
-    /** A neighbour that came or went, or null if there is none any more. */
+    /** Returns the next neighbour change, or null if there is none. */
     @Nullable Effect nextNeighbour() {
         return neighbours.poll();
     }
 
-    /** A core does something. */
+    /** Routes, scores and records an effect of a core. */
     void add(Effect emitted) {
         Effect effect = route.apply(emitted);
         if (effect instanceof Effect.JoinChanged joined) {
@@ -83,7 +83,7 @@ final class StepEffects {
         effects.add(effect);
     }
 
-    /** What users see of the cluster, when they see it. */
+    /** Records a membership event at the time that it is released to subscribers. */
     void show(Effect effect) {
         effects.add(effect);
         if (effect instanceof Effect.JoinChanged joined) {

@@ -19,12 +19,12 @@ import java.util.function.IntSupplier;
 import java.util.random.RandomGenerator;
 
 /**
- * Spreads writes beyond the direct links of a partial view as rumors: a write goes to every linked peer at once, and from
- * there on as an epidemic. What an epidemic misses is found by anti-entropy (Demers et al. 1987, section 1.5). In a full mesh
- * there is nobody beyond, and nothing is spread.
+ * Spreads store writes beyond the direct links in partial-view mode. A write is sent to every linked peer immediately,
+ * and from there by rumor mongering. Anti-entropy repairs what the epidemic misses (Demers et al., 1987, section 1.5).
+ * A full mesh needs no rumors.
  *
- * <p>A write becomes a rumor at its writer and at those who hear it from the writer itself. Only what the store has applied is
- * spread, so nobody passes on what is forged or cannot be.
+ * <p>A write becomes a rumor at its writer and at the peers that receive it directly from the writer. Only operations
+ * that the store has applied are spread, so forged or invalid ones are never forwarded.
  */
 final class StoreRumors {
 
@@ -33,13 +33,13 @@ final class StoreRumors {
     private final Links links;
 
     /**
-     * Nothing is spread yet.
+     * Creates an instance without active rumors.
      *
-     * @param settings how rumors spread
-     * @param stores takes in what is heard
-     * @param members how many members are present
-     * @param random the source of chance
-     * @param now the time
+     * @param settings the rumor mongering settings
+     * @param stores applies the received operations
+     * @param members supplies the number of present members
+     * @param random the source of randomness
+     * @param now the current time
      */
     StoreRumors(RumorSettings settings, AntiEntropyCore stores, IntSupplier members, RandomGenerator random, Time now) {
         this.stores = stores;
@@ -62,12 +62,12 @@ final class StoreRumors {
         links.peers.remove(peer);
     }
 
-    /** This member wrote. */
+    /** Starts a rumor for a local write. */
     void written(String store, Operation operation, Effects out) {
         rumors.begin(store, operation, out);
     }
 
-    /** A peer sent operations, and the store has taken those that it could. */
+    /** Starts rumors for the operations that the store has accepted directly from their writer. */
     void received(Origin from, Operations frame, Effects out) {
         for (Operation operation : frame.operations()) {
             if (operation.dot().origin().equals(from) && stores.holds(frame.store(), operation.dot())) {
@@ -88,7 +88,7 @@ final class StoreRumors {
         return stores.holds(store, operation.dot()) ? RumorHearer.Reception.NEW : RumorHearer.Reception.REFUSED;
     }
 
-    /** How long the next tick may take to come, in nanoseconds. */
+    /** Returns the maximum delay until the next tick, in nanoseconds. */
     long untilTick(boolean partial, Time now) {
         return isAtRest(partial) ? Long.MAX_VALUE : rumors.untilTick(now);
     }
@@ -100,14 +100,15 @@ final class StoreRumors {
     }
 
     /**
-     * In a full mesh nobody is asked, nor by who holds no store: its first write comes by a link, a push or a digest. What is
-     * spread still, since there was no mesh when it came, is told to its end.
+     * Returns whether rounds can be skipped. A node does not pull in a full mesh, or while it has no store: its first
+     * write arrives over a link, in a push or through a digest. Rumors that started in partial-view mode run to
+     * completion.
      */
     private boolean isAtRest(boolean partial) {
         return (!partial || stores.isEmpty()) && rumors.spread() == 0;
     }
 
-    /** The linked peers in the order of their origins, so that what is drawn depends on who is there and on chance. */
+    /** The linked peers, sorted by origin so that a sample depends only on the set of peers and the random source. */
     private static final class Links implements Partners {
         private final List<Origin> peers = new ArrayList<>();
         private final IntSupplier members;
@@ -126,7 +127,7 @@ final class StoreRumors {
         @Override
         public List<Origin> draw(int count) {
             List<Origin> drawn = new ArrayList<>(Math.min(count, peers.size()));
-            // Each is taken with the share of what is still to be drawn in what is still there: all sets are as likely.
+            // Selection sampling: take each with probability needed / remaining, so all subsets are equally likely.
             for (int i = 0; i < peers.size() && drawn.size() < count; i++) {
                 if (random.nextInt(peers.size() - i) < count - drawn.size()) {
                     drawn.add(peers.get(i));

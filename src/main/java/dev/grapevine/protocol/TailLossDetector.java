@@ -18,21 +18,21 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Tells subscribers when a publisher may have said more than this member heard: because it died, because either was cut off, or because
- * it stopped while this member stood still.
+ * Notifies subscribers when the last messages of a publisher may have been missed: because it died, because of a
+ * network partition, or because it stopped while this node was paused.
  *
- * <p>The other way round it shows by a lost link: whoever takes this member for dead closes its link, and opens one again when this
- * member has refuted. Any other link that is lost and comes back costs no message.
+ * <p>A lost link reveals the opposite case, in which the publisher removed this node: it closes the link, and opens a
+ * new one after this node has refuted its death. Any other link that is lost and restored loses no messages.
  */
 final class TailLossDetector {
 
-    /** So long before a link is lost, or after it is back, this member refutes at the most if it was removed. */
+    /** If this node was removed, it refutes at most this long before the link is lost or after it is restored. */
     private static final long REFUTATION_WINDOW_NANOS = 10_000_000_000L;
 
-    /** Within so long a time a member whose process has ended is known to be dead. */
+    /** The time within which a terminated process is declared dead. */
     private static final long CRASH_DETECTION_NANOS = 2_000_000_000L;
 
-    /** Within so long a time after a link has opened a publisher has told how far its streams are. */
+    /** The time within which a publisher sends its stream digests over a new link. */
     private static final long DIGEST_DELAY_NANOS = 1_000_000_000L;
 
     private static final class Loss {
@@ -54,18 +54,18 @@ final class TailLossDetector {
     /** Peers that have sent their final digest. */
     private final Set<Origin> finished = new TreeSet<>();
 
-    /** Members that are suspected. Beyond a full mesh, where most have no link, it is the sign that one may be cut off. */
+    /** The suspected members. In partial-view mode, where most have no link, this indicates a possible partition. */
     private final Set<Origin> suspected = new TreeSet<>();
 
     private boolean hasRefuted;
     private long refutedAt;
 
     /**
-     * Every link is open, or there never was one.
+     * Creates a detector without lost links.
      *
-     * @param topics know how far the streams are
-     * @param joins know whom users see
-     * @param out where effects go
+     * @param topics provides the stream positions
+     * @param joins knows which members subscribers have seen
+     * @param out receives the effects
      */
     TailLossDetector(DisseminationCore topics, JoinBatch joins, Effects out, PeerCapabilities capabilities) {
         this.topics = topics;
@@ -78,7 +78,7 @@ final class TailLossDetector {
         lost.putIfAbsent(peer, new Loss(now));
     }
 
-    /** A peer has said something of topics. What it publishes when it has said all is to be followed by that word again. */
+    /** Tracks a peer's final digest. Publishing after it requires another final digest. */
     void heard(Origin peer, DisseminationFrame frame) {
         if (frame.equals(StreamDigest.LAST)) {
             finished.add(peer);
@@ -89,13 +89,13 @@ final class TailLossDetector {
         }
     }
 
-    /** This member leaves, or stops. Behind all that it has published it says how much that was, and that it was all. */
+    /** Sends the stream positions and the final digest after all published messages, when this node leaves or stops. */
     void finish(Set<Origin> linked) {
         topics.leave(linked, out);
         linked.forEach(peer -> out.add(new Effect.Send(peer, Lane.DATA, StreamDigest.LAST)));
     }
 
-    /** A member that is present stands differently. */
+    /** Records a status change of a present member. */
     void changed(Origin member, MemberStatus status) {
         if (status == MemberStatus.SUSPECT) {
             suspected.add(member);
@@ -104,27 +104,26 @@ final class TailLossDetector {
         }
     }
 
-    /** Forgets a member that is gone; whether it was to say that it had said all, and did not. */
+    /** Discards a removed member's state. Returns whether its final digest was expected but did not arrive. */
     private boolean forget(Origin member) {
         boolean hasFinished = finished.remove(member);
         return capabilities.supports(member, Capability.FINAL_DIGEST) && !hasFinished;
     }
 
     /**
-     * A member without a link was removed. Who left over its link in order has told this member everything before.
+     * Handles the removal of an unlinked member. One that left gracefully over its link has already sent everything.
      *
-     * @param member who
-     * @param status how it ended
-     * @param isPartial whether there are links to a few only, so that most are told of departures by others
-     * @param now the time
+     * @param member the removed member
+     * @param status its final status
+     * @param isPartial whether the node is in partial-view mode, where most leaves are learned through gossip
+     * @param now the current time
      */
     void removed(Origin member, MemberStatus status, boolean isPartial, long now) {
         Loss loss = lost.get(member);
-        boolean isJustLost =
-                loss != null && now - loss.since < CRASH_DETECTION_NANOS; // as of a process that was killed
-        boolean wasSuspected = suspected.remove(member); // it may have left where nobody heard its last words
+        boolean isJustLost = loss != null && now - loss.since < CRASH_DETECTION_NANOS; // as when a process is killed
+        boolean wasSuspected = suspected.remove(member); // it may have left while it was partitioned
         if (status == MemberStatus.DEAD || !isPartial || wasSuspected) {
-            // A link may close long after a partition began, and a departure that was not heard on it shows that.
+            // A link may close long after a partition began. A leave that did not arrive over the link reveals that.
             boolean wasReachable = isJustLost && (status == MemberStatus.DEAD || finished.contains(member));
             report(member, !wasReachable && !isPartial);
         }
@@ -132,10 +131,10 @@ final class TailLossDetector {
         forget(member);
     }
 
-    /** The link of a member is closed that was removed while it was open; whether it was found dead, since it said nothing. */
+    /** Handles the closed link of a member that was removed while linked. {@code wasDead} means that it went silent. */
     void closed(Origin member, boolean wasDead, boolean isPartial) {
         suspected.remove(member);
-        boolean isCutShort = forget(member) && !isPartial; // else others have the rest
+        boolean isCutShort = forget(member) && !isPartial; // otherwise other peers have the rest
         if (wasDead || isCutShort) {
             report(member, !isPartial);
         }
@@ -148,20 +147,20 @@ final class TailLossDetector {
         }
     }
 
-    /** This member has refuted what was said of it. */
+    /** Records that this node has refuted a claim about itself. */
     void refuted(long now) {
         hasRefuted = true;
         refutedAt = now;
     }
 
-    /** Looks whose links are back, and whether they had removed this member meanwhile. */
+    /** Checks which lost links are restored, and whether their peers had removed this node in the meantime. */
     void look(Set<Origin> present, Set<Origin> linked, long now) {
         Iterator<Map.Entry<Origin, Loss>> all = lost.entrySet().iterator();
         while (all.hasNext()) {
             Map.Entry<Origin, Loss> entry = all.next();
             Loss loss = entry.getValue();
             if (!present.contains(entry.getKey())) {
-                all.remove(); // its end has been told
+                all.remove(); // its removal has been handled
             } else if (!linked.contains(entry.getKey())) {
                 loss.isBack = false;
             } else if (!loss.isBack) {

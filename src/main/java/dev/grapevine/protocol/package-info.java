@@ -1,5 +1,6 @@
 /**
- * The pure protocol cores, composed by {@code NodeCore}: an input in, effects out; no threads, clocks or chance inside.
+ * Internal except for {@link dev.grapevine.protocol.NodeSettings}: {@code NodeCore}, which composes the pure protocol
+ * cores. A core maps an input to effects, and has no threads, clocks or randomness of its own.
  */
 @NullMarked
 package dev.grapevine.protocol;

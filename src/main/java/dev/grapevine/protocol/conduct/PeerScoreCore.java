@@ -21,29 +21,30 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which linked peers break the rules so often that their links are closed: what the other cores reject, one by one and at
- * little cost, is here added up by the peer that sent it. An honest peer breaks a rule now and then (news cross on their way,
- * what it was told was a lie); the allowances are far beyond that.
+ * Bans linked peers that persistently violate the protocol. The other cores reject bad input cheaply, one frame at a
+ * time; this core totals the rejections per sender. A correct peer causes occasional rejections, because frames cross
+ * or it was misinformed, so the limits are far above that level:
  *
  * <ul>
- *   <li>What no honest peer sends, messages and digests that cannot be: {@value #OFFENCE_BURST} at once,
- *       {@value #OFFENCES_PER_SECOND} a second.
- *   <li>What an honest peer may send because others lied to it, or because it does not know yet what is known here (it passes
- *       on what it heard of members, asks for what it was told of, and forwards while it finds the cluster too large for a
- *       mesh): {@value #SECOND_HAND_BURST} at once, {@value #SECOND_HAND_PER_SECOND} a second.
- *   <li>Messages that were there already: as many as were delivered from anybody since, or asked for from this peer (a
- *       critical message comes over every link, a repair may overlap); {@value #DUPLICATE_BURST} beyond.
- *   <li>Digests, requests and answers of topics: {@value #CONTROL_BURST} at once, {@value #CONTROL_PER_SECOND} a second; a digest
- *       counts once for every {@value #STREAMS_PER_TOKEN} streams, and a request that was answered with a part of a large message
- *       does not.
- *   <li>Requests for messages that were not answered, see {@link PullResponseTracker}.
+ *   <li>Impossible messages and digests, which a correct peer never sends: a burst of {@value #OFFENCE_BURST}, then
+ *       {@value #OFFENCES_PER_SECOND} per second.
+ *   <li>Input that a correct peer may send because it was misinformed or its state is stale (forwarded membership
+ *       rumors, requests for advertised data, and forwarding while it is in partial-view mode): a burst of
+ *       {@value #SECOND_HAND_BURST}, then {@value #SECOND_HAND_PER_SECOND} per second.
+ *   <li>Duplicate messages: a burst of {@value #DUPLICATE_BURST}, refilled by each message that is delivered from any
+ *       peer or requested from this one. Critical messages arrive over every link, and retransmissions may overlap.
+ *   <li>Topic digests, requests and responses: a burst of {@value #CONTROL_BURST}, then {@value #CONTROL_PER_SECOND}
+ *       per second. A digest costs an extra token per {@value #STREAMS_PER_TOKEN} streams, and a request that is
+ *       answered with a chunk of a large message is free.
+ *   <li>Unanswered retransmission requests: see {@link PullResponseTracker}.
  * </ul>
  *
- * <p>Whoever is beyond is given no link for {@value #BAN_SECONDS} s, longer each time. A pure, single-threaded state machine.
+ * <p>A peer that exceeds a limit is banned for {@value #BAN_SECONDS} s, and for longer each further time. This is a
+ * pure, single-threaded state machine.
  */
 public final class PeerScoreCore {
 
-    /** What counts against a peer, if it is about what the peer itself has just sent. */
+    /** The rejections that count against the sender of the current frame. */
     private static final Set<RejectReason> COUNTED = EnumSet.of(
             RejectReason.FORGED_ORIGIN,
             RejectReason.INVALID_RANGE,
@@ -62,7 +63,7 @@ public final class PeerScoreCore {
     static final int STREAMS_PER_TOKEN = 64;
     static final int BAN_SECONDS = 60;
 
-    /** Most members of which offences are remembered; the one that was banned longest ago is forgotten. */
+    /** The maximum number of recorded bans. The oldest is evicted. */
     static final int MAX_OFFENDERS = 1_024;
 
     private static final int MAX_BAN_FACTOR = 16;
@@ -91,43 +92,43 @@ public final class PeerScoreCore {
 
     private record Ban(int count, long until) {}
 
-    /** Nobody has done anything. */
+    /** Creates a core with no scores and no bans. */
     public PeerScoreCore() {}
 
     /**
-     * A link is open.
+     * Starts scoring a new link.
      *
-     * @param peer whose
-     * @param now the time
+     * @param peer the peer of the link
+     * @param now the current time
      */
     public void linkUp(Origin peer, Time now) {
         linked.putIfAbsent(peer, new Score(delivered, now.nanos()));
     }
 
     /**
-     * A link is gone. What its peer did on it is forgotten, unless it was banned for it.
+     * Discards the score of a lost link. A ban remains in force.
      *
-     * @param peer whose
+     * @param peer the peer of the link
      */
     public void linkDown(Origin peer) {
         linked.remove(peer);
     }
 
     /**
-     * Messages were delivered, whoever published them.
+     * Records delivered messages from any publisher.
      *
-     * @param count how many
+     * @param count the number of messages
      */
     public void delivered(long count) {
         delivered += count;
     }
 
     /**
-     * A peer is asked for messages.
+     * Records a retransmission request to a peer.
      *
-     * @param peer who
-     * @param pull for which
-     * @param now the time
+     * @param peer the recipient of the request
+     * @param pull the request
+     * @param now the current time
      */
     public void asked(Origin peer, Pull pull, Time now) {
         Score score = linked.get(peer);
@@ -138,11 +139,11 @@ public final class PeerScoreCore {
     }
 
     /**
-     * A frame came, before anybody looked at it.
+     * Records an inbound frame before the other cores process it.
      *
-     * @param peer whose
+     * @param peer the sender
      * @param frame the frame
-     * @param now the time
+     * @param now the current time
      */
     public void received(Origin peer, Frame frame, Time now) {
         Score score = linked.get(peer);
@@ -170,9 +171,9 @@ public final class PeerScoreCore {
     }
 
     /**
-     * A peer was sent a part of a large message, which it had asked for.
+     * Refunds the request for a chunk of a large message that was sent to a peer.
      *
-     * @param peer who
+     * @param peer the recipient of the chunk
      */
     public void served(Origin peer) {
         Score score = linked.get(peer);
@@ -182,12 +183,12 @@ public final class PeerScoreCore {
     }
 
     /**
-     * Something that a peer has just sent was rejected.
+     * Records the rejection of input that a peer has just sent.
      *
-     * @param peer who
-     * @param frame what
-     * @param reason why
-     * @param now the time
+     * @param peer the sender
+     * @param frame the frame that contained it
+     * @param reason the reason for the rejection
+     * @param now the current time
      */
     public void rejected(Origin peer, Frame frame, RejectReason reason, Time now) {
         Score score = linked.get(peer);
@@ -200,7 +201,7 @@ public final class PeerScoreCore {
         }
     }
 
-    /** Whether nothing that others do can make an honest peer send this. */
+    /** Returns whether a correct peer never sends this, whatever other members do. */
     private static boolean isOwnFault(Frame frame, RejectReason reason) {
         return reason == RejectReason.UNREQUESTED_CHUNK
                 || (reason == RejectReason.INVALID_RANGE
@@ -211,11 +212,11 @@ public final class PeerScoreCore {
     }
 
     /**
-     * Messages that a peer has just sent were there already.
+     * Records duplicate messages that a peer has just sent.
      *
-     * @param peer who
-     * @param count how many
-     * @param now the time
+     * @param peer the sender
+     * @param count the number of duplicates
+     * @param now the current time
      */
     public void repeated(Origin peer, long count, Time now) {
         Score score = linked.get(peer);
@@ -230,11 +231,11 @@ public final class PeerScoreCore {
     }
 
     /**
-     * Bans a peer that has gone too far since the last look. Its link is to be closed.
+     * Bans a peer if it has exceeded a limit since the last call. The caller must then close its link.
      *
-     * @param peer who has just sent something
-     * @param now the time
-     * @return what it has done, or null if nothing
+     * @param peer the sender of the frame that was just processed
+     * @param now the current time
+     * @return the offence as a verb phrase, or null if the peer is not banned
      */
     public @Nullable String ban(Origin peer, Time now) {
         Score score = linked.get(peer);
@@ -253,11 +254,11 @@ public final class PeerScoreCore {
     }
 
     /**
-     * Whether a member is given no link.
+     * Returns whether links to a member are refused.
      *
-     * @param member who
-     * @param now the time
-     * @return whether it is banned now
+     * @param member the member's id
+     * @param now the current time
+     * @return true while it is banned
      */
     public boolean isBanned(MemberId member, Time now) {
         Ban ban = bans.get(member);

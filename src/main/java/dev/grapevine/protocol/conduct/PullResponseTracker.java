@@ -9,15 +9,15 @@ import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a peer answers when it is asked for messages. One request at a time is watched: it counts as unanswered if nothing
- * of what could answer it came within {@link #TIMEOUT_NANOS}, although the peer went on speaking.
+ * Detects a peer that ignores retransmission requests. It watches one request at a time, which counts as unanswered if
+ * no matching response arrives within {@link #TIMEOUT_NANOS} although the peer keeps sending other frames.
  */
 final class PullResponseTracker {
 
-    /** How long an answer may take; requests are repeated after 8 s at the latest. */
+    /** The response timeout. Requests are retried after at most 8 s. */
     static final long TIMEOUT_NANOS = 10_000_000_000L;
 
-    /** So many in a row that were not answered are no loss. */
+    /** The number of consecutive unanswered requests that frame loss cannot explain. */
     static final int MAX_UNANSWERED = 32;
 
     private @Nullable Pull watched;
@@ -31,7 +31,7 @@ final class PullResponseTracker {
         }
     }
 
-    /** The peer said something. */
+    /** Records a topic frame from the peer. */
     void received(DisseminationFrame frame) {
         if (watched != null && answers(frame, watched)) {
             watched = null;
@@ -39,7 +39,7 @@ final class PullResponseTracker {
         }
     }
 
-    /** Whether it has not answered too often; looked at when the peer has just spoken. */
+    /** Returns whether too many requests went unanswered. Called only when the peer has just sent a frame. */
     boolean isUnresponsive(long now) {
         if (watched == null || now - asked < TIMEOUT_NANOS) {
             return false;

@@ -1,6 +1,6 @@
 package dev.grapevine.protocol.conduct;
 
-/** A bucket of tokens: full at first, refilled as time passes or as something is granted, never beyond its size. */
+/** A token bucket that starts full and is refilled over time or by grants, up to its size. */
 final class TokenBucket {
 
     private final double size;
@@ -9,11 +9,11 @@ final class TokenBucket {
     private long last;
 
     /**
-     * A full bucket.
+     * Creates a full bucket.
      *
-     * @param size how many tokens it holds
-     * @param perSecond how many come back in a second
-     * @param now time in nanoseconds
+     * @param size the capacity in tokens
+     * @param perSecond the refill rate in tokens per second
+     * @param now the current time in nanoseconds
      */
     TokenBucket(double size, double perSecond, long now) {
         this.size = size;
@@ -26,7 +26,7 @@ final class TokenBucket {
         tokens = Math.min(size, tokens + (double) more);
     }
 
-    /** Whether there was enough. */
+    /** Takes {@code count} tokens, going into debt if necessary. Returns whether there were enough. */
     boolean take(long count, long now) {
         tokens = Math.min(size, tokens + (now - last) / 1e9 * perSecond) - (double) count;
         last = now;

@@ -1,4 +1,4 @@
-/** Which peers break the rules over and over. */
+/** Internal: peer scoring, which bans peers that persistently violate the protocol. */
 @NullMarked
 package dev.grapevine.protocol.conduct;
 

@@ -2,19 +2,19 @@ package dev.grapevine.protocol.health;
 
 import dev.grapevine.membership.Member;
 
-/** The latest turns for the worse of one member, of one kind each: how it stands, and its link. */
+/** The times of one member's latest failures and link losses, in one ring buffer each. */
 final class FlapHistory {
 
-    /** So many within the window are bad luck; one more is flapping. */
+    /** The number of failures or link losses tolerated within the window. One more is flapping. */
     static final int MAX_FAILURES = 4;
 
-    /** For how long a turn counts: five minutes. */
+    /** The length of the window: five minutes. */
     static final long WINDOW_NANOS = 300_000_000_000L;
 
-    /** The member as it was last described. */
+    /** The latest description of the member. */
     Member member;
 
-    /** Whether it is suspected or dead: what makes it worse from there is no new turn. */
+    /** Whether it is suspected or dead. Going from suspected to dead is not another failure. */
     boolean down;
 
     private final long[] failedAt = new long[MAX_FAILURES + 1];
@@ -26,12 +26,12 @@ final class FlapHistory {
         this.member = member;
     }
 
-    /** It was alive and is not. */
+    /** Records a change from alive to suspected or dead. */
     void recordFailure(long now) {
         failedAt[failures++ % failedAt.length] = now;
     }
 
-    /** Its link was lost. */
+    /** Records a lost link. */
     void recordLinkLoss(long now) {
         lostAt[losses++ % lostAt.length] = now;
     }
@@ -44,12 +44,12 @@ final class FlapHistory {
         return isTooMany(losses, lostAt, now);
     }
 
-    /** Whether nothing of it counts any more. */
+    /** Returns whether every entry has left the window. */
     boolean isExpired(long now) {
         return isOld(failures, failedAt, now) && isOld(losses, lostAt, now);
     }
 
-    /** When the next turn ceases to count that makes a difference: the latest of a kind, or the oldest that is kept. */
+    /** Returns when the next relevant entry leaves the window: the newest or the oldest of either buffer. */
     long nextChange(long now) {
         return Math.min(nextEnd(failures, failedAt, now), nextEnd(losses, lostAt, now));
     }
@@ -65,7 +65,7 @@ final class FlapHistory {
         return end;
     }
 
-    /** The oldest turn that is kept is the one that the next would replace. */
+    /** Returns whether the buffer is full and its oldest entry, the next to be overwritten, is within the window. */
     private static boolean isTooMany(int count, long[] times, long now) {
         return count > MAX_FAILURES && now - times[count % times.length] < WINDOW_NANOS;
     }

@@ -16,21 +16,20 @@ import java.util.LinkedHashMap;
 import java.util.List;
 
 /**
- * How healthy this member is, concluded from what the other cores tell: the score of its failure detector, whether it
- * sees anybody, who comes and goes, and which maps differ from a peer's. It decides nothing; {@link
- * Effect.HealthChanged} tells of every change.
+ * Derives the {@link NodeHealth} from the other cores: the failure detector's score, isolation, flapping members and
+ * diverged maps. It only reports, by emitting {@link Effect.HealthChanged} for every change.
  *
- * <p>A pure, single-threaded state machine. A member that is suspected or dead more than {@value FlapHistory#MAX_FAILURES} times within
- * five minutes flaps, whatever life of it that was, so that an instance that crashes over and over is seen; so does one
- * whose link is lost as often, unless this side closed it. Who leaves is forgotten. Bounded: {@value #MAX_WATCHED}
- * members, of which the one that was calm for longest gives way.
+ * <p>A member is flapping if it becomes suspected or dead more than {@value FlapHistory#MAX_FAILURES} times within five
+ * minutes, or loses its link as often without this node closing it. The count spans epochs, so a crash loop is
+ * detected, and is discarded when the member leaves. At most {@value #MAX_WATCHED} members are tracked; the one that
+ * has been stable longest is evicted. This is a pure, single-threaded state machine.
  */
 public final class HealthCore {
 
-    /** Most members whose turns are remembered. */
+    /** The maximum number of members whose failures are tracked. */
     public static final int MAX_WATCHED = 256;
 
-    /** The one that was calm for longest first. */
+    /** Ordered by last failure, oldest first. */
     private final LinkedHashMap<MemberId, FlapHistory> watched = new LinkedHashMap<>();
 
     private NodeHealth reported = NodeHealth.GOOD;
@@ -39,24 +38,24 @@ public final class HealthCore {
     private List<Member> relayed = List.of();
     private List<Member> clocksAhead = List.of();
 
-    /** Somebody had a turn, or is described anew, since the last look at all. */
+    /** Whether a tracked member has failed or changed since the last evaluation. */
     private boolean unsettled;
 
-    /** When the next of the turns ceases to count. */
+    /** The time at which the next relevant failure leaves the window. */
     private long nextExpiry;
 
     private int flappingLinks;
     private int othersThen;
 
-    /** A member in good health. */
+    /** Creates a core that reports good health. */
     public HealthCore() {}
 
     /**
-     * Another member stands differently.
+     * Records a status change of a remote member.
      *
      * @param member the member
-     * @param status how it stands now
-     * @param now the time
+     * @param status its new status
+     * @param now the current time
      */
     public void memberChanged(Member member, MemberStatus status, Time now) {
         FlapHistory history = watched.get(member.id());
@@ -76,11 +75,11 @@ public final class HealthCore {
     }
 
     /**
-     * The link of a member that is present is gone.
+     * Records the loss of the link to a present member.
      *
      * @param member the member
-     * @param cause why
-     * @param now the time
+     * @param cause the reason for the loss
+     * @param now the current time
      */
     public void linkDown(Member member, LinkLoss cause, Time now) {
         if (cause != LinkLoss.LOCAL) {
@@ -89,9 +88,9 @@ public final class HealthCore {
     }
 
     /**
-     * Whether this member has found others changed.
+     * Records a change of the join state.
      *
-     * @param change the new state; who is the last because all others left is not isolated
+     * @param change the new state. A node that is alone because all others left gracefully is not isolated
      */
     public void joinChanged(Effect.JoinChanged change) {
         isolated =
@@ -99,9 +98,9 @@ public final class HealthCore {
     }
 
     /**
-     * Which maps differ from a peer's although both have applied the same operations.
+     * Sets the maps that differ from a peer's although both have applied the same operations.
      *
-     * @param maps the names of all that differ now; the first {@value NodeHealth#MAX_DIVERGED} in their order are told
+     * @param maps the names of all diverged maps; the first {@value NodeHealth#MAX_DIVERGED} by name are reported
      */
     public void diverged(Collection<String> maps) {
         diverged = maps.isEmpty()
@@ -110,30 +109,30 @@ public final class HealthCore {
     }
 
     /**
-     * Who is reached only by way of others.
+     * Sets the members that are reachable only through a relay.
      *
-     * @param members all of them, in order
+     * @param members all such members, sorted
      */
     public void relayed(List<Member> members) {
         relayed = members;
     }
 
     /**
-     * Whose wall clocks are ahead of this member's.
+     * Sets the members whose wall clocks are ahead of the local one.
      *
-     * @param members all of them, in order
+     * @param members all such members, sorted
      */
     public void clocksAhead(List<Member> members) {
         clocksAhead = members;
     }
 
     /**
-     * Ends a step: tells if something has changed.
+     * Ends a step, and emits the health if it has changed.
      *
-     * @param score the score of the failure detector, 0 to {@link NodeHealth#MAX_SCORE}
-     * @param others how many other members are present
-     * @param now the time
-     * @param out takes the effects
+     * @param score the failure detector's score, 0 to {@link NodeHealth#MAX_SCORE}
+     * @param others the number of other present members
+     * @param now the current time
+     * @param out receives the effects
      */
     public void settle(int score, int others, Time now, Effects out) {
         boolean historyChanged =
@@ -144,7 +143,7 @@ public final class HealthCore {
                 && relayed.equals(reported.relayed())
                 && clocksAhead.equals(reported.clocksAhead());
         if (same && !historyChanged) {
-            return; // nearly always: a step then costs nothing
+            return; // the common case, which keeps a step cheap
         }
         watched.values().removeIf(history -> history.isExpired(now.nanos()));
         unsettled = false;

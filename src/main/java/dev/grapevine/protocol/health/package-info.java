@@ -1,6 +1,4 @@
-/**
- * What the other cores show about a member's own condition.
- */
+/** Internal: derives a node's health from the state of the other protocol cores. */
 @NullMarked
 package dev.grapevine.protocol.health;
 

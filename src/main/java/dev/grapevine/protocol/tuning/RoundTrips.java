@@ -1,8 +1,8 @@
 package dev.grapevine.protocol.tuning;
 
 /**
- * Within what time an answer comes: the smoothed round trip and four times its mean deviation, as TCP waits for an
- * acknowledgement (RFC 6298, section 2).
+ * Estimates an upper bound of the round-trip time as the smoothed round trip plus four times its mean deviation, like
+ * TCP's retransmission timeout (RFC 6298, section 2).
  */
 final class RoundTrips {
 
@@ -21,7 +21,7 @@ final class RoundTrips {
         }
     }
 
-    /** In nanoseconds; 0 before the first. */
+    /** Returns the bound in nanoseconds, or 0 before the first sample. */
     long bound() {
         return (long) (smoothed + 4 * deviation);
     }

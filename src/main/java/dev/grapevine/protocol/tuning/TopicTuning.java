@@ -7,30 +7,31 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * How topics find and repair what was lost, by loss, round trip, links and budget.
+ * Adapts the digest interval, retry timeout and repair rate of topics to the loss rate, round-trip time, number of
+ * links and bandwidth budget.
  *
  * <ul>
- *   <li>What is waited for because something may be lost is waited for shorter the more is lost. What waiting costs grows with
- *       loss times interval and what digests cost with one over the interval, so the sum is least where the interval goes with
- *       one over the square root of the loss: at the loss that changes nothing yet it is as set, at half of all about a third.
- *   <li>No wait is shorter than an answer takes: what is told or asked again before that is said twice for nothing. Up to 5 s.
- *   <li>Of a budget an eighth is for digests: a round that tells each linked peer of one stream has to fit. The rest is for
- *       repairs, and so much of it may be sent at once as it makes in a round trip, since a reader that is behind asks for more
- *       once in a round trip; at the least one frame, and at the most what fits into an outbox beside others.
+ *   <li>Both intervals shrink as loss rises. The cost of waiting grows with loss x interval and the cost of digests
+ *       with 1 / interval, so their sum is minimal when the interval is proportional to 1 / sqrt(loss). The configured
+ *       value applies at the loss threshold, and about a third of it at 50% loss.
+ *   <li>Neither interval is shorter than the round-trip time, up to 5 s. An earlier digest or retry would be redundant.
+ *   <li>An eighth of the budget is for digests, and must cover one stream per linked peer in each round. The rest is
+ *       for repairs. The repair burst is one round trip's worth of it, because a lagging reader requests more once per
+ *       round trip. It is at least one frame, and at most what fits in an outbox beside other traffic.
  * </ul>
  */
 final class TopicTuning {
 
-    /** The part of the budget that digests take. */
+    /** The divisor of the budget that gives the share of digests. */
     private static final int DIGEST_PART = 8;
 
-    /** About what it takes to tell a peer of one stream. */
+    /** The approximate size of a digest of one stream. */
     private static final int STREAM_BYTES = 100;
 
     private static final long MIN_BURST = 64 << 10;
     private static final long MAX_BURST = 4 << 20;
 
-    /** Repairs go out on ticks, so what is saved up lasts for two of the usual length. */
+    /** Repairs are sent on ticks, so the burst covers at least two default tick intervals. */
     private static final long TICKS_NANOS = 100_000_000;
 
     private final TuningSettings settings;

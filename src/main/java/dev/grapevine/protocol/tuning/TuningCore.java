@@ -14,48 +14,50 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sets the pace of gossip by what the other cores tell: fanout by size and loss, interval and batch by the round trip, all
- * of it within a byte budget; and how topics find and repair what was lost ({@link TopicTuning}). It looks every {@value #WINDOW_SECONDS} s, and at once when the number of members asks for
- * another fanout; {@link Effect.Tuned} tells of every change with what it was made of.
+ * Adapts gossip to the measured conditions within a bandwidth budget: the fanout to cluster size and loss, and the
+ * interval and batch size to the round-trip time. {@link TopicTuning} does the same for topic repair. It re-evaluates
+ * every {@value #WINDOW_SECONDS} s, and immediately when the cluster size requires another fanout. {@link Effect.Tuned}
+ * reports every change with its inputs.
  *
  * <ul>
- *   <li>Where a share ε of what is sent is lost, a fanout f works like f (1 − ε): it rises to f / (1 − ε), at most to
- *       {@value #MAX_FANOUT} and at most doubled. Below {@value #IGNORED_LOSS} it stays, since few probes tell so little.
- *   <li>A round lasts at least as long as an answer takes (Demers et al. 1987 count in cycles in which contacts are over),
- *       and says as much more as it is longer, up to {@value #MAX_BATCH} bytes.
- *   <li>If that costs more than the budget, first batches shrink, to {@value #MIN_BATCH} bytes at the least (a packet); then
- *       rounds become longer, up to 5 s; then the fanout falls.
+ *   <li>At loss rate ε, a fanout f acts like f (1 − ε), so it is raised to f / (1 − ε), at most doubled and at most to
+ *       {@value #MAX_FANOUT}. A loss rate below {@value #IGNORED_LOSS} is ignored, because a few probes cannot measure
+ *       it.
+ *   <li>A round lasts at least one round trip (Demers et al., 1987, count cycles in which all contacts complete). The
+ *       batch size grows in proportion, up to {@value #MAX_BATCH} bytes.
+ *   <li>If that exceeds the budget, batches shrink first, down to {@value #MIN_BATCH} bytes (one packet). Then rounds
+ *       get longer, up to 5 s, and finally the fanout is reduced.
  * </ul>
  *
- * <p>A pure, single-threaded state machine.
+ * <p>This is a pure, single-threaded state machine.
  */
 public final class TuningCore {
 
-    /** The highest fanout that loss makes. */
+    /** The maximum fanout that loss can cause. */
     static final int MAX_FANOUT = 16;
 
-    /** Loss below this changes nothing. */
+    /** The loss rate below which nothing is adapted. */
     static final double IGNORED_LOSS = 0.05;
 
-    /** Loss above this is not made up for: something else is broken. */
+    /** The highest loss rate that is compensated. More indicates a different fault. */
     static final double MAX_LOSS = 0.5;
 
     static final int MIN_BATCH = 1400;
     static final int MAX_BATCH = 48 << 10;
 
-    /** The longest round that a budget or a round trip makes. */
+    /** The maximum interval that a budget or round-trip time can cause. */
     static final long MAX_INTERVAL_NANOS = 5_000_000_000L;
 
     private static final int WINDOW_SECONDS = 5;
     private static final long WINDOW_NANOS = WINDOW_SECONDS * 1_000_000_000L;
 
-    /** With so many answers older ones count half: the loss is that of the last 20 to 40, however slowly they come. */
+    /** The sample count at which the counters are halved, so the loss rate covers the last 20 to 40 answers. */
     private static final double DECAY_SAMPLES = 40;
 
-    /** Fewer answers than this tell nothing. */
+    /** The minimum number of answers for a loss estimate. */
     private static final double MIN_SAMPLES = 10;
 
-    /** A change of interval or batch by less than this is none, so that the pace does not follow every flicker. */
+    /** The relative change of an interval or batch size up to which it is ignored as noise. */
     private static final double HYSTERESIS = 0.25;
 
     private final TuningSettings settings;
@@ -69,12 +71,12 @@ public final class TuningCore {
     private @Nullable Tuning current;
 
     /**
-     * A core that has measured nothing.
+     * Creates a core without measurements.
      *
-     * @param settings whether to adapt, and the budget
-     * @param writes the pace of rumors of writes as it was set
-     * @param topics the pace of topics as it was set
-     * @param now the time
+     * @param settings whether to adapt, and the budgets
+     * @param writes the configured gossip rate for store writes
+     * @param topics the configured intervals for topics
+     * @param now the current time
      */
     public TuningCore(TuningSettings settings, Pace writes, TopicPace topics, Time now) {
         this.settings = settings;
@@ -84,10 +86,10 @@ public final class TuningCore {
     }
 
     /**
-     * Another core did or saw something.
+     * Records a protocol event. Direct and indirect probe acks feed the loss estimate.
      *
-     * @param event what
-     * @param count how often
+     * @param event the event
+     * @param count the number of occurrences
      */
     public void noted(ProtocolEvent event, long count) {
         boolean indirect = event == ProtocolEvent.PROBE_ACKED_INDIRECTLY;
@@ -103,23 +105,23 @@ public final class TuningCore {
     }
 
     /**
-     * A direct probe was answered.
+     * Records the round-trip time of a direct probe.
      *
-     * @param nanos after how many nanoseconds
+     * @param nanos the round-trip time in nanoseconds
      */
     public void roundTrip(long nanos) {
         roundTrips.add(nanos);
     }
 
     /**
-     * Time has passed.
+     * Re-evaluates the rates if that is due.
      *
-     * @param members how many members are present
-     * @param links how many peers this member has links to
-     * @param membership the pace of news of members as it was set, for so many members
-     * @param now the time
-     * @param out told if the pace changes
-     * @return the decision that holds
+     * @param members the number of present members
+     * @param links the number of linked peers
+     * @param membership the configured membership gossip rate for this cluster size
+     * @param now the current time
+     * @param out receives an effect if the rates change
+     * @return the current decision
      */
     public Tuning tick(int members, int links, Pace membership, Time now, Effects out) {
         Tuning before = current;

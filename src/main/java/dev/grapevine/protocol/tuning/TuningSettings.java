@@ -1,35 +1,37 @@
 package dev.grapevine.protocol.tuning;
 
 /**
- * Whether the pace of gossip and of what topics do about losses follows what is measured, and what both may cost.
+ * Settings for the adaptive tuning and the bandwidth budgets of gossip and topic repair. Budgets count encoded frames,
+ * without RSocket and TCP overhead.
  *
- * @param adaptive whether fanout, intervals and batch size follow loss, round-trip time and size; if not, they are as set,
- *     and the budgets are kept all the same; default true
- * @param bytesPerSecond what this member may send as gossip, in bytes a second, half of it for news of members and half for
- *     rumors of writes; 0 for any number; default 0. Frames as they are encoded, without what RSocket and TCP add. News that
- *     cannot wait is sent all the same and makes what follows wait; probes and what travels on their backs, topics and
- *     anti-entropy are not gossip
- * @param topicBytesPerSecond what this member may send of topics beside the messages themselves, in bytes a second: an eighth of it
- *     to tell how far the streams are, the rest to send again what peers ask for; 0 for any number; default 0. Frames as they are
- *     encoded. Parts of large messages, which are fetched by all who lack them, are not repairs; what a new link is told first is
- *     not counted. With less than what is lost of what is published, peers stay behind and are told gaps in the end
+ * @param adaptive whether fanout, intervals and batch size adapt to loss, round-trip time and cluster size; default
+ *     true. If false, the configured values apply, but the budgets are still enforced
+ * @param bytesPerSecond the gossip budget of this node, half for membership rumors and half for store writes; default
+ *     0, which is unlimited. Urgent rumors are always sent, and delay later rounds. Probes, piggybacked rumors, topics
+ *     and anti-entropy are not counted
+ * @param topicBytesPerSecond the budget of this node for topic traffic other than the messages themselves, an eighth
+ *     for digests and the rest for retransmissions; default 0, which is unlimited. Chunks of large messages, which
+ *     every receiver fetches, and the initial digests on a new link are not counted. If the budget is below the rate at
+ *     which published data is lost, peers fall behind and eventually see gaps
  */
 public record TuningSettings(boolean adaptive, long bytesPerSecond, long topicBytesPerSecond) {
 
-    /** The least budget that is not none: with less, a round would be longer than {@link TuningCore#MAX_INTERVAL_NANOS}. */
+    /** The minimum non-zero gossip budget in bytes per second. With less, a round would take longer than 5 s. */
     public static final long LEAST_BYTES_PER_SECOND = 1024;
 
-    /** The least budget of topics that is not none: with less, a single frame of repair would take more than 5 s. */
+    /**
+     * The minimum non-zero topic budget in bytes per second. With less, one repair frame would take longer than 5 s.
+     */
     public static final long LEAST_TOPIC_BYTES_PER_SECOND = 16 << 10;
 
-    /** The defaults. */
+    /** The default settings. */
     public static final TuningSettings DEFAULT = new TuningSettings(true, 0, 0);
 
     /**
-     * Checks the budgets.
+     * Validates the budgets.
      *
-     * @throws IllegalArgumentException if a budget is neither 0 nor at least {@value #LEAST_BYTES_PER_SECOND}, that of topics
-     *     {@value #LEAST_TOPIC_BYTES_PER_SECOND}
+     * @throws IllegalArgumentException if a budget is not 0 and is below its minimum: {@value #LEAST_BYTES_PER_SECOND}
+     *     for gossip, {@value #LEAST_TOPIC_BYTES_PER_SECOND} for topics
      */
     public TuningSettings {
         zeroOrAtLeast(LEAST_BYTES_PER_SECOND, bytesPerSecond, "bytesPerSecond");
@@ -43,30 +45,30 @@ public record TuningSettings(boolean adaptive, long bytesPerSecond, long topicBy
     }
 
     /**
-     * The same settings with another {@link #adaptive()}.
+     * Returns a copy with the given {@link #adaptive()}.
      *
-     * @param adaptive the value to use
-     * @return a changed copy
+     * @param adaptive the new value
+     * @return the modified copy
      */
     public TuningSettings withAdaptive(boolean adaptive) {
         return new TuningSettings(adaptive, bytesPerSecond, topicBytesPerSecond);
     }
 
     /**
-     * The same settings with another {@link #bytesPerSecond()}.
+     * Returns a copy with the given {@link #bytesPerSecond()}.
      *
-     * @param bytesPerSecond the value to use
-     * @return a changed copy
+     * @param bytesPerSecond the new value
+     * @return the modified copy
      */
     public TuningSettings withBytesPerSecond(long bytesPerSecond) {
         return new TuningSettings(adaptive, bytesPerSecond, topicBytesPerSecond);
     }
 
     /**
-     * The same settings with another {@link #topicBytesPerSecond()}.
+     * Returns a copy with the given {@link #topicBytesPerSecond()}.
      *
-     * @param topicBytesPerSecond the value to use
-     * @return a changed copy
+     * @param topicBytesPerSecond the new value
+     * @return the modified copy
      */
     public TuningSettings withTopicBytesPerSecond(long topicBytesPerSecond) {
         return new TuningSettings(adaptive, bytesPerSecond, topicBytesPerSecond);

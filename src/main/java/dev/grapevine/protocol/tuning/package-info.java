@@ -1,4 +1,7 @@
-/** How the pace of gossip follows what is measured. */
+/**
+ * Internal except for {@link dev.grapevine.protocol.tuning.TuningSettings}: adapts the rates of gossip and topic repair
+ * to the measured loss and round-trip time, within bandwidth budgets.
+ */
 @NullMarked
 package dev.grapevine.protocol.tuning;
 
