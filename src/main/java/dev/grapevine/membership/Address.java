@@ -27,10 +27,11 @@ public record Address(String host, int port) implements Comparable<Address> {
         if (host.isBlank()
                 || host.length() > MAX_HOST_LENGTH
                 || !IS_HOST.matcher(host).matches()) {
-            throw new IllegalArgumentException("Not a host: '" + host + "'");
+            throw new IllegalArgumentException("host must be a host name or IP address of 1 to " + MAX_HOST_LENGTH
+                    + " characters, but was '" + host + "'");
         }
         if (port < 0 || port > 65535) {
-            throw new IllegalArgumentException("Not a port: " + port);
+            throw new IllegalArgumentException("port must be between 0 and 65535, but was " + port);
         }
     }
 
@@ -49,7 +50,8 @@ public record Address(String host, int port) implements Comparable<Address> {
         if (trimmed.startsWith("[") && bracket > 0) {
             String rest = trimmed.substring(bracket + 1);
             if (!rest.isEmpty() && !rest.startsWith(":")) {
-                throw new IllegalArgumentException("Not an address: '" + text + "'");
+                throw new IllegalArgumentException(
+                        "address must be host, host:port or [ipv6]:port, but was '" + text + "'");
             }
             return new Address(
                     trimmed.substring(1, bracket), rest.isEmpty() ? defaultPort : parsePort(text, rest.substring(1)));
@@ -65,7 +67,7 @@ public record Address(String host, int port) implements Comparable<Address> {
         try {
             return Integer.parseInt(digits);
         } catch (NumberFormatException e) {
-            throw new IllegalArgumentException("Not a port: '" + digits + "' in '" + text + "'", e);
+            throw new IllegalArgumentException("port must be a number, but was '" + digits + "' in '" + text + "'", e);
         }
     }
 

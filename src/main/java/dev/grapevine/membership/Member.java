@@ -35,10 +35,12 @@ public record Member(Origin origin, String name, Address address, String zone, M
      */
     public Member {
         if (name.isBlank() || name.length() > MAX_NAME_LENGTH) {
-            throw new IllegalArgumentException("A member's name has 1 to " + MAX_NAME_LENGTH + " characters");
+            throw new IllegalArgumentException("name must have 1 to " + MAX_NAME_LENGTH + " characters, but "
+                    + (name.isBlank() ? "was blank" : "had " + name.length()));
         }
         if (zone.length() > MAX_ZONE_LENGTH) {
-            throw new IllegalArgumentException("A zone has at most " + MAX_ZONE_LENGTH + " characters");
+            throw new IllegalArgumentException(
+                    "zone must have at most " + MAX_ZONE_LENGTH + " characters, but had " + zone.length());
         }
         checkMetadata(metadata);
         metadata = Collections.unmodifiableMap(new TreeMap<>(metadata));
@@ -55,12 +57,13 @@ public record Member(Origin origin, String name, Address address, String zone, M
         for (Map.Entry<String, String> label : metadata.entrySet()) {
             chars += label.getKey().length() + label.getValue().length();
             if (!isText(label.getKey()) || !isText(label.getValue())) {
-                throw new IllegalArgumentException("Half a surrogate pair in the label '" + label.getKey() + "'");
+                throw new IllegalArgumentException(
+                        "metadata must be valid Unicode, but entry '" + label.getKey() + "' has an unpaired surrogate");
             }
         }
         if (metadata.size() > MAX_METADATA_ENTRIES || chars > MAX_METADATA_CHARS) {
-            throw new IllegalArgumentException("Metadata has at most " + MAX_METADATA_ENTRIES + " entries and "
-                    + MAX_METADATA_CHARS + " characters, not " + metadata.size() + " and " + chars);
+            throw new IllegalArgumentException("metadata must have at most " + MAX_METADATA_ENTRIES + " entries and "
+                    + MAX_METADATA_CHARS + " characters, but had " + metadata.size() + " and " + chars);
         }
     }
 

@@ -20,7 +20,7 @@ public record MemberId(long high, long low) implements Comparable<MemberId> {
      */
     public static MemberId parse(String text) {
         if (text.length() != 32) {
-            throw new IllegalArgumentException("A member id is 32 hexadecimal digits, not '" + text + "'");
+            throw new IllegalArgumentException("member id must be 32 hexadecimal digits, but was '" + text + "'");
         }
         return new MemberId(HexFormat.fromHexDigitsToLong(text, 0, 16), HexFormat.fromHexDigitsToLong(text, 16, 32));
     }

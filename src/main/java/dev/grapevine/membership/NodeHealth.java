@@ -48,7 +48,7 @@ public record NodeHealth(
      */
     public NodeHealth {
         if (score < 0 || score > MAX_SCORE) {
-            throw new IllegalArgumentException("The score is 0 to " + MAX_SCORE + ", not " + score);
+            throw new IllegalArgumentException("score must be between 0 and " + MAX_SCORE + ", but was " + score);
         }
         flapping = List.copyOf(flapping);
         diverged = List.copyOf(diverged);

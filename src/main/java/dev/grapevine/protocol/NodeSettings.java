@@ -44,25 +44,25 @@ public record NodeSettings(
      */
     public NodeSettings {
         Duration probeInterval = membership.probeInterval();
-        check(tickInterval.compareTo(Duration.ZERO) > 0, "tickInterval is positive", tickInterval);
-        check(!joinQuiet.isNegative(), "joinQuiet is at least 0", joinQuiet);
+        check(tickInterval.compareTo(Duration.ZERO) > 0, "tickInterval must be positive", tickInterval);
+        check(!joinQuiet.isNegative(), "joinQuiet must not be negative", joinQuiet);
         check(
                 tickInterval.multipliedBy(4).compareTo(probeInterval) <= 0,
-                "tickInterval is at most a quarter of probeInterval " + probeInterval,
+                "tickInterval must be at most a quarter of probeInterval (" + probeInterval + ")",
                 tickInterval);
         check(
                 membership.probeTimeout().compareTo(probeInterval) < 0,
-                "probeTimeout is shorter than probeInterval " + probeInterval,
+                "probeTimeout must be shorter than probeInterval (" + probeInterval + ")",
                 membership.probeTimeout());
         check(
                 overlay.retryMax().compareTo(overlay.retryMin()) >= 0,
-                "retryMax is at least retryMin " + overlay.retryMin(),
+                "retryMax must be at least retryMin (" + overlay.retryMin() + ")",
                 overlay.retryMax());
     }
 
     private static void check(boolean fits, String rule, Object value) {
         if (!fits) {
-            throw new IllegalArgumentException(rule + ", not " + value);
+            throw new IllegalArgumentException(rule + ", but was " + value);
         }
     }
 

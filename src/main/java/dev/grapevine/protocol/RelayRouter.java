@@ -186,7 +186,10 @@ final class RelayRouter {
         } else if (linked.contains(sender) && isCrossZoneRelay(sender, from)) {
             topics.receive(sender, relayed.frame(), now, out);
         } else if (!present.containsKey(sender) || linked.contains(sender)) {
-            out.add(new Effect.Rejected(RejectReason.FORGED_ORIGIN, from, "Relays what " + sender + " says"));
+            out.add(new Effect.Rejected(
+                    RejectReason.FORGED_ORIGIN,
+                    from,
+                    "relayed frame from an unknown or directly linked sender: " + sender));
         } else {
             Route route = routes.computeIfAbsent(sender, unlinked -> new Route(now.nanos()));
             route.heardAt = now.nanos();

@@ -178,7 +178,7 @@ class MisbehaviourTest {
         }
         assertThat(closed).isTrue();
         assertThat(seconds).isBetween(300, 600);
-        assertThat(offence).contains("answers no request");
+        assertThat(offence).contains("ignored too many retransmission requests");
     }
 
     @Test

@@ -158,11 +158,11 @@ public final class PeerScoreCore {
                     || frame instanceof Credit
                     || frame instanceof CreditRequest;
             if (!isContent && !score.control.take(cost(topics), now.nanos())) {
-                score.offence = "digests and requests without end";
+                score.offence = "sent too many digests and requests";
             }
         }
         if (score.pulls.isUnresponsive(now.nanos())) {
-            score.offence = "answers no request for messages";
+            score.offence = "ignored too many retransmission requests";
         }
     }
 
@@ -197,7 +197,7 @@ public final class PeerScoreCore {
         }
         TokenBucket bucket = isOwnFault(frame, reason) ? score.offences : score.secondHand;
         if (!bucket.take(1, now.nanos())) {
-            score.offence = "breaks the rules over and over, now " + reason;
+            score.offence = "sent too many invalid frames, most recently " + reason;
         }
     }
 
@@ -226,7 +226,7 @@ public final class PeerScoreCore {
         score.repeated.grant(delivered - score.deliveredThen);
         score.deliveredThen = delivered;
         if (!score.repeated.take(count, now.nanos())) {
-            score.offence = "repeats messages without end";
+            score.offence = "sent too many duplicate messages";
         }
     }
 

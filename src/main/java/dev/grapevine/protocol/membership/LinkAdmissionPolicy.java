@@ -50,9 +50,11 @@ final class LinkAdmissionPolicy {
     boolean admits(Member peer, @Nullable DialFailure refusal, Step step) {
         Origin origin = peer.origin();
         if (refusal != null) {
-            step.reject(RejectReason.SUPERSEDED, origin, "another life of this id or address is known: " + peer);
+            step.reject(
+                    RejectReason.SUPERSEDED, origin, "superseded by another member with this id or address: " + peer);
         } else if (rumorHandler.displacesLiveMember(peer, origin, step)) {
-            step.reject(RejectReason.INVALID_RUMOR, origin, "a member with a working link has this address: " + peer);
+            step.reject(
+                    RejectReason.INVALID_RUMOR, origin, "address is in use by a member with a working link: " + peer);
         } else {
             return true;
         }

@@ -103,7 +103,7 @@ final class LocalMember {
         }
         if (RumorPrecedence.isLeap(claim, record.incarnation)
                 || claim.incarnation() >= RumorPrecedence.MAX_INCARNATION) {
-            step.reject(RejectReason.INVALID_RUMOR, from, "an incarnation out of reach: " + claim);
+            step.reject(RejectReason.INVALID_RUMOR, from, "incarnation is too far ahead: " + claim);
             return;
         }
         boolean alive = claim instanceof MemberRumor.Alive;
@@ -112,9 +112,9 @@ final class LocalMember {
             return; // stale, or already refuted
         }
         if (alive) {
-            step.reject(RejectReason.INVALID_RUMOR, from, "claims an incarnation never taken: " + claim);
+            step.reject(RejectReason.INVALID_RUMOR, from, "incarnation was never used by the local member: " + claim);
         } else if (claim instanceof MemberRumor.Left) {
-            step.reject(RejectReason.INVALID_RUMOR, from, "claims that this member left: " + claim);
+            step.reject(RejectReason.INVALID_RUMOR, from, "rumor claims that the local member left: " + claim);
         }
         refute(claim.incarnation(), step);
     }
@@ -124,7 +124,7 @@ final class LocalMember {
      */
     void handleOtherEpoch(MemberRumor claim, Origin from, Step step) {
         if (claim.subject().epoch() > origin.epoch()) {
-            step.reject(RejectReason.INVALID_RUMOR, from, "claims a later life of this running member: " + claim);
+            step.reject(RejectReason.INVALID_RUMOR, from, "rumor claims a later epoch of the local member: " + claim);
         }
     }
 

@@ -62,23 +62,29 @@ public record MembershipSettings(
      *     be 0
      */
     public MembershipSettings {
-        atLeast(1, probeInterval.toNanos(), "probeInterval");
-        atLeast(1, probeTimeout.toNanos(), "probeTimeout");
+        positive(probeInterval, "probeInterval");
+        positive(probeTimeout, "probeTimeout");
         atLeast(0, indirectProbes, "indirectProbes");
         atLeast(1, suspicionMultiplier, "suspicionMultiplier");
         atLeast(1, suspicionMaxMultiplier, "suspicionMaxMultiplier");
         atLeast(1, retransmitMultiplier, "retransmitMultiplier");
-        atLeast(1, gossipInterval.toNanos(), "gossipInterval");
+        positive(gossipInterval, "gossipInterval");
         atLeast(1, gossipFanout, "gossipFanout");
-        atLeast(1, syncInterval.toNanos(), "syncInterval");
-        atLeast(1, deadRetention.toNanos(), "deadRetention");
-        atLeast(1, leaveTimeout.toNanos(), "leaveTimeout");
+        positive(syncInterval, "syncInterval");
+        positive(deadRetention, "deadRetention");
+        positive(leaveTimeout, "leaveTimeout");
         atLeast(1, maxMembers, "maxMembers");
+    }
+
+    private static void positive(Duration value, String name) {
+        if (value.toNanos() < 1) {
+            throw new IllegalArgumentException(name + " must be positive, but was " + value);
+        }
     }
 
     private static void atLeast(long min, long value, String name) {
         if (value < min) {
-            throw new IllegalArgumentException(name + " is at least " + min + ", not " + value);
+            throw new IllegalArgumentException(name + " must be at least " + min + ", but was " + value);
         }
     }
 

@@ -132,9 +132,15 @@ final class MetadataSync {
     void onRequest(Origin from, MembershipFrame.MetadataRequest request, Step step) {
         MemberRecord record = table.get(request.subject());
         if (record == null || request.version() < 0) {
-            step.reject(RejectReason.INVALID_RUMOR, from, "asks for the labels of a stranger: " + request);
+            step.reject(
+                    RejectReason.INVALID_RUMOR,
+                    from,
+                    "metadata request for an unknown member or a negative version: " + request);
         } else if (servedTo.merge(from, 1, Integer::sum) > MAX_SERVED) {
-            step.reject(RejectReason.TOO_MANY_REQUESTS, from, "asks for more labels than it is given at a time");
+            step.reject(
+                    RejectReason.TOO_MANY_REQUESTS,
+                    from,
+                    "more than " + MAX_SERVED + " metadata requests in one gossip interval");
         } else if (record.isPresent()
                 && record.hasMetadata()
                 && record.metadata.version() >= request.version()
@@ -147,7 +153,7 @@ final class MetadataSync {
     /** Handles a response, whose claim has already been applied. */
     void onAnswer(Origin from, MembershipFrame.Metadata answer, Step step) {
         if (!answer.claim().metadata().matches(answer.metadata())) {
-            step.reject(RejectReason.INVALID_METADATA, from, "labels that are not those of " + answer.claim());
+            step.reject(RejectReason.INVALID_METADATA, from, "metadata does not match the digest in " + answer.claim());
             return;
         }
         Fetch fetch = fetches.get(answer.claim().subject());

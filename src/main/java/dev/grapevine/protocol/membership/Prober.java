@@ -216,7 +216,7 @@ final class Prober {
             return; // late: the probe has ended
         }
         if (!from.equals(probe.target) && !probe.relays.contains(from)) {
-            step.reject(RejectReason.FORGED_ORIGIN, from, "ack for a probe that it was not asked for");
+            step.reject(RejectReason.FORGED_ORIGIN, from, "ack from a peer that is neither target nor relay");
             return;
         }
         end(probe.target);

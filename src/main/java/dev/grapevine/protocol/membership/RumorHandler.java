@@ -41,13 +41,13 @@ final class RumorHandler {
     void handle(MemberRumor claim, Origin from, Step step) {
         Origin subject = claim.subject();
         if (RumorPrecedence.isInvalid(claim)) {
-            step.reject(RejectReason.INVALID_RUMOR, from, "absurd: " + claim);
+            step.reject(RejectReason.INVALID_RUMOR, from, "invalid rumor: " + claim);
         } else if (self.has(subject)) {
             self.handle(claim, from, step);
         } else if (subject.id().equals(self.origin.id())) {
             self.handleOtherEpoch(claim, from, step);
         } else if (claim.incarnation() > RumorPrecedence.MAX_LEAP && isLeap(claim, from)) {
-            step.reject(RejectReason.INVALID_RUMOR, from, "an incarnation out of reach: " + claim);
+            step.reject(RejectReason.INVALID_RUMOR, from, "incarnation is too far ahead: " + claim);
         } else if (claim instanceof MemberRumor.Alive alive) {
             alive(alive, from, step);
         } else if (claim instanceof MemberRumor.Suspect suspect) {
@@ -73,7 +73,7 @@ final class RumorHandler {
         if (member.address().equals(self.member().address())) {
             // An earlier epoch may have used this node's address, but a later one cannot.
             if (member.origin().epoch() > self.origin.epoch()) {
-                step.reject(RejectReason.INVALID_RUMOR, from, "claims this member's own address: " + claim);
+                step.reject(RejectReason.INVALID_RUMOR, from, "rumor claims the local member's address: " + claim);
             }
             return;
         }
@@ -104,7 +104,7 @@ final class RumorHandler {
             return false;
         }
         if (known != null && known.met && isAnotherDescription(claim.member(), known.member)) {
-            step.reject(RejectReason.INVALID_RUMOR, from, "not as the member describes itself: " + claim);
+            step.reject(RejectReason.INVALID_RUMOR, from, "rumor contradicts the member's handshake: " + claim);
             return false;
         }
         return !displacesLiveMember(claim.member(), from, step);
@@ -141,7 +141,7 @@ final class RumorHandler {
             return; // an echo of this node's own accusation
         }
         if (record == null) {
-            step.reject(RejectReason.INVALID_RUMOR, from, "accuses a stranger: " + claim);
+            step.reject(RejectReason.INVALID_RUMOR, from, "suspicion of an unknown member: " + claim);
         } else if (!record.isPresent()) {
             return; // stale: it has already been removed from the view
         } else if (!table.isPresent(claim.accuser())) {

@@ -395,7 +395,7 @@ public final class SwimCore {
         if (self.has(ping.target())) {
             sender.send(from, new MembershipFrame.Ack(ping.sequence(), sender.rumorsFor(from)), step);
         } else {
-            step.reject(RejectReason.FORGED_ORIGIN, from, "ping for somebody else: " + ping.target());
+            step.reject(RejectReason.FORGED_ORIGIN, from, "ping addressed to another member: " + ping.target());
         }
     }
 
@@ -404,7 +404,7 @@ public final class SwimCore {
         if (record != null && record.status == MemberStatus.LEFT) {
             sender.send(from, new MembershipFrame.LeaveAck(sender.rumorsFor(from)), step);
         } else {
-            step.reject(RejectReason.INVALID_RUMOR, from, "leaves without saying so of itself");
+            step.reject(RejectReason.INVALID_RUMOR, from, "leave frame without a Left rumor for its sender");
         }
     }
 

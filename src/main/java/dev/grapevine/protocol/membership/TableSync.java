@@ -210,7 +210,8 @@ final class TableSync {
             step.reject(
                     RejectReason.INVALID_RANGE,
                     from,
-                    "not a hash of each bucket: " + buckets.hashes().size());
+                    "expected " + ViewHash.BUCKETS + " bucket hashes, but got "
+                            + buckets.hashes().size());
             return;
         }
         sendHashes(from, delta.differing(buckets.hashes()), step);
@@ -225,7 +226,10 @@ final class TableSync {
     private void exchange(Origin from, SyncHashes hashes, Step step) {
         for (Part part : hashes.parts()) {
             if (part.first() < 0 || part.first() > part.last() || part.last() >= ViewHash.BUCKETS) {
-                step.reject(RejectReason.INVALID_RANGE, from, "no buckets: " + part.first() + " to " + part.last());
+                step.reject(
+                        RejectReason.INVALID_RANGE,
+                        from,
+                        "invalid bucket range: " + part.first() + " to " + part.last());
                 return;
             }
         }
@@ -245,7 +249,7 @@ final class TableSync {
             send(from, Lane.BULK, wholeTable(from), step);
             sender.send(from, Lane.BULK, digest(List.of()), step);
         } else {
-            step.reject(RejectReason.TOO_MANY_REQUESTS, from, "has only just been sent the whole table");
+            step.reject(RejectReason.TOO_MANY_REQUESTS, from, "whole member table requested again too soon");
         }
     }
 
@@ -254,7 +258,7 @@ final class TableSync {
         if (quota.grant(peer, claims.size(), table.presentCount(), step.now())) {
             send(peer, claims.size() > SMALL_VIEW ? Lane.BULK : Lane.CONTROL, claims, step);
         } else {
-            step.reject(RejectReason.TOO_MANY_REQUESTS, peer, "has only just been given the table twice over");
+            step.reject(RejectReason.TOO_MANY_REQUESTS, peer, "quota of member table records exceeded");
         }
     }
 

@@ -72,7 +72,8 @@ final class ViewUpdater {
         if (record == null) {
             record = new MemberRecord(member.origin(), member, MemberStatus.ALIVE, claim.incarnation());
             if (!table.add(record, step.now())) {
-                step.reject(RejectReason.TOO_MANY_MEMBERS, from, "no room for " + member);
+                step.reject(
+                        RejectReason.TOO_MANY_MEMBERS, from, "member table is full (maxMembers); cannot add " + member);
                 return false;
             }
         } else {
@@ -190,7 +191,8 @@ final class ViewUpdater {
         MemberRecord tomb = new MemberRecord(origin, null, RumorPrecedence.status(claim), claim.incarnation());
         tomb.declaredDeadBy = claim instanceof MemberRumor.Dead dead ? dead.accuser() : null;
         if (!table.add(tomb, step.now())) {
-            step.reject(RejectReason.TOO_MANY_MEMBERS, from, "no room for a tombstone of " + origin);
+            step.reject(
+                    RejectReason.TOO_MANY_MEMBERS, from, "member table is full; cannot add a tombstone for " + origin);
         }
     }
 

@@ -255,11 +255,11 @@ final class HyParView {
         Origin newcomer = walk.newcomer();
         Address known = context.addressOf(newcomer);
         if (walk.steps() < 0 || walk.steps() > OverlayFrame.MAX_STEPS) {
-            reject(RejectReason.INVALID_RANGE, from, walk.steps() + " steps", out);
+            reject(RejectReason.INVALID_RANGE, from, "invalid join walk length: " + walk.steps(), out);
         } else if (newcomer.equals(self)) {
-            reject(RejectReason.FORGED_ORIGIN, from, "this member's own join", out);
+            reject(RejectReason.FORGED_ORIGIN, from, "join walk for the local member", out);
         } else if (known != null && !known.equals(walk.address())) {
-            reject(RejectReason.INVALID_RUMOR, from, newcomer + " stands elsewhere", out);
+            reject(RejectReason.INVALID_RUMOR, from, "join walk with a wrong address for " + newcomer, out);
         } else {
             Origin next = walk.steps() == 0 ? null : active.randomBut(List.of(from, newcomer));
             if (next == null) {
@@ -279,7 +279,7 @@ final class HyParView {
             return;
         }
         if (active.requests() >= NeighbourRequester.MAX_REQUESTS) {
-            reject(RejectReason.TOO_MANY_REQUESTS, from, "newcomers at a time", out);
+            reject(RejectReason.TOO_MANY_REQUESTS, from, "too many neighbour requests in flight", out);
         } else {
             requests.ask(walk.newcomer(), walk.address(), true, now, out);
         }
@@ -316,7 +316,7 @@ final class HyParView {
     private boolean allows(Origin from, int cost, long now, Effects out) {
         boolean allowed = rateLimiter.take(from, cost, now);
         if (!allowed) {
-            reject(RejectReason.TOO_MANY_REQUESTS, from, "frames of the overlay", out);
+            reject(RejectReason.TOO_MANY_REQUESTS, from, "overlay frame rate limit exceeded", out);
         }
         return allowed;
     }

@@ -41,17 +41,23 @@ public record OverlaySettings(
      * @throws IllegalArgumentException if a duration or count is not positive
      */
     public OverlaySettings {
-        atLeast(1, retryMin.toNanos(), "retryMin");
-        atLeast(1, retryMax.toNanos(), "retryMax");
+        positive(retryMin, "retryMin");
+        positive(retryMax, "retryMax");
         atLeast(1, maxDials, "maxDials");
         atLeast(1, maxPeers, "maxPeers");
-        atLeast(1, lostRetention.toNanos(), "lostRetention");
-        atLeast(1, linkIdle.toNanos(), "linkIdle");
+        positive(lostRetention, "lostRetention");
+        positive(linkIdle, "linkIdle");
+    }
+
+    private static void positive(Duration value, String name) {
+        if (value.toNanos() < 1) {
+            throw new IllegalArgumentException(name + " must be positive, but was " + value);
+        }
     }
 
     private static void atLeast(long min, long value, String name) {
         if (value < min) {
-            throw new IllegalArgumentException(name + " is at least " + min + ", not " + value);
+            throw new IllegalArgumentException(name + " must be at least " + min + ", but was " + value);
         }
     }
 

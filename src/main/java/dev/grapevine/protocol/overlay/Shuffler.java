@@ -60,9 +60,9 @@ final class Shuffler {
         List<Origin> path = shuffle.path();
         int steps = shuffle.steps();
         if (steps < 0 || path.size() > OverlayFrame.MAX_STEPS - steps || isOversized(shuffle.sample())) {
-            reject(RejectReason.INVALID_RANGE, from, "shuffle", out);
+            reject(RejectReason.INVALID_RANGE, from, "invalid walk length or sample size in a shuffle", out);
         } else if (path.isEmpty() || !path.get(path.size() - 1).equals(from) || path.contains(self)) {
-            reject(RejectReason.FORGED_ORIGIN, from, "path of a shuffle", out);
+            reject(RejectReason.FORGED_ORIGIN, from, "invalid shuffle path", out);
         } else {
             Origin next = steps == 0 ? null : active.randomBut(path);
             if (next == null) {
@@ -86,14 +86,14 @@ final class Shuffler {
     void receive(Origin from, ShuffleReply reply, Effects out) {
         List<Origin> path = reply.path();
         if (path.size() >= OverlayFrame.MAX_STEPS || isOversized(reply.sample())) {
-            reject(RejectReason.INVALID_RANGE, from, "answer to a shuffle", out);
+            reject(RejectReason.INVALID_RANGE, from, "oversized path or sample in a shuffle reply", out);
         } else if (!path.isEmpty()) {
             Origin next = path.get(path.size() - 1);
             if (context.isOpen(next)) {
                 send(next, new ShuffleReply(List.copyOf(path.subList(0, path.size() - 1)), reply.sample()), out);
             }
         } else if (!from.equals(awaited)) {
-            reject(RejectReason.FORGED_ORIGIN, from, "answer to no shuffle", out);
+            reject(RejectReason.FORGED_ORIGIN, from, "unsolicited shuffle reply", out);
         } else {
             awaited = null;
             take(from, reply.sample(), named, out);
@@ -114,7 +114,7 @@ final class Shuffler {
             }
         }
         if (unknown > 0) {
-            reject(RejectReason.UNKNOWN_MEMBER, from, unknown + " members of a shuffle", out);
+            reject(RejectReason.UNKNOWN_MEMBER, from, unknown + " unknown members in a shuffle", out);
         }
     }
 

@@ -52,14 +52,20 @@ public record ViewSettings(
         between(1, passiveWalk, activeWalk, "passiveWalk");
         between(0, shuffleActive, OverlayFrame.MAX_SAMPLE - 1, "shuffleActive");
         between(0, shufflePassive, OverlayFrame.MAX_SAMPLE - 1 - shuffleActive, "shufflePassive");
-        between(1, shuffleInterval.toNanos(), Long.MAX_VALUE, "shuffleInterval");
-        between(1, renewInterval.toNanos(), Long.MAX_VALUE, "renewInterval");
+        positive(shuffleInterval, "shuffleInterval");
+        positive(renewInterval, "renewInterval");
+    }
+
+    private static void positive(Duration value, String name) {
+        if (value.toNanos() < 1) {
+            throw new IllegalArgumentException(name + " must be positive, but was " + value);
+        }
     }
 
     private static void between(long min, long value, long max, String name) {
         if (value < min || value > max) {
-            String bound = value < min ? " is at least " + min : " is at most " + max;
-            throw new IllegalArgumentException(name + bound + ", not " + value);
+            String bound = value < min ? " must be at least " + min : " must be at most " + max;
+            throw new IllegalArgumentException(name + bound + ", but was " + value);
         }
     }
 

@@ -40,7 +40,7 @@ public record TuningSettings(boolean adaptive, long bytesPerSecond, long topicBy
 
     private static void zeroOrAtLeast(long min, long value, String name) {
         if (value != 0 && value < min) {
-            throw new IllegalArgumentException(name + " is 0 or at least " + min + ", not " + value);
+            throw new IllegalArgumentException(name + " must be 0 or at least " + min + ", but was " + value);
         }
     }
 

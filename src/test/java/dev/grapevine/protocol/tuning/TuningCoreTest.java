@@ -343,7 +343,7 @@ class TuningCoreTest {
         assertThatThrownBy(() -> new TuningSettings(true, 1023, 0))
                 .hasMessageContaining("0 or at least 1024, not 1023");
         assertThatThrownBy(() -> new TuningSettings(true, 0, 16_383))
-                .hasMessageContaining("topicBytesPerSecond is 0 or at least 16384");
+                .hasMessageContaining("topicBytesPerSecond must be 0 or at least 16384");
     }
 
     @Test
