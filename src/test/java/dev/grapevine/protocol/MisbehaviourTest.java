@@ -126,7 +126,7 @@ class MisbehaviourTest {
     void whoRepeatsWhatIsThere() {
         receive(EVE, run(EVE, 1, 4_000));
         assertThat(framesUntilClosed(1_000, i -> run(EVE, 1, 4_000))).isEqualTo(66);
-        assertThat(offence).contains("repeats");
+        assertThat(offence).contains("duplicate messages");
     }
 
     @Test

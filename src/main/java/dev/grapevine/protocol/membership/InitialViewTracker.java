@@ -6,7 +6,9 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Tracks the view digests of linked peers during the initial sync, to decide whether their members are known locally. */
+/**
+ * Tracks the view digests of linked peers during the initial sync, to decide whether their members are known locally.
+ */
 final class InitialViewTracker {
 
     private static final long RETRY_NANOS = 1_000_000_000L;
@@ -56,8 +58,9 @@ final class InitialViewTracker {
     }
 
     /**
-     * Returns whether the local view covers the peer's, and queries the peer again if not. Views may never be equal while members
-     * join, so the size suffices from the second digest on, which follows the records that the first one made the peers exchange.
+     * Returns whether the local view covers the peer's, and queries the peer again if not. Views may never be equal
+     * while members join, so the size suffices from the second digest on, which follows the records that the first one
+     * made the peers exchange.
      */
     boolean covers(Origin origin, Step step) {
         Peer peer = peers.get(origin);

@@ -102,7 +102,10 @@ public final class SwimCore {
         sync.initialSync(active);
     }
 
-    /** Returns whether a linked peer and all members that it knows have been announced here; queries the peer if necessary. */
+    /**
+     * Returns whether a linked peer and all members that it knows have been announced here; queries the peer if
+     * necessary.
+     */
     public boolean knowsMembersOf(Origin peer, Time now, Effects out) {
         MemberStatus status = status(peer);
         boolean mustRefute = status == MemberStatus.SUSPECT || status == MemberStatus.DEAD;

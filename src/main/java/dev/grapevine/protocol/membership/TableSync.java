@@ -331,9 +331,9 @@ final class TableSync {
     }
 
     /**
-     * Limits the records sent to each linked peer in response to hashes, because a few bytes can request the whole table.
-     * The quota is twice the table: a peer lacks at most all of it, and asks twice if both sides start a comparison
-     * together.
+     * Limits the records sent to each linked peer in response to hashes, because a few bytes can request the whole
+     * table. The quota is twice the table: a peer lacks at most all of it, and asks twice if both sides start a
+     * comparison together.
      */
     private static final class SyncQuota {
 

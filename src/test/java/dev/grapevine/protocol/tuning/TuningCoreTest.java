@@ -341,7 +341,7 @@ class TuningCoreTest {
     @Test
     void lessThanTheLeastBudgetIsRefused() {
         assertThatThrownBy(() -> new TuningSettings(true, 1023, 0))
-                .hasMessageContaining("0 or at least 1024, not 1023");
+                .hasMessageContaining("0 or at least 1024, but was 1023");
         assertThatThrownBy(() -> new TuningSettings(true, 0, 16_383))
                 .hasMessageContaining("topicBytesPerSecond must be 0 or at least 16384");
     }
