@@ -4,25 +4,27 @@ import dev.grapevine.protocol.frame.DisseminationFrame;
 import java.time.Duration;
 
 /**
- * The bounds of topics.
+ * Size limits and timing of topics. A <em>stream</em> is what one publisher publishes to one topic with one priority.
  *
- * @param maxPayloadBytes longest payload of a message, in bytes, up to 64 MiB; a longer one fails at the publish call, and
- *     one that another member publishes is a gap here; default 4 MiB. See {@link #longestMessage()}
- * @param retainedBytes how many bytes a publisher retains for repair, over all topics, each message with 64 bytes of
- *     overhead; the oldest give way; default 16 MiB. Beyond a full mesh as much again of what it was given by others
- * @param retainedAge how long a member retains what it was given by others, beyond a full mesh; default 60 s
- * @param reorderMessages how many messages of one stream are held back while an earlier one is missing; default
- *     16,384. A stream that publishes more than this in a round trip stays behind after a loss
- * @param reorderBytes how many bytes of all streams are held back, counted likewise and 192 more for each run; default
- *     16 MiB
- * @param pullDelay how long a missing message may be merely late before it is asked for; default 20 ms
- * @param pullRetry how long an answer may take before it is asked for again; default 500 ms, doubled up to 8 s. What it starts
- *     from: it follows loss and round-trip time unless {@code TuningSettings.adaptive} is off
- * @param digestInterval how often a publisher tells how far its streams are while there is something new; default 500 ms. What it
- *     starts from, likewise
- * @param idleDigestInterval how often it does when there is not; default 10 s
- * @param maxStreams most streams (publisher and topic) of others known at a time, and most topics published to; default
- *     65,536
+ * @param maxPayloadBytes the maximum payload size in bytes, up to 64 MiB; default 4 MiB. Publishing a larger message
+ *     fails, and a larger message from another member is reported as a gap. See {@link #longestMessage()}
+ * @param retainedBytes how many bytes a publisher retains for retransmission, across all topics; default 16 MiB. Each
+ *     message counts 64 bytes of overhead, and the oldest are evicted first. In partial-view mode a member retains the
+ *     same amount again of the messages it received
+ * @param retainedAge how long a member retains received messages in partial-view mode; default 60 s
+ * @param reorderMessages how many messages of one stream are buffered while an earlier one is missing; default 16,384.
+ *     A stream that publishes more than this per round trip stays behind after a loss
+ * @param reorderBytes how many bytes the reorder buffers of all streams may hold; default 16 MiB. Each message counts
+ *     64 bytes of overhead, and each batch 192
+ * @param pullDelay how long to wait for a missing message before requesting its retransmission; default 20 ms
+ * @param pullRetry how long to wait for a response before repeating a request; default 500 ms, with exponential backoff
+ *     up to 8 s. This is the initial value: it adapts to loss and round-trip time unless
+ *     {@code TuningSettings.adaptive} is off
+ * @param digestInterval how often a publisher sends digests, which carry the positions of its streams, while there are
+ *     new messages; default 500 ms. This is the initial value, and adapts like {@code pullRetry}
+ * @param idleDigestInterval how often a publisher sends digests while there are no new messages; default 10 s
+ * @param maxStreams the maximum number of remote streams tracked at a time, and the maximum number of topics that this
+ *     member publishes to; default 65,536
  */
 public record DisseminationSettings(
         int maxPayloadBytes,
@@ -36,13 +38,13 @@ public record DisseminationSettings(
         Duration idleDigestInterval,
         int maxStreams) {
 
-    /** Most that {@link #maxPayloadBytes()} can be. */
+    /** The upper bound of {@link #maxPayloadBytes()}. */
     public static final int LARGEST_PAYLOAD_BYTES = 64 << 20;
 
-    /** What is left in any message of a causal topic to name what it depends on. */
+    /** Bytes reserved in every message of a causal topic for its dependencies. */
     private static final int CAUSES_BYTES = 1024;
 
-    /** The defaults. */
+    /** The default settings. */
     public static final DisseminationSettings DEFAULT = new DisseminationSettings(
             4 << 20,
             16L << 20,
@@ -56,10 +58,10 @@ public record DisseminationSettings(
             65_536);
 
     /**
-     * Checks the bounds.
+     * Validates the settings.
      *
-     * @throws IllegalArgumentException if a size or count is not positive (nothing retained is fine), an interval is
-     *     not (no delay before a pull is), or the longest payload is above {@link #LARGEST_PAYLOAD_BYTES}
+     * @throws IllegalArgumentException if a size, count or duration is not positive ({@code retainedBytes} and
+     *     {@code pullDelay} may be zero), or {@code maxPayloadBytes} exceeds {@link #LARGEST_PAYLOAD_BYTES}
      */
     public DisseminationSettings {
         atLeast(1, maxPayloadBytes, "maxPayloadBytes");
@@ -79,10 +81,11 @@ public record DisseminationSettings(
     }
 
     /**
-     * The longest message that can be published: {@link #maxPayloadBytes()}, or what is retained if that is less, since a
-     * message of more than 48 KiB is fetched from what its publisher retains.
+     * Returns the size of the largest message that can be published: {@link #maxPayloadBytes()}, or less if such a
+     * message would not fit into {@link #retainedBytes()}. Peers fetch a message of more than 48 KiB from what its
+     * publisher retains.
      *
-     * @return bytes
+     * @return the size in bytes
      */
     public int longestMessage() {
         long retainable =
@@ -91,10 +94,10 @@ public record DisseminationSettings(
     }
 
     /**
-     * The longest message that can be published to a causal topic: {@link #longestMessage()}, or 1 KiB less where that is needed
-     * to name what it depends on.
+     * Returns the size of the largest message that can be published to a causal topic: {@link #longestMessage()}, less
+     * up to 1 KiB where that is needed to list the message's dependencies.
      *
-     * @return bytes
+     * @return the size in bytes
      */
     public int longestCausalMessage() {
         int longestSealed = Math.max(longestMessage(), DisseminationFrame.MAX_CHUNK_BYTES);
@@ -108,10 +111,10 @@ public record DisseminationSettings(
     }
 
     /**
-     * The same settings with another {@link #maxPayloadBytes()}.
+     * Returns a copy with the given {@link #maxPayloadBytes()}.
      *
-     * @param maxPayloadBytes the value to use
-     * @return a changed copy
+     * @param maxPayloadBytes the new value
+     * @return the modified copy
      */
     public DisseminationSettings withMaxPayloadBytes(int maxPayloadBytes) {
         return new DisseminationSettings(
@@ -128,10 +131,10 @@ public record DisseminationSettings(
     }
 
     /**
-     * The same settings with another {@link #retainedBytes()}.
+     * Returns a copy with the given {@link #retainedBytes()}.
      *
-     * @param retainedBytes the value to use
-     * @return a changed copy
+     * @param retainedBytes the new value
+     * @return the modified copy
      */
     public DisseminationSettings withRetainedBytes(long retainedBytes) {
         return new DisseminationSettings(
@@ -148,10 +151,10 @@ public record DisseminationSettings(
     }
 
     /**
-     * The same settings with another {@link #retainedAge()}.
+     * Returns a copy with the given {@link #retainedAge()}.
      *
-     * @param retainedAge the value to use
-     * @return a changed copy
+     * @param retainedAge the new value
+     * @return the modified copy
      */
     public DisseminationSettings withRetainedAge(Duration retainedAge) {
         return new DisseminationSettings(
@@ -168,10 +171,10 @@ public record DisseminationSettings(
     }
 
     /**
-     * The same settings with another {@link #reorderMessages()}.
+     * Returns a copy with the given {@link #reorderMessages()}.
      *
-     * @param reorderMessages the value to use
-     * @return a changed copy
+     * @param reorderMessages the new value
+     * @return the modified copy
      */
     public DisseminationSettings withReorderMessages(int reorderMessages) {
         return new DisseminationSettings(
@@ -188,10 +191,10 @@ public record DisseminationSettings(
     }
 
     /**
-     * The same settings with another {@link #reorderBytes()}.
+     * Returns a copy with the given {@link #reorderBytes()}.
      *
-     * @param reorderBytes the value to use
-     * @return a changed copy
+     * @param reorderBytes the new value
+     * @return the modified copy
      */
     public DisseminationSettings withReorderBytes(long reorderBytes) {
         return new DisseminationSettings(
@@ -208,10 +211,10 @@ public record DisseminationSettings(
     }
 
     /**
-     * The same settings with another {@link #pullDelay()}.
+     * Returns a copy with the given {@link #pullDelay()}.
      *
-     * @param pullDelay the value to use
-     * @return a changed copy
+     * @param pullDelay the new value
+     * @return the modified copy
      */
     public DisseminationSettings withPullDelay(Duration pullDelay) {
         return new DisseminationSettings(
@@ -228,10 +231,10 @@ public record DisseminationSettings(
     }
 
     /**
-     * The same settings with another {@link #pullRetry()}.
+     * Returns a copy with the given {@link #pullRetry()}.
      *
-     * @param pullRetry the value to use
-     * @return a changed copy
+     * @param pullRetry the new value
+     * @return the modified copy
      */
     public DisseminationSettings withPullRetry(Duration pullRetry) {
         return new DisseminationSettings(
@@ -248,10 +251,10 @@ public record DisseminationSettings(
     }
 
     /**
-     * The same settings with another {@link #digestInterval()}.
+     * Returns a copy with the given {@link #digestInterval()}.
      *
-     * @param digestInterval the value to use
-     * @return a changed copy
+     * @param digestInterval the new value
+     * @return the modified copy
      */
     public DisseminationSettings withDigestInterval(Duration digestInterval) {
         return new DisseminationSettings(
@@ -268,10 +271,10 @@ public record DisseminationSettings(
     }
 
     /**
-     * The same settings with another {@link #idleDigestInterval()}.
+     * Returns a copy with the given {@link #idleDigestInterval()}.
      *
-     * @param idleDigestInterval the value to use
-     * @return a changed copy
+     * @param idleDigestInterval the new value
+     * @return the modified copy
      */
     public DisseminationSettings withIdleDigestInterval(Duration idleDigestInterval) {
         return new DisseminationSettings(
@@ -288,10 +291,10 @@ public record DisseminationSettings(
     }
 
     /**
-     * The same settings with another {@link #maxStreams()}.
+     * Returns a copy with the given {@link #maxStreams()}.
      *
-     * @param maxStreams the value to use
-     * @return a changed copy
+     * @param maxStreams the new value
+     * @return the modified copy
      */
     public DisseminationSettings withMaxStreams(int maxStreams) {
         return new DisseminationSettings(

@@ -1,4 +1,4 @@
-/** Settings of topics, whose core is {@code dev.grapevine.protocol.topics}. */
+/** Settings of topics. The protocol itself is internal, in {@code dev.grapevine.protocol.topics}. */
 @NullMarked
 package dev.grapevine.protocol.dissemination;
 

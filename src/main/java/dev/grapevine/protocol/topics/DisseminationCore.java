@@ -58,24 +58,27 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
 /**
- * Topics: what a member publishes reaches every member, in order, each message at most once; what a link lost is repaired
- * from what others retain, and what cannot be repaired any more is announced as a gap.
+ * The protocol core of topics. Delivers each published message to every member, in order and at most once. Lost
+ * messages are retransmitted from what other members retain; a loss that cannot be repaired is reported as a gap.
  *
- * <p>A <em>stream</em> is what one origin publishes to one topic with one priority, numbered from 1 without holes. In a full mesh a publication
- * crosses each link once and is never forwarded, and its publisher repairs it. Where there are too many members for that,
- * it travels on its publisher's {@linkplain BroadcastTree tree}, every member retains what it was given, and every neighbour
- * repairs. A member's view of a stream begins with the first message that is published when its publisher sees the member, be there a
- * link already or not, or with the very first if the member was there before its publisher; from there on it is given every message or
- * a gap.
+ * <p>A <em>stream</em> is what one origin publishes to one topic with one priority, numbered consecutively from 1. A
+ * <em>run</em> is a batch of consecutive messages of a stream, and a <em>digest</em> advertises the positions of
+ * streams. In a full mesh a message crosses each link once and is never forwarded, and its publisher repairs losses. In
+ * partial-view mode it travels along its publisher's {@linkplain BroadcastTree tree}, every member retains what it
+ * received, and any neighbour repairs.
  *
- * <p>The two halves do not know each other: {@link LocalStreams} publishes and answers, {@link InboundStreams} receives,
- * asks and forwards. Publications and digests share a lane, so that a digest never tells of a message that is still behind
- * it; repairs and the answer that there is none share another, for the same reason. Critical streams have a lane of their
- * own for all of it, and flood all links.
+ * <p>For each member a stream starts with the first message published after the publisher sees that member, linked or
+ * not, or with sequence 1 if the member was running before the publisher. From there on the member receives every
+ * message or a gap.
  *
- * <p>A pure state machine: single-threaded, no clock, no chance of its own. Input from a peer never throws; what is not
- * acceptable becomes an {@link dev.grapevine.protocol.step.Effect.Rejected}. The bounds are those of
- * {@link DisseminationSettings} and {@link Limits}.
+ * <p>The two sides are independent: {@link LocalStreams} publishes and serves requests, {@link InboundStreams}
+ * receives, requests and forwards. Publications and digests share a lane, so that a digest never overtakes a message
+ * that it advertises. Retransmissions and {@code Unavailable} responses share another lane for the same reason.
+ * Critical streams use a lane of their own for all of these, and flood all links.
+ *
+ * <p>This is a pure state machine: single-threaded, with no clock or randomness of its own. Input from a peer never
+ * throws; invalid input yields an {@link Effect.Rejected}. The bounds are those of {@link DisseminationSettings} and
+ * {@link Limits}.
  */
 public final class DisseminationCore implements PublishRoom {
 
@@ -100,14 +103,14 @@ public final class DisseminationCore implements PublishRoom {
     private long sweepDue;
 
     /**
-     * A core that has published nothing and knows nobody.
+     * Creates a core with no streams and no peers.
      *
-     * @param self this member in its present life
-     * @param settings the bounds
-     * @param random for the jitter of digests
-     * @param isPresent whether a member is one of the cluster, whom others may speak for
+     * @param self this member and its epoch
+     * @param settings the limits and intervals
+     * @param random the source of jitter for digests
+     * @param isPresent tests whether a member is in the cluster, so that peers may forward its streams
      * @param capabilities what each peer supports
-     * @param uptimeNanos how long this member has been running at the current step
+     * @param uptimeNanos this member's uptime at the current step
      */
     public DisseminationCore(
             Origin self,
@@ -133,19 +136,19 @@ public final class DisseminationCore implements PublishRoom {
     }
 
     /**
-     * The pace as it is set.
+     * Returns the digest and retry rates that the settings define.
      *
-     * @param settings hold the intervals
-     * @return the pace until another is given
+     * @param settings the configured intervals
+     * @return the rates that apply until {@link #pace} is called
      */
     public static TopicPace setPace(DisseminationSettings settings) {
         return Pacer.configured(settings);
     }
 
     /**
-     * Losses are found and repaired at another pace: digests from the next round on, requests from the next one on.
+     * Sets the rates of loss detection and repair. They apply from the next round of digests and the next request.
      *
-     * @param changed the pace
+     * @param changed the new rates
      */
     public void pace(TopicPace changed) {
         if (pacer.pace(changed)) {
@@ -154,20 +157,22 @@ public final class DisseminationCore implements PublishRoom {
     }
 
     /**
-     * A probe or its answer was lost, and so may be what was published of late: it is told of for longer.
+     * Handles the loss of a probe or its acknowledgement. Recent messages may be lost too, so their digests are
+     * repeated more often.
      *
-     * @param now the time
+     * @param now the current time
      */
     public void lossSeen(Time now) {
         local.lossSeen(now.nanos());
     }
 
     /**
-     * Whether each member has links to a few others only. While it is so, messages are forwarded.
+     * Switches between a full mesh and partial-view mode, in which messages are forwarded. Does nothing if the mode is
+     * unchanged.
      *
-     * @param partial false for a full mesh, as at the beginning
-     * @param now the time
-     * @param out where effects go
+     * @param partial true for partial-view mode; false for a full mesh, the initial mode
+     * @param now the current time
+     * @param out receives the effects
      */
     public void partial(boolean partial, Time now, Effects out) {
         if (partial == topology.isPartial()) {
@@ -183,15 +188,13 @@ public final class DisseminationCore implements PublishRoom {
     }
 
     /**
-     * Publishes messages: numbers them, retains them, sends them to every linked peer and delivers them here.
+     * Publishes messages: numbers them, retains them, sends them to the peers and delivers them locally.
      *
-     * @param topic the stream's {@linkplain dev.grapevine.protocol.frame.StreamName name}: the topic's, or that of its
-     *     critical messages
-     * @param payloads the messages in their order, each within the payload limit, which the caller has checked; nothing
-     *     happens if there are none
-     * @param now the time
-     * @param out where effects go. If the topic would be one more than {@code maxStreams}, a single rejection and
-     *     nothing is published
+     * @param topic the {@linkplain StreamName stream name}: that of the topic, or of its critical messages
+     * @param payloads the messages in order, possibly none. The caller has checked them against the payload limit
+     * @param now the current time
+     * @param out receives the effects. If the topic would exceed {@code maxStreams}, nothing is published and there is
+     *     a single rejection
      */
     public void publish(String topic, List<Bytes> payloads, Time now, Effects out) {
         local.publish(topic, order.seal(topic, payloads, now.nanos()), now.nanos(), ordered(now, out));
@@ -199,17 +202,17 @@ public final class DisseminationCore implements PublishRoom {
         joinGuard.published(payloads, now.nanos());
     }
 
-    /** This member starts to look for its cluster. */
+    /** Records that this member starts to join its cluster. */
     public void join(Time now) {
         joinGuard.join(now.nanos());
     }
 
-    /** Ends a step; {@code seeking} tells whether a seed or member has yet to be tried. */
+    /** Ends a step; {@code seeking} returns whether a seed or member has yet to be tried. */
     public void settle(BooleanSupplier seeking, Time now, Effects out) {
         joinGuard.update(() -> neighbours.isJoining(now.nanos()) && seeking.getAsBoolean(), now.nanos(), out);
     }
 
-    /** Whether the first peers may still lack what this member published before it had links to them. */
+    /** Returns whether the first peers may still lack what this member published before it had links to them. */
     public boolean owesEarlyMessages() {
         return joinGuard.isWaiting();
     }
@@ -248,11 +251,11 @@ public final class DisseminationCore implements PublishRoom {
     }
 
     /**
-     * A subscription begins with what is retained of a topic, takes more of it or is over; others may go on for it.
+     * Starts a replay, sets its demand or ends it, and then advances every replay that can proceed.
      *
-     * @param input which, and what it wants
-     * @param now the time
-     * @param out where effects go
+     * @param input the subscription and its request
+     * @param now the current time
+     * @param out receives the effects
      */
     public void replay(Input.OfReplay input, Time now, Effects out) {
         if (input instanceof Input.Replay replay) {
@@ -266,12 +269,12 @@ public final class DisseminationCore implements PublishRoom {
     }
 
     /**
-     * A link to a peer is open. A peer that is met for the first time sees what is published from now on; one that comes
-     * back in the same life goes on where it was.
+     * Handles a new link. A new peer receives what is published from now on; one that reconnects with the same epoch
+     * resumes at its position.
      *
-     * @param peer who
-     * @param now the time
-     * @param out where effects go
+     * @param peer the peer
+     * @param now the current time
+     * @param out receives the effects
      */
     public void linkUp(Origin peer, Time now, Effects out) {
         Neighbour before = neighbours.get(peer);
@@ -299,9 +302,9 @@ public final class DisseminationCore implements PublishRoom {
     }
 
     /**
-     * A linked peer stands in another zone than this member, and relays.
+     * Registers a linked peer in another zone as a candidate relay.
      *
-     * @param peer who
+     * @param peer the peer
      * @param zone the name of its zone
      */
     public void otherZone(Origin peer, String zone) {
@@ -309,11 +312,11 @@ public final class DisseminationCore implements PublishRoom {
     }
 
     /**
-     * The link to a peer is gone. What it missed is repaired or announced when it is back.
+     * Handles a closed link. What the peer misses is repaired, or reported as a gap, when it reconnects.
      *
-     * @param peer who
-     * @param now the time
-     * @param out where effects go
+     * @param peer the peer
+     * @param now the current time
+     * @param out receives the effects
      */
     public void linkDown(Origin peer, Time now, Effects out) {
         local.linkDown(peer);
@@ -328,10 +331,10 @@ public final class DisseminationCore implements PublishRoom {
     }
 
     /**
-     * A probe of a peer was answered. Beyond a full mesh messages take the shorter ways.
+     * Records the round-trip time of a probe. In partial-view mode the trees prefer faster paths.
      *
-     * @param peer who
-     * @param nanos how long it took, in nanoseconds
+     * @param peer the peer
+     * @param nanos the round-trip time in nanoseconds
      */
     public void roundTrip(Origin peer, long nanos) {
         Neighbour neighbour = neighbours.get(peer);
@@ -341,11 +344,11 @@ public final class DisseminationCore implements PublishRoom {
     }
 
     /**
-     * A member is present: from now on it is given what is published here, be there a link already or not.
+     * Handles a member entering the view. It is entitled to what is published from now on, even before it is linked.
      *
-     * @param member who
-     * @param now the time
-     * @param out where effects go
+     * @param member the member
+     * @param now the current time
+     * @param out receives the effects
      */
     public void memberPresent(Origin member, Time now, Effects out) {
         neighbours.present(member, now.nanos());
@@ -354,13 +357,13 @@ public final class DisseminationCore implements PublishRoom {
     }
 
     /**
-     * A member left the view and has no link. In a full mesh what it could still have repaired becomes a gap, and what
-     * waited behind it is delivered; beyond it others may repair it still. Messages at the end of its streams that nobody
-     * here heard of are not a gap.
+     * Handles a member that left the view and has no link. In a full mesh its missing messages become gaps and those
+     * buffered behind them are delivered; in partial-view mode neighbours may still repair them. Messages at the end of
+     * its streams that were never advertised here produce no gap.
      *
-     * @param member who
-     * @param now the time
-     * @param out where effects go
+     * @param member the member
+     * @param now the current time
+     * @param out receives the effects
      */
     public void memberGone(Origin member, Time now, Effects out) {
         local.memberGone(member);
@@ -371,12 +374,12 @@ public final class DisseminationCore implements PublishRoom {
     }
 
     /**
-     * A member that is gone did not tell all others what it said last, be it dead or cut off: subscribers are told where its
-     * streams end here.
+     * Reports possible tail loss: a member died or was partitioned without sending its final positions to all others.
+     * Subscribers are notified of where its streams end here.
      *
-     * @param member who, see {@link #memberGone}
-     * @param wasAway whether this member was cut off from it for a while
-     * @param out where effects go
+     * @param member the member, see {@link #memberGone}
+     * @param wasAway whether this member was partitioned from it for a while
+     * @param out receives the effects
      */
     public void unheard(Origin member, boolean wasAway, Effects out) {
         departed.unheard(member);
@@ -384,37 +387,37 @@ public final class DisseminationCore implements PublishRoom {
     }
 
     /**
-     * This member leaves: peers are told how far its streams are, which shows what did not get to them.
+     * Sends the final positions of the local streams before this member leaves, so that peers can detect what they
+     * missed.
      *
-     * @param linked all to whom there is a link, be they neighbours or not
-     * @param out where effects go
+     * @param linked all linked peers, neighbours or not
+     * @param out receives the effects
      */
     public void leave(Set<Origin> linked, Effects out) {
         linked.forEach(peer -> local.linkUp(peer, false, neighbours.presentSince(peer), out));
     }
 
     /**
-     * A publisher that had removed this member, or may have, lets it in again. It tells how far its streams are but for those that
-     * rest.
+     * Handles a publisher readmitting this member after it removed it, or may have. Its digests omit the streams that
+     * it evicted as idle, so possible tail loss is reported if it has many streams.
      *
-     * @param member who
-     * @param out where effects go
+     * @param member the publisher
+     * @param out receives the effects
      */
     public void memberBack(Origin member, Effects out) {
-        // It lets streams rest beyond a number of them; this member may lack some of those that it would know
-        // otherwise.
+        // Only a publisher with many streams evicts idle ones, and this member may know just some of its streams.
         if (inbound.streams(member).size() > Limits.ACTIVE_STREAMS / 2) {
             unheard(member, true, out);
         }
     }
 
     /**
-     * A frame arrived.
+     * Handles a frame from a peer.
      *
-     * @param from the peer whose link it came on
+     * @param from the peer whose link carried it
      * @param frame the frame
-     * @param now the time
-     * @param out where effects go
+     * @param now the current time
+     * @param out receives the effects
      */
     public void receive(Origin from, DisseminationFrame frame, Time now, Effects out) {
         if (frame instanceof Credit credit) {
@@ -489,7 +492,7 @@ public final class DisseminationCore implements PublishRoom {
         }
     }
 
-    /** What subscribers are given of a step's effects: in causal order where that is wanted, and to who caught up too. */
+    /** Wraps a sink so that deliveries pass through causal ordering, credit accounting and replays, in that order. */
     private Effects ordered(Time now, Effects out) {
         return order.watch(now.nanos(), credited(now, out));
     }
@@ -509,12 +512,12 @@ public final class DisseminationCore implements PublishRoom {
     }
 
     /**
-     * How long the next tick may take to come, as things stand: it is to come at once while a message is missing or is waited
-     * for by a peer, or beyond a full mesh was passed on lately, and in a full mesh when the digest that follows a publication is
-     * due. What all streams are told every now and then needs no tick of its own.
+     * Returns how long the next tick may be delayed. It is due immediately while a message is missing, a peer is
+     * waiting to be served, or, in partial-view mode, a message was forwarded recently. Otherwise, in a full mesh, it
+     * is due with the digest that follows a publication. Idle digests need no tick of their own.
      *
-     * @param now the time
-     * @return nanoseconds, not positive for at once
+     * @param now the current time
+     * @return the delay in nanoseconds; zero or negative for immediately
      */
     public long untilTick(Time now) {
         return inbound.isIdle()
@@ -543,11 +546,11 @@ public final class DisseminationCore implements PublishRoom {
     }
 
     /**
-     * Lets streams rest that were not used for a while, where a publisher has many. Not while a member seems to stand still, nor
-     * soon afterwards: it has yet to hear how far they are, and to ask for what it lacks.
+     * Evicts idle streams of publishers that have many. Eviction is suspended while a member seems paused, and briefly
+     * afterwards, because that member must first learn the positions and request what it lacks.
      *
-     * @param isCalm whether no member seems to stand still
-     * @param now the time
+     * @param isCalm whether no member seems paused
+     * @param now the current time
      */
     public void rest(boolean isCalm, Time now) {
         if (!isCalm || !hasSweepDue) {
@@ -561,10 +564,10 @@ public final class DisseminationCore implements PublishRoom {
     }
 
     /**
-     * Time has passed: digests, repairs that had to wait, and requests whose answer is overdue.
+     * Runs the timers: sends digests, serves deferred repairs and repeats overdue requests.
      *
-     * @param now the time
-     * @param out where effects go
+     * @param now the current time
+     * @param out receives the effects
      */
     public void tick(Time now, Effects out) {
         if (joinGuard.isWaiting() && local.isServing()) {

@@ -21,7 +21,10 @@ import dev.grapevine.protocol.topics.stream.Topology;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What peers ask for: of this member's own streams, and beyond a full mesh of all that it retains or is being given. */
+/**
+ * Serves pulls, queries and chunk requests from peers: for the local streams and, in partial-view mode, for all
+ * messages that this member retains or is fetching.
+ */
 final class RequestHandler {
 
     private final Origin self;
@@ -60,7 +63,7 @@ final class RequestHandler {
             local.pull(from, pull, now, out);
             return;
         }
-        // Of its own too it may be asked for more than there is: somebody may have told of it.
+        // A pull may exceed even a local stream, because a third member may have advertised a wrong position.
         KnownStream stream = pull.origin().equals(self)
                 ? local.find(pull.topic())
                 : inbound.table().find(pull.origin(), pull.topic());
@@ -68,7 +71,7 @@ final class RequestHandler {
         if (!Limits.isRange(pull.from(), pull.to())) {
             reject(RejectReason.INVALID_RANGE, from, "Invalid pull of " + pull.from() + " to " + pull.to(), out);
         } else if (stream != null && pull.from() > last && reader.announce(stream, pull.from(), pull.to(), now, out)) {
-            return; // what is on its way here; the rest will be asked for again
+            return; // the peer will request again whatever was not announced
         } else if (stream != null && pull.from() <= last) {
             if (!reader.pull(stream, pull.from(), Math.min(pull.to(), last), out)) {
                 reject(RejectReason.TOO_MANY_REQUESTS, from, "Pull rejected: too many repairs are pending", out);
@@ -78,7 +81,7 @@ final class RequestHandler {
         }
     }
 
-    /** Says that what is asked for has not come here; that is charged as if it had. */
+    /** Responds that the requested data has not arrived here yet. The response counts against the peer's allowance. */
     private void nothingYet(
             Origin from,
             RemoteReader reader,

@@ -24,8 +24,8 @@ import java.util.function.BiFunction;
 import java.util.function.Predicate;
 
 /**
- * What neighbours want of this member's links in the trees (Plumtree: Leitao, Pereira, Rodrigues, "Epidemic Broadcast Trees",
- * 2007, section 3.2): to be pushed what a publisher says, or no longer; and what comes back to its own publisher.
+ * Handles graft and prune requests from neighbours, and messages that loop back to their publisher (Plumtree: Leitao,
+ * Pereira, Rodrigues, "Epidemic Broadcast Trees", 2007, section 3.2).
  */
 final class TreeFrameHandler {
 
@@ -37,10 +37,10 @@ final class TreeFrameHandler {
     private final BiFunction<KnownStream, Neighbour, StreamState> states;
 
     /**
-     * Nobody wants anything yet.
+     * Creates the handler.
      *
-     * @param isPresent whether a member is one of the cluster
-     * @param states what a neighbour is told of a stream
+     * @param isPresent tests whether a member is in the cluster
+     * @param states returns the state of a stream as it is advertised to a neighbour
      */
     TreeFrameHandler(
             Origin self,
@@ -57,7 +57,7 @@ final class TreeFrameHandler {
         this.states = states;
     }
 
-    /** What this member published has come back to it. */
+    /** Handles this member's own messages coming back, and prunes the link unless the stream is critical. */
     void echo(Origin from, Pushed run, Effects out) {
         Neighbour sender = topology.treeNeighbour(from);
         LocalStream stream = local.find(run.topic());
@@ -78,12 +78,12 @@ final class TreeFrameHandler {
                 : Limits.isRange(run.first(), run.last());
     }
 
-    /** A neighbour wants to be pushed what a publisher says. */
+    /** Makes the link to a neighbour eager in a publisher's tree. */
     void graft(Origin from, Origin publisher, Effects out) {
         edge(from, publisher, false, out);
     }
 
-    /** A neighbour has what a publisher says from others. */
+    /** Makes the link to a neighbour lazy in a publisher's tree. */
     void prune(Origin from, Origin publisher, Effects out) {
         edge(from, publisher, true, out);
     }
@@ -92,7 +92,7 @@ final class TreeFrameHandler {
         Neighbour neighbour = topology.treeNeighbour(from);
         TreeEdges edges = publisher.equals(self) ? local.edges() : inbound.edges(publisher);
         if (neighbour != null && edges == null && isPresent.test(publisher)) {
-            return; // nothing of it was heard here, and until then all its links are eager
+            return; // no stream of this publisher is known yet, and until then all its links are eager
         }
         if (neighbour == null || edges == null) {
             out.add(new Effect.Rejected(
@@ -107,8 +107,8 @@ final class TreeFrameHandler {
     }
 
     /**
-     * Whoever grafts may lack what was just pushed to others: it is told how far the streams are that go on. The parent would
-     * not ask if it had a way of its own.
+     * Sends a digest of the active streams to a grafting neighbour, which may have missed the latest pushes. A graft
+     * from the parent means that the parent has lost its own path, so this member looks for another.
      */
     private void grafted(Origin publisher, TreeEdges edges, Neighbour by, Effects out) {
         if (edges.parent() == by.slot()) {

@@ -16,7 +16,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.ToLongBiFunction;
 
-/** The receiving side of flow control: divides the demand of local subscribers into credit for each remote publisher. */
+/**
+ * The receiving side of flow control: divides the demand of local subscribers into credit for each remote publisher.
+ */
 public final class CreditIssuer {
 
     /** Credit must overtake bulk data, and must not displace probes from the control lane. */

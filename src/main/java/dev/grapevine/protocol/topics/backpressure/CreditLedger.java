@@ -20,8 +20,9 @@ import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 
 /**
- * The publishing side of flow control: the credit that peers have granted for this member's streams. A stream without a grant is
- * unlimited. An exhausted grant is probed, which repairs lost credit, and expires if the peer neither pauses nor advances.
+ * The publishing side of flow control: the credit that peers have granted for this member's streams. A stream without a
+ * grant is unlimited. An exhausted grant is probed, which repairs lost credit, and expires if the peer neither pauses
+ * nor advances.
  */
 public final class CreditLedger {
 
@@ -44,7 +45,7 @@ public final class CreditLedger {
         this.lastPublished = lastPublished;
     }
 
-    /** The smallest remaining credit among the grants that apply to a flow. */
+    /** Returns the smallest remaining credit among the grants that apply to a flow. */
     public long credit(PublishFlow flow) {
         long credit = Long.MAX_VALUE;
         Account account = accounts.get(flow.stream());
@@ -156,7 +157,7 @@ public final class CreditLedger {
             if (sinceProbe < PROBE_NANOS) {
                 continue;
             }
-            // A pause of this process is not the peer's silence.
+            // Do not count a pause of this process against the peer.
             grant.renewedAt += Math.max(0, Math.min(now - grant.renewedAt, sinceProbe - 2 * PROBE_NANOS));
             if (now - grant.renewedAt >= grant.demand.leaseMillis() * 1_000_000) {
                 revoke(grant, out);

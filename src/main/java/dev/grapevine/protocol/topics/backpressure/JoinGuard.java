@@ -11,16 +11,16 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /**
- * Protects what a member publishes before it has links to its first peers. They can only fetch those messages from the retained window, so
- * until they have, the member neither leaves nor publishes enough to evict them.
+ * Protects what a member publishes before it has links to its first peers. They can only fetch those messages from the
+ * retained window, so until they have, the member neither leaves nor publishes enough to evict them.
  *
- * <p>Peers do not acknowledge messages. They count as caught up when they have asked for nothing for a second.
+ * <p>Peers do not acknowledge messages. They count as caught up when they have requested nothing for a second.
  */
 public final class JoinGuard {
 
     private static final long QUIET_NANOS = 1_000_000_000L;
 
-    /** Bounds the wait for a seed that does not answer, or a peer that keeps asking. */
+    /** Bounds the wait for a seed that does not respond, or a peer that keeps requesting. */
     private static final long MAX_NANOS = 10_000_000_000L;
 
     private final long maxBytes;
@@ -51,21 +51,21 @@ public final class JoinGuard {
         }
     }
 
-    /** A first peer learns of the messages published so far. */
+    /** Records a link to one of the first peers, which learns of the messages published so far. */
     public void linkUp(long now) {
         if (bytes > 0) {
             quietAt = now + QUIET_NANOS;
         }
     }
 
-    /** A peer asks for messages, or is being served. */
+    /** Extends the wait while a peer requests messages, or is being served. */
     public void repairing(long now) {
         if (quietAt - now > 0) {
             quietAt = now + QUIET_NANOS;
         }
     }
 
-    /** Re-evaluates after a step; {@code seeking} tells whether first peers may still be found. */
+    /** Re-evaluates after a step; {@code seeking} returns whether first peers may still be found. */
     public void update(BooleanSupplier seeking, long now, Effects out) {
         if (ended) {
             return;
@@ -83,7 +83,7 @@ public final class JoinGuard {
         return waiting;
     }
 
-    /** Whether publishers of a stream must wait; if so, they are notified of the end. Critical messages never do. */
+    /** Returns whether publishers of a stream must wait, and if so notifies them later. Critical streams never wait. */
     public boolean parkIfFull(String stream) {
         if (!waiting || bytes < maxBytes || StreamName.isCritical(stream)) {
             return false;

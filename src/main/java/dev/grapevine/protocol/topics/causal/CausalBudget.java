@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The bytes that all causal topics together may hold back, and who takes how many of them: where there is no room, it is the
- * publisher that takes most of it who gives way, and not whoever comes last.
+ * The byte budget of all causal buffers, with each publisher's share. When it is exhausted, the publisher with the
+ * largest share is flushed rather than the latest arrival.
  */
 final class CausalBudget {
 
@@ -28,7 +28,7 @@ final class CausalBudget {
         this.budget = new ByteBudget(limit);
     }
 
-    /** Whether there would be room for so much if nothing else were held back. */
+    /** Returns whether the bytes would fit if nothing else were buffered. */
     boolean fits(long bytes) {
         return bytes <= limit;
     }
@@ -43,7 +43,7 @@ final class CausalBudget {
         return true;
     }
 
-    /** Of a stream something is held back no more; that was already taken out of it. */
+    /** Releases the bytes of a part that was already removed from its stream. */
     void release(CausalStream stream, long bytes) {
         budget.release(bytes);
         Share share = shares.get(stream.origin());
@@ -62,7 +62,7 @@ final class CausalBudget {
         return shares.isEmpty();
     }
 
-    /** All streams with something held back of the publisher of whom most is; none if nothing is. */
+    /** Returns the buffering streams of the publisher with the largest share; empty if nothing is buffered. */
     List<CausalStream> largest() {
         Share largest = new Share();
         for (Share share : shares.values()) {

@@ -10,36 +10,37 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What goes before the payload of a message of a causal topic: how many causes (number), of each the publisher (its id, 2
- * longs, and its epoch, a number) and the sequence up to which it has been given (number). Numbers and longs as on the wire.
+ * Encodes the header that precedes each payload of a causal topic: the number of causes (varint) and, for each, the
+ * publisher's id (2 longs), its epoch (varint) and the sequence delivered so far (varint). Varints and longs are
+ * encoded as on the wire.
  */
 final class CausalEnvelope {
 
-    /** The most that one entry takes, and the count. */
+    /** The maximum encoded size of one cause. */
     private static final int ENTRY_BYTES = 16 + 9 + 9;
 
     private static final int COUNT_BYTES = 2;
 
     private CausalEnvelope() {}
 
-    /** How many causes go into so many bytes. */
+    /** Returns how many causes fit into the given number of bytes. */
     static int fitting(int bytes) {
         return Math.max(0, Math.min(Limits.CAUSES, (bytes - COUNT_BYTES) / ENTRY_BYTES));
     }
 
     /**
-     * Something that a message depends on: everything that a publisher published up to a sequence.
+     * A dependency of a message: everything that a publisher published up to a sequence.
      *
-     * @param origin who published it
-     * @param sequence the last of it
+     * @param origin the publisher
+     * @param sequence the last sequence, inclusive
      */
     record Cause(Origin origin, long sequence) {}
 
     /**
-     * A message as it was before it was sealed.
+     * A decoded message.
      *
-     * @param causes what it depends on
-     * @param payload what its publisher said
+     * @param causes its dependencies
+     * @param payload the application's payload
      */
     record Opened(List<Cause> causes, Bytes payload) {}
 
@@ -66,7 +67,7 @@ final class CausalEnvelope {
         buffer.put((byte) rest);
     }
 
-    /** Null if it is not what {@link #seal} makes. */
+    /** Decodes the result of {@link #seal}, or returns null if the bytes are malformed. */
     static @Nullable Opened open(Bytes sealed) {
         ByteBuffer buffer = sealed.asByteBuffer();
         long count = number(buffer);
@@ -91,7 +92,7 @@ final class CausalEnvelope {
         return new Opened(causes, payload);
     }
 
-    /** A number, or -1 if there is none. */
+    /** Reads a varint, or returns -1 if it is malformed. */
     private static long number(ByteBuffer buffer) {
         long number = 0;
         for (int shift = 0; shift < 63 && buffer.hasRemaining(); shift += 7) {

@@ -24,17 +24,20 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Causal order across the publishers of a topic (Birman, Schiper, Stephenson, "Lightweight causal and atomic group multicast",
- * 1991): no subscriber is given a message before those that its publisher had been given when it published it. Each message
- * names these as what came new since the one before (causal barriers: Prakash, Raynal, Singhal, "An adaptive causal ordering
- * algorithm suited to mobile computing environments", 1997; here with each publisher's messages in order, so that a
- * difference is enough), and all of them every {@link Limits#FULL_CAUSES_EVERY} messages and after a link was opened.
+ * Enforces causal order across the publishers of a topic (Birman, Schiper, Stephenson, "Lightweight causal and atomic
+ * group multicast", 1991): a message is not delivered before those that its publisher had received when publishing it.
  *
- * <p>Stands between the streams, which come here in order and whole but for gaps, and the subscribers. A message is held back
- * until what it names was given here or told as a gap. It is not waited for what was before this member's time, nor for what
- * nobody can have any more; {@link Limits#CAUSE_NANOS} after a message came, or later as long as that goes on coming, or where
- * what is held back finds no room, what it lacks is given up, and counted. What a member claims to depend on holds up nobody but itself. A gap names nothing: what the
- * lost messages depended on is known again with the next whole one.
+ * <p>Each message lists only the dependencies that are new since the previous one (causal barriers: Prakash, Raynal,
+ * Singhal, "An adaptive causal ordering algorithm suited to mobile computing environments", 1997). This delta suffices
+ * because each publisher's messages arrive in order. The full list is sent every {@link Limits#FULL_CAUSES_EVERY}
+ * messages, and after a link opens. A gap carries no dependencies; those of the lost messages are known again with the
+ * next full list.
+ *
+ * <p>This class sits between the streams, which are ordered and complete except for gaps, and the subscribers. It
+ * buffers a message until its dependencies are delivered or reported as gaps. It does not wait for messages that
+ * predate this member or that no member can still have. Missing dependencies are skipped, and counted,
+ * {@link Limits#CAUSE_NANOS} after a message arrived, or later while they keep arriving, or when the buffer is full. A
+ * false dependency delays only the publisher that claims it.
  */
 public final class CausalOrder {
 
@@ -61,13 +64,13 @@ public final class CausalOrder {
         this.budget = new CausalBudget(settings.reorderBytes());
     }
 
-    /** What this member publishes, as it travels. */
+    /** Prefixes the payloads that this member publishes with their dependencies, if the topic is causal. */
     public List<Bytes> seal(String name, List<Bytes> payloads, long now) {
         if (!StreamName.isCausal(name)) {
             return payloads;
         }
         CausalTopic topic = topics.get(name);
-        // Who takes no longer ones than these takes all that are pushed.
+        // Every receiver accepts messages up to the size that is pushed, whatever its own payload limit.
         int longestSealed = Math.max(settings.longestMessage(), Limits.LARGE_BYTES);
         List<Bytes> sealed = new ArrayList<>(payloads.size());
         for (Bytes payload : payloads) {
@@ -77,7 +80,7 @@ public final class CausalOrder {
         return sealed;
     }
 
-    /** A peer may begin with what this member publishes next. */
+    /** Makes the next message of each topic list all dependencies, since a new peer may start with it. */
     public void linkUp() {
         topics.values().forEach(CausalTopic::sendFullCausesNext);
     }
@@ -86,7 +89,7 @@ public final class CausalOrder {
         return topics.computeIfAbsent(name, key -> new CausalTopic(key, budget, new KnownPublishers(key)));
     }
 
-    /** Where the effects of a step go, so that those of causal topics come in order. */
+    /** Wraps a sink so that the deliveries and gaps of causal topics reach it in causal order. */
     public Effects watch(long now, Effects out) {
         return effect -> {
             if (effect instanceof Effect.Deliver messages && StreamName.isCausal(messages.topic())) {
@@ -101,10 +104,10 @@ public final class CausalOrder {
     }
 
     /**
-     * A publisher may have said more than what came. This is told behind what is held back.
+     * Defers the report of a publisher's possible tail loss for streams that have buffered messages.
      *
-     * @param next the sequence behind all that came, by stream
-     * @return the same, but 0 for streams of which something is held back
+     * @param next the next sequence after all received messages, by stream
+     * @return the same, with 0 for the streams whose report follows their buffered messages
      */
     public Map<String, Long> unheard(Origin publisher, Map<String, Long> next) {
         Map<String, Long> positions = new TreeMap<>(next);
@@ -115,7 +118,7 @@ public final class CausalOrder {
         return positions;
     }
 
-    /** A part of a stream came, in its order. */
+    /** Delivers or buffers the next part of a stream. */
     private void accept(CausalTopic topic, Origin origin, Part part, long now, Effects out) {
         CausalStream stream = topic.stream(origin, part.first());
         if (topic.tryDeliver(stream, part, now, out)) {
@@ -129,7 +132,7 @@ public final class CausalOrder {
         }
     }
 
-    /** Takes room for what is to be held back, if need be from the publisher that takes most of it. */
+    /** Reserves buffer space, if necessary by flushing the publisher that uses the most. */
     private boolean reserve(CausalStream stream, long bytes, long now, Effects out) {
         while (budget.fits(bytes)) {
             if (budget.reserve(stream, bytes)) {
@@ -186,7 +189,7 @@ public final class CausalOrder {
         return payloads;
     }
 
-    /** What is its own comes in order anyway, and whatever this member said, in this life or before, is not to come. */
+    /** Drops causes on the publisher itself, which is in order anyway, and on any epoch of this member. */
     private List<Cause> others(List<Cause> causes, Origin publisher) {
         return causes.stream()
                 .filter(cause -> !cause.origin().equals(publisher)
@@ -194,7 +197,7 @@ public final class CausalOrder {
                 .toList();
     }
 
-    /** Whether nothing waits. */
+    /** Returns whether nothing is buffered. */
     public boolean isIdle() {
         return budget.isEmpty();
     }
@@ -205,7 +208,7 @@ public final class CausalOrder {
         }
     }
 
-    /** A member left; others that left before may have been forgotten over it. */
+    /** Handles a departure, which may have evicted the streams of members that departed earlier. */
     public void memberGone(long now, Effects out) {
         if (evicted != inbound.table().everEvicted()) {
             evicted = inbound.table().everEvicted();
@@ -217,7 +220,7 @@ public final class CausalOrder {
         tick(now, out);
     }
 
-    /** The publishers of a topic, as its streams show them. */
+    /** Answers questions about a topic's publishers from the inbound streams. */
     private final class KnownPublishers implements CausalTopic.Publishers {
         private final String name;
 
@@ -252,8 +255,9 @@ public final class CausalOrder {
         }
 
         /**
-         * Whether there may be messages of who is not present. In a full mesh as long as there is a link. Beyond it if something
-         * is known of it, since the neighbours may have the rest; and who is not known at all may just have come.
+         * Returns whether messages of an absent publisher may still arrive. In a full mesh they may while it is linked.
+         * In partial-view mode they may if its stream is known, since neighbours may have the rest, or for a short time
+         * if it is unknown, since it may just have joined.
          */
         private boolean mayCome(Origin publisher, @Nullable InboundStream stream, long waited) {
             InboundSource source = inbound.table().source(publisher);

@@ -11,20 +11,19 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What one publisher of a causal topic published: how far its subscribers here have been given it, and what waits. */
+/** One publisher's stream in a causal topic: the delivered position, and the parts that wait for dependencies. */
 final class CausalStream {
 
     /**
-     * Messages that wait together, since only the first of them depends on something else; or a gap in their place.
+     * Consecutive messages of which only the first has new dependencies, or a gap in their place.
      *
-     * @param first first sequence
-     * @param last last sequence, inclusive
-     * @param causes what the first one depends on
-     * @param payloads the messages, none for a gap
-     * @param since when they came
+     * @param first the first sequence
+     * @param last the last sequence, inclusive
+     * @param causes the dependencies of the first message
+     * @param payloads the messages; empty for a gap
+     * @param since the time of arrival
      */
     record Part(long first, long last, List<Cause> causes, List<Bytes> payloads, long since) {
-
         boolean isGap() {
             return payloads.isEmpty();
         }
@@ -37,13 +36,13 @@ final class CausalStream {
             return cost;
         }
 
-        /** The same, to be held back: it pins no more than is counted. */
+        /** Returns an equal part that pins about as much memory as it is charged for. */
         Part compact() {
             return new Part(
                     first, last, causes, payloads.stream().map(Part::compact).toList(), since);
         }
 
-        /** Messages are views of the frame that they came in, which may be far larger. */
+        /** Copies a payload that is a view of a much larger frame. */
         private static Bytes compact(Bytes payload) {
             return payload.read((array, offset, length) ->
                     array.length <= length + length / 4 ? payload : Bytes.wrap(payload.toArray()));
@@ -54,7 +53,7 @@ final class CausalStream {
     private final Origin origin;
     private final ArrayDeque<Part> waiting = new ArrayDeque<>();
 
-    /** Publishers that are not waited for, each as long as nothing of it is given beyond what had been then. */
+    /** Publishers that are not waited for, until their delivered position moves from the one recorded here. */
     private final Map<Origin, Long> skipped = new LinkedHashMap<>();
 
     private long delivered;
@@ -63,11 +62,11 @@ final class CausalStream {
     private boolean isUnheard;
 
     /**
-     * A stream of which nothing was given yet.
+     * Creates a stream with nothing delivered.
      *
-     * @param topic to which it is published
-     * @param origin who publishes it
-     * @param delivered the sequence before the first one that is to be given here
+     * @param topic the topic
+     * @param origin the publisher
+     * @param delivered the sequence before the first one to deliver
      */
     CausalStream(CausalTopic topic, Origin origin, long delivered) {
         this.topic = topic;
@@ -83,7 +82,7 @@ final class CausalStream {
         return origin;
     }
 
-    /** Up to which sequence it was given, or told to be lost. */
+    /** Returns the last sequence that was delivered or reported as a gap. */
     long delivered() {
         return delivered;
     }
@@ -109,7 +108,7 @@ final class CausalStream {
         return waiting.removeFirst();
     }
 
-    /** Whether its publisher may have said more than what waits, and that is to be told behind it. */
+    /** Returns whether possible tail loss must be reported after the buffered parts. */
     boolean isUnheard() {
         return isUnheard;
     }
@@ -118,17 +117,17 @@ final class CausalStream {
         isUnheard = unheard;
     }
 
-    /** The first cause, of what is first, that is not known to be met; null if all are. */
+    /** Returns the first cause of the head part that is not known to be met, or null if all are met. */
     @Nullable Cause next(Part first) {
         return met < first.causes().size() ? first.causes().get(met) : null;
     }
 
-    /** That one is met, and is not looked at again. */
+    /** Marks that cause as met, so that it is not checked again. */
     void met() {
         met++;
     }
 
-    /** Of which publisher what is first lacks something; null if it is not known to lack anything. */
+    /** Returns the publisher that the head part is waiting for, or null if it is not blocked. */
     @Nullable Origin waitsFor() {
         return waitsFor;
     }
@@ -137,7 +136,7 @@ final class CausalStream {
         waitsFor = publisher;
     }
 
-    /** A publisher, of whom so much was given here, was waited for in vain. */
+    /** Stops waiting for a publisher, as long as its delivered position stays the same. */
     void skip(Origin publisher, long deliveredOfPublisher) {
         skipped.remove(publisher);
         skipped.put(publisher, deliveredOfPublisher);
@@ -148,7 +147,7 @@ final class CausalStream {
         }
     }
 
-    /** Whether a publisher was waited for in vain and nothing of it came since. */
+    /** Returns whether a publisher was skipped, and nothing of it has been delivered since. */
     boolean isSkipped(Origin publisher, long deliveredOfPublisher) {
         Long then = skipped.get(publisher);
         return then != null && then == deliveredOfPublisher;

@@ -19,25 +19,25 @@ import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The streams of one causal topic, and what this member's next message to it depends on. */
+/** Orders the streams of one causal topic, and tracks the dependencies of this member's next message to it. */
 final class CausalTopic {
 
-    /** What is known of publishers of whom nothing was given here. */
+    /** Supplies what is known about publishers beyond their delivered messages. */
     interface Publishers {
 
-        /** Whether a publisher has been gone for so long that nobody waits any more for what it said. */
+        /** Returns whether a publisher departed so long ago that no member still waits for its messages. */
         boolean isExpired(Origin publisher, long now);
 
         /**
-         * Up to where a publisher's messages need not be waited for, nothing of it being held back: they were before this
-         * member's time, or nobody has them.
+         * Returns the sequence up to which a publisher with nothing buffered need not be waited for, because its
+         * messages predate this member or no member has them.
          *
-         * @param publisher who
-         * @param waited for how long it was waited for already, in nanoseconds
+         * @param publisher the publisher
+         * @param waited the time waited so far, in nanoseconds
          */
         long exemptUpTo(Origin publisher, long waited);
 
-        /** Whether a publisher's message is known to exist, and what there is to come before it and of it goes on coming. */
+        /** Returns whether a message is known to exist, and its stream is making progress towards it. */
         boolean isComing(Origin publisher, long sequence, long now);
     }
 
@@ -49,23 +49,23 @@ final class CausalTopic {
     private final Publishers publishers;
     private final Map<Origin, CausalStream> streams = new LinkedHashMap<>();
 
-    /** Who waits for something of a publisher. */
+    /** The blocked streams, by the publisher that they wait for. */
     private final Map<Origin, Set<CausalStream>> waiting = new HashMap<>();
 
     private final Set<CausalStream> blocked = new LinkedHashSet<>();
 
-    /** What was given here since this member's last message, and what had no room in that; what is newest last. */
+    /** Positions delivered since this member's last message, and those that did not fit into it; newest last. */
     private Map<Origin, Long> sinceLast = newestLast();
 
     private final ArrayDeque<CausalStream> runnable = new ArrayDeque<>();
     private int untilFullCauses;
 
     /**
-     * A topic to which nothing was published.
+     * Creates an empty topic.
      *
-     * @param name the stream's name
-     * @param budget for what waits
-     * @param publishers what is known of them
+     * @param name the stream name
+     * @param budget the limit on buffered bytes
+     * @param publishers information about the publishers
      */
     CausalTopic(String name, CausalBudget budget, Publishers publishers) {
         this.name = name;
@@ -78,8 +78,9 @@ final class CausalTopic {
     }
 
     /**
-     * What the next message of this member depends on, what is new at any rate; every now and then all of it, but for what
-     * nobody waits for. At most so many: what was given last is most likely to be under way elsewhere, so that comes first.
+     * Returns up to {@code max} dependencies for this member's next message: the new ones, and periodically all except
+     * those of expired publishers. The most recent take priority, as they are the most likely to be in flight
+     * elsewhere.
      */
     List<Cause> causes(int max, long now) {
         if (untilFullCauses-- == 0) {
@@ -103,7 +104,7 @@ final class CausalTopic {
         return causes;
     }
 
-    /** The next message names all that it depends on: somebody begins with it. */
+    /** Makes the next message list all dependencies, because a peer may start with it. */
     void sendFullCausesNext() {
         untilFullCauses = 0;
     }
@@ -112,7 +113,7 @@ final class CausalTopic {
         return streams.computeIfAbsent(origin, key -> new CausalStream(this, key, first - 1));
     }
 
-    /** A publisher may have said more than what came; whether something of it waits, so that this is told behind it. */
+    /** Defers a report of possible tail loss until the publisher's buffer is empty; returns false if it already is. */
     boolean deferUnheard(Origin publisher) {
         CausalStream stream = streams.get(publisher);
         if (stream == null || stream.isEmpty()) {
@@ -122,7 +123,7 @@ final class CausalTopic {
         return true;
     }
 
-    /** Gives a part of a stream that came, in its order, unless it has to wait. */
+    /** Delivers the next part of a stream; returns false if it has to wait. */
     boolean tryDeliver(CausalStream stream, Part part, long now, Effects out) {
         if (!stream.isEmpty() || unmet(stream, part, now) != null) {
             return false;
@@ -132,7 +133,7 @@ final class CausalTopic {
         return true;
     }
 
-    /** A part for which there was room waits, should it still have to. */
+    /** Buffers a part whose budget is reserved, and delivers it if it need not wait any longer. */
     void hold(CausalStream stream, Part part, long now, Effects out) {
         stream.add(part);
         if (stream.waitsFor() == null) {
@@ -141,7 +142,7 @@ final class CausalTopic {
         }
     }
 
-    /** A part for which there never is room does not wait, nor does what is before it. */
+    /** Delivers a part that can never fit into the budget, after everything buffered before it. */
     void force(CausalStream stream, Part part, long now, Effects out) {
         flush(stream, now, out);
         giveUp(stream, part, now);
@@ -149,7 +150,7 @@ final class CausalTopic {
         drain(now, out);
     }
 
-    /** There is no room: nothing of this stream waits any more. */
+    /** Delivers everything buffered of a stream regardless of dependencies, to free the budget. */
     void flush(CausalStream stream, long now, Effects out) {
         unblock(stream);
         for (Part part = stream.peek(); part != null; part = stream.peek()) {
@@ -180,7 +181,7 @@ final class CausalTopic {
         return waited < Limits.CAUSE_NANOS || (waited < Limits.MAX_CAUSE_NANOS && isComing(unmet, now));
     }
 
-    /** Whether what is missing goes on coming: the cause itself, or if it waits here for others these. */
+    /** Returns whether a missing cause is making progress or, if it is itself blocked, whether its causes are. */
     private boolean isComing(Cause unmet, long now) {
         Cause cause = unmet;
         for (int links = 0; links < Limits.CAUSE_LINKS; links++) {
@@ -213,7 +214,7 @@ final class CausalTopic {
         }
     }
 
-    /** The first cause that is not met, of what is first of a stream. What was met once is not looked at again. */
+    /** Returns the first unmet cause of a stream's head part, or null. Met causes are not checked again. */
     private @Nullable Cause unmet(CausalStream stream, Part part, long now) {
         Cause cause = stream.next(part);
         while (cause != null && isMet(stream, cause, now - part.since())) {
@@ -232,7 +233,7 @@ final class CausalTopic {
                 || by.isSkipped(cause.origin(), delivered);
     }
 
-    /** Whether it was to come and is waited for no more. */
+    /** Returns whether a cause was expected but has not been delivered. */
     private boolean isLacking(Cause cause) {
         CausalStream stream = streams.get(cause.origin());
         long delivered =
@@ -271,13 +272,13 @@ final class CausalTopic {
         runnable.add(stream);
     }
 
-    /** What the first that waits of a stream depends on; null if nothing does, or on nothing. */
+    /** Returns the pending cause of a stream's head part, or null if there is no such part or cause. */
     private static @Nullable Cause firstCause(@Nullable CausalStream stream) {
         Part first = stream == null ? null : stream.peek();
         return stream == null || first == null ? null : stream.next(first);
     }
 
-    /** What a part depends on is waited for no more, nor by what its publisher said behind it until something of it comes. */
+    /** Skips a part's unmet causes. Later parts also skip those publishers, until something of theirs is delivered. */
     private void giveUp(CausalStream stream, Part part, long now) {
         for (Cause cause = unmet(stream, part, now); cause != null; cause = unmet(stream, part, now)) {
             skip(stream, cause);
@@ -289,16 +290,16 @@ final class CausalTopic {
         stream.skip(cause.origin(), lacking == null ? 0 : lacking.delivered());
     }
 
-    /** Looks whether what waits still has something to wait for. */
+    /** Checks again whether the blocked streams still have to wait. */
     void tick(long now, Effects out) {
         List.copyOf(blocked).forEach(this::release);
         drain(now, out);
     }
 
     /**
-     * Forgets publishers that are remembered nowhere else, except what waits of theirs.
+     * Evicts the publishers that are not known elsewhere, unless they have buffered parts.
      *
-     * @return whether nothing is left to be remembered
+     * @return whether the topic is now empty
      */
     boolean retainOnly(Predicate<Origin> isKnown) {
         streams.values().removeIf(stream -> stream.isEmpty() && !isKnown.test(stream.origin()));

@@ -3,22 +3,22 @@ package dev.grapevine.protocol.topics.inbound;
 import dev.grapevine.bytes.Bytes;
 import java.util.List;
 
-/** What stands in the {@link ReorderBuffer} at one place: messages that came too early, or one that is on its way. */
+/** An entry of the {@link ReorderBuffer}: a run that arrived early, or a large message that is being fetched. */
 sealed interface BufferEntry permits BufferEntry.Run, Transfer {
 
-    /** How many messages. */
+    /** Returns the number of messages. */
     int count();
 
-    /** Whether all of it is here. */
+    /** Returns whether the entry has arrived completely. */
     boolean isWhole();
 
-    /** The messages, once all of it is here. */
+    /** Returns the messages, once the entry is complete. */
     List<Bytes> payloads();
 
     /**
-     * Messages that came.
+     * Received messages.
      *
-     * @param payloads one or more, consecutive
+     * @param payloads one or more consecutive messages
      */
     record Run(List<Bytes> payloads) implements BufferEntry {
         @Override

@@ -12,15 +12,15 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Who left lately. Beyond a full mesh neighbours hand on what such members said, though nothing of it may have come here before.
- * Where subscribers were told that a publisher may have said more, they are told so again behind what still comes of it.
+ * Tracks recently departed members. In partial-view mode neighbours may forward their messages even if none arrived
+ * here before. If possible tail loss was reported for such a publisher, it is reported again after its late messages.
  */
 public final class DepartedMembers {
 
-    /** Whether subscribers were told that it may have said more, by member. Who left first is forgotten first. */
+    /** Whether possible tail loss was reported, by member. The earliest departure is evicted first. */
     private final Map<Origin, Boolean> members = new LinkedHashMap<>();
 
-    /** The sequences behind what came since that was told, by publisher and stream. */
+    /** The next sequence after the messages that arrived since that report, by publisher and stream. */
     private final Map<Origin, Map<String, Long>> late = new LinkedHashMap<>();
 
     private final Topology topology;
@@ -29,9 +29,9 @@ public final class DepartedMembers {
     private long nothingLateAt;
 
     /**
-     * Nobody has left.
+     * Creates an empty set.
      *
-     * @param isPresent whether a member is one of the cluster: whoever left may be back
+     * @param isPresent tests whether a member is in the cluster, since a departed member may return
      */
     DepartedMembers(Topology topology, Predicate<Origin> isPresent) {
         this.topology = topology;
@@ -43,29 +43,30 @@ public final class DepartedMembers {
     }
 
     void add(Origin member) {
-        members.putIfAbsent(member, false); // who was found dead may turn out to have left in order, unheard by most
+        // A member declared dead may turn out to have left gracefully, unnoticed by most.
+        members.putIfAbsent(member, false);
         if (members.size() > Limits.GONE_SOURCES) {
             remove(members.keySet().iterator().next());
         }
     }
 
-    /** It is back, or nothing of it is to be believed any more. */
+    /** Removes a member that has returned, or whose messages are not to be accepted any more. */
     void remove(Origin member) {
         members.remove(member);
         late.remove(member);
     }
 
-    /** Subscribers are told that a publisher may have said more. */
+    /** Records that possible tail loss was reported for a publisher. */
     public void unheard(Origin publisher) {
         members.replace(publisher, true);
     }
 
-    /** Whether a member is gone of which subscribers were told that. */
+    /** Returns whether a publisher is gone and possible tail loss was reported for it. */
     public boolean isUnheard(Origin publisher) {
         return members.getOrDefault(publisher, false) && !isPresent.test(publisher);
     }
 
-    /** Where what subscribers are given goes. */
+    /** Wraps a sink to record the late messages of departed publishers. */
     public Effects watch(Effects out) {
         // Some members may still forward messages after this one has returned to a full mesh.
         if (!topology.wasEverPartial() || members.isEmpty()) {
@@ -88,7 +89,9 @@ public final class DepartedMembers {
         }
     }
 
-    /** What is to be told again. What comes within a moment is told of together, and not at all if its publisher is back by then. */
+    /**
+     * Returns the reports to repeat. Late messages are batched briefly, and not reported if their publisher returns.
+     */
     public List<Effect.Unheard> tick(long now) {
         late.keySet().removeIf(isPresent);
         if (late.isEmpty() || now - nothingLateAt < Limits.LATE_NANOS) {

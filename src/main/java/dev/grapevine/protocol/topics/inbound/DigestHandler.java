@@ -13,10 +13,11 @@ import dev.grapevine.protocol.topics.stream.Topology;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What digests tell of streams: how far they are, where they begin for this member, and by which way they come to the teller.
+ * Applies the entries of received digests: the position of a stream, where it starts for this member, and the sender's
+ * path from the publisher.
  *
- * <p>Those whom a new member meets first tell where streams begin for it; what later ones tell of streams that it has not
- * heard of began while it was there, and so with the first message.
+ * <p>Only the first peers of a new member set where streams start. An unknown stream that a later peer advertises began
+ * while this member was present, and so starts with its first message.
  */
 final class DigestHandler {
 
@@ -34,7 +35,7 @@ final class DigestHandler {
         this.repair = repair;
     }
 
-    /** Somebody told how far a stream is: its publisher or, where they may, others. */
+    /** Applies a stream's state, sent by its publisher or by a peer that may forward it. */
     void onDigest(
             Origin from,
             @Nullable Neighbour treeSender,
@@ -45,18 +46,18 @@ final class DigestHandler {
 
         if (treeSender != null) {
             learn(stream, state, treeSender, now, out);
-        } else if (topology.isPartial()) { // this member is its neighbour already, and it is not one here yet
+        } else if (topology.isPartial()) { // the sender already counts this member as a neighbour, but not the reverse
             onDigestFromNonNeighbour(stream, state, now, out);
         } else if (from.equals(state.origin())) {
             stream.learn(state, now, out);
         } else if (state.begin() == 1) {
-            // How far it is its origin will tell, once there is a link and it can be asked; where it begins here too,
-            // unless it is with its first message: what is before would be lost in silence.
+            // The publisher will supply the position once it is linked. It must supply any start other than 1 too, or
+            // earlier messages would be lost silently.
             stream.onAdvertised(1, 0, 0, now, out);
         }
     }
 
-    /** One that is no neighbour here told how far a stream is. */
+    /** Applies a stream's state from a peer that is not a neighbour. */
     void onDigestFromNonNeighbour(InboundStream stream, StreamState state, long now, Effects out) {
         boolean isFirst = neighbours.isJoining(now);
         if (isFirst) {
@@ -66,9 +67,9 @@ final class DigestHandler {
     }
 
     /**
-     * A neighbour pushes a stream from its first message on. If it is one of the first of this member's life, that was published
-     * while it was there already, whatever one that has it sooner told of where it begins. Not where order is causal: what
-     * depends on the messages before the beginning that was told may have been given already.
+     * Handles a push that starts at sequence 1. If it comes from an initial neighbour, the message was published while
+     * this member was present, whatever start a faster peer advertised. Causal streams are exempt, because messages
+     * that depend on those before the advertised start may already have been delivered.
      */
     void onFirstMessagePushed(Origin from, InboundStream stream, long now) {
         Neighbour sender = neighbours.get(from);

@@ -3,7 +3,7 @@ package dev.grapevine.protocol.topics.inbound;
 import dev.grapevine.protocol.topics.stream.Limits;
 import dev.grapevine.protocol.topics.stream.Range;
 
-/** A range of messages that are known to exist and have not come, with what is being done about it. */
+/** A range of messages that are known to exist but have not arrived, and the state of its repair request. */
 final class Hole {
 
     private final long from;
@@ -16,12 +16,12 @@ final class Hole {
     private long lastAsked;
 
     /**
-     * A hole that was not asked for yet.
+     * Creates a hole that has not been requested.
      *
-     * @param from first sequence
-     * @param to last sequence
-     * @param due when to ask
-     * @param dueInFront when to ask if nothing that is held back is before it
+     * @param from the first sequence
+     * @param to the last sequence
+     * @param due when to request it
+     * @param dueInFront when to request it if no buffered run precedes it
      */
     Hole(long from, long to, long due, long dueInFront) {
         this.from = from;
@@ -30,7 +30,7 @@ final class Hole {
         this.dueInFront = dueInFront;
     }
 
-    /** A part of this hole, in the same state. */
+    /** Returns a part of this hole, in the same state. */
     Hole part(long partFrom, long partTo) {
         Hole part = new Hole(partFrom, partTo, due, dueInFront);
         part.asked = asked;
@@ -40,7 +40,7 @@ final class Hole {
         return part;
     }
 
-    /** This hole and its upper neighbour, neither of which was asked for: due when its beginning is. */
+    /** Merges this hole with the adjacent one above, neither being requested. The result keeps this hole's deadline. */
     Hole with(Hole neighbour) {
         return part(from, neighbour.to);
     }
@@ -73,12 +73,12 @@ final class Hole {
         return due - now <= 0 || (inFront && dueInFront - now <= 0);
     }
 
-    /** Whether a message that alone is missing is to be asked for again: often at first, and never given up. */
+    /** Returns whether to request a single missing message again: often at first, then less often, but indefinitely. */
     boolean dueAlone(long now) {
         return now - lastAsked >= Math.max(Limits.LONE_RETRY_NANOS, (now - firstAsked) / Limits.LONE_RETRY_SHARE);
     }
 
-    /** It is asked for now; the answer may take this long. */
+    /** Records a request with the given timeout. */
     void ask(long now, long nanos) {
         firstAsked = asked ? firstAsked : now;
         lastAsked = now;
@@ -87,22 +87,22 @@ final class Hole {
         due = now + nanos;
     }
 
-    /** It is asked for once more, between two requests that are due anyway. */
+    /** Records an extra request between two regular retries. */
     void askedAlone(long now) {
         lastAsked = now;
     }
 
-    /** It is asked for once more; the answer may take twice as long as the last time. */
+    /** Records a retry, and doubles the timeout. */
     void askAgain(long now) {
         ask(now, Math.max(timeout, Math.min(2 * timeout, Limits.MAX_BACKOFF_NANOS)));
     }
 
-    /** A part of the answer came: the rest is on its way. */
+    /** Restarts the timeout, because part of the response arrived. */
     void progressed(long now, long nanos) {
         ask(now, nanos);
     }
 
-    /** The request or its answer is lost. */
+    /** Marks the hole as not requested, because the request or its response is lost. */
     void forgetRequest(long newDue) {
         asked = false;
         due = newDue;

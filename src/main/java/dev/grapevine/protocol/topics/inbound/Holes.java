@@ -13,14 +13,14 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one stream lacks, in the order of the sequences: what has been asked for, and what has not. At most
- * {@link Limits#PULL_RANGES} ranges and {@link Limits#PULL_MESSAGES} messages are asked for at a time, the lowest first,
- * because only these let the stream go on; the next follow as soon as half of these have come. Where there are more
- * holes than that near to each other, one request spans many of them, and what is between is sent again.
+ * The missing ranges of one stream, in sequence order, divided into requested and unrequested ones. At most
+ * {@link Limits#PULL_RANGES} ranges and {@link Limits#PULL_MESSAGES} messages are requested at a time, lowest first,
+ * because only those unblock the stream. More are requested once half have arrived. If there are more holes than that
+ * and they are close together, one request spans several, and the messages between them are retransmitted too.
  *
- * <p>Neighbours that were not asked for are one hole, however many runs told of them. So behind each hole there is
- * either a run that is held back or, at a few places, the border of what was asked for: holes are bounded by what is
- * held back, and a stream that is far behind asks in large pieces.
+ * <p>Adjacent unrequested holes are merged. Each hole is thus followed by a buffered run or, in a few places, by the
+ * boundary of a request. The reorder buffer therefore bounds the number of holes, and a stream that is far behind
+ * requests large ranges.
  */
 final class Holes {
 
@@ -37,31 +37,31 @@ final class Holes {
         return unasked.isEmpty() && asked.isEmpty();
     }
 
-    /** How many holes there are; what it takes to remember them goes with this. */
+    /** Returns the number of holes, which determines the memory used. */
     int count() {
         return unasked.size() + asked.size();
     }
 
-    /** First sequence that has been asked for; {@link Long#MAX_VALUE} if none has. */
+    /** Returns the first requested sequence, or {@link Long#MAX_VALUE} if there is none. */
     long firstAsked() {
         return asked.isEmpty() ? Long.MAX_VALUE : asked.firstKey();
     }
 
-    /** A range that is in no hole yet is missing. */
+    /** Adds a missing range that overlaps no existing hole. */
     void add(long from, long to, long due) {
         put(new Hole(from, to, due, due));
     }
 
     /**
-     * A range came and could not be taken: whatever was asked for before, it has to be asked for once more. At once when
-     * nothing that is held back is before it any more; else after a while, since it may well be refused again.
+     * Marks a range that arrived but could not be buffered as unrequested. It is requested immediately once no buffered
+     * run precedes it; otherwise after a delay, since it may well be refused again.
      */
     void refused(long from, long to, long now) {
         remove(from, to, now);
         put(new Hole(from, to, now + pacer.retryNanos(), now));
     }
 
-    /** A range is missing no more, in whole or in parts. */
+    /** Removes a range, which may cover holes wholly or partly. */
     void remove(long from, long to, long now) {
         remove(unasked, from, to, now);
         remove(asked, from, to, now);
@@ -87,12 +87,12 @@ final class Holes {
         return entry != null && entry.getValue().to() >= from ? entry.getValue() : null;
     }
 
-    /** Whether the answer to what was asked for first is overdue. */
+    /** Returns whether the response for the lowest requested hole is overdue. */
     boolean isFirstOverdue(long now) {
         return !asked.isEmpty() && asked.firstEntry().getValue().due(now);
     }
 
-    /** What was asked for up to a sequence will not come: it is to be asked for anew at a time. */
+    /** Cancels the requests up to a sequence, and schedules them again for the given time. */
     void forgetRequests(long to, long due) {
         for (Hole hole : List.copyOf(asked.headMap(to, true).values())) {
             drop(hole);
@@ -105,7 +105,7 @@ final class Holes {
         }
     }
 
-    /** No request will be answered any more: all is to be asked for at a time from now. */
+    /** Cancels all requests, and schedules all holes for the given time. */
     void forgetRequests(long due) {
         unasked.values().forEach(hole -> hole.forgetRequest(due));
         for (Hole hole : List.copyOf(asked.values())) {
@@ -115,16 +115,16 @@ final class Holes {
         }
     }
 
-    /** Whether a single message is missing, and was asked for: to ask again costs next to nothing. */
+    /** Returns whether just one message is missing and requested, so that a retry costs almost nothing. */
     private boolean isOneMessage() {
         return askedMessages == 1 && unasked.isEmpty();
     }
 
     /**
-     * Asks once more for what is overdue.
+     * Repeats the overdue requests.
      *
-     * @param now the time
-     * @param request sends a request; false if no more may be sent now
+     * @param now the current time
+     * @param request sends a request; returns false if the budget is exhausted
      */
     void askAgain(long now, Predicate<Range> request) {
         if (isOneMessage()) {
@@ -151,11 +151,11 @@ final class Holes {
     }
 
     /**
-     * Asks for what is due and has its turn.
+     * Requests the holes that are due, within the limits.
      *
-     * @param now the time
-     * @param held what is held back. What fills a hole before its last run lets go of messages and needs no room
-     * @param request sends a request; false if no more may be sent now
+     * @param now the current time
+     * @param held the reorder buffer. Filling a hole before its last run releases messages, and so needs no capacity
+     * @param request sends a request; returns false if the budget is exhausted
      */
     void ask(long now, ReorderBuffer held, Predicate<Range> request) {
         if (askedMessages > Limits.PULL_MESSAGES / 2) {
@@ -170,7 +170,7 @@ final class Holes {
         }
     }
 
-    /** What the next request is for: the lowest hole or a part of it, and if there are many, those near behind it. */
+    /** Returns the content of the next request: the lowest hole or part of it and, if there are many, those nearby. */
     private List<Hole> turn(long now, ReorderBuffer held) {
         List<Hole> turn = new ArrayList<>();
         boolean many = unasked.size() > Limits.PULL_RANGES;

@@ -10,13 +10,13 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Another member as a publisher: its streams by topic, with the one used last at hand. */
+/** A remote publisher: its streams by name, with a one-entry cache of the last lookup. */
 public final class InboundSource {
 
     private final Origin origin;
     private final TreeEdges edges = new TreeEdges();
     private final Map<String, InboundStream> streams = new LinkedHashMap<>();
-    /** How far those were that rest; null if none ever did. */
+    /** The positions of the streams evicted as idle; null until the first eviction. */
     private @Nullable IdleStreams idle;
 
     private @Nullable InboundStream latest;
@@ -32,7 +32,7 @@ public final class InboundSource {
         return origin;
     }
 
-    /** This member's links in the tree of all that it publishes. */
+    /** Returns this member's links in the publisher's tree. */
     TreeEdges edges() {
         return edges;
     }
@@ -57,12 +57,12 @@ public final class InboundSource {
         return streams.values();
     }
 
-    /** The last sequence of a stream that rests, or 0. */
+    /** Returns the last sequence of a stream evicted as idle, or 0. */
     long idleLast(String topic) {
         return idle == null ? 0 : idle.last(topic);
     }
 
-    /** Of many streams lets those rest that did not go on for long; which. */
+    /** Evicts idle streams in excess of {@link Limits#ACTIVE_STREAMS}, and returns them. */
     List<InboundStream> evictIdle(long now) {
         int excess = streams.size() - Limits.ACTIVE_STREAMS;
         if (excess <= 0) {
@@ -82,12 +82,12 @@ public final class InboundSource {
         return unused;
     }
 
-    /** Whether the member left. */
+    /** Returns whether the publisher has departed. */
     public boolean isGone() {
         return isGone;
     }
 
-    /** Whether the member left so long ago. */
+    /** Returns whether the publisher departed at least the given time ago. */
     public boolean isGoneFor(long nanos, long now) {
         return isGone && now - goneSince >= nanos;
     }

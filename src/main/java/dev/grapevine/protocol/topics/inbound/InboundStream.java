@@ -21,19 +21,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What another member publishes to one topic, as it arrives here.
+ * The receiving state of one remote stream.
  *
- * <p>All below {@code next} is settled: delivered or announced as a gap, in order. From {@code next} to
- * {@code knownLast}, the highest sequence heard of, each message is either held back or in a hole, never both. As long
- * as nobody told where the stream begins for this member, {@code next} is 0, messages are only held back, and the origin
- * is asked.
+ * <p>Everything below {@code next} is <em>settled</em>: delivered or reported as a gap, in order. From {@code next} to
+ * {@code knownLast}, the highest known sequence, each message is either buffered or in a hole, never both. Until the
+ * stream is <em>open</em>, that is, until its start for this member is known, {@code next} is 0, messages are only
+ * buffered, and the start is queried.
  */
 public final class InboundStream extends KnownStream {
 
-    /** Whether it waits in the queue of those that ask; kept here so that the queue needs no look-up. */
+    /** Whether the stream is in the {@link RepairQueue}; kept here to avoid a lookup. */
     boolean isQueued;
 
-    /** Whether it waits in the queue of those with large messages to fetch. */
+    /** Whether the stream is queued in the {@link TransferScheduler}. */
     boolean awaitsTransfers;
 
     private final DisseminationSettings settings;
@@ -45,14 +45,14 @@ public final class InboundStream extends KnownStream {
     private long knownLast;
 
     /**
-     * A stream that was just heard of.
+     * Creates a stream that is not yet open.
      *
-     * @param id who publishes it, to which topic, and its place here
-     * @param edges of its publisher's tree
-     * @param settings the bounds
-     * @param pacer when to ask again
-     * @param budget for what is held back
-     * @param now the time
+     * @param id its identity
+     * @param edges this member's links in the publisher's tree
+     * @param settings the limits
+     * @param pacer the retry timeouts
+     * @param budget the bytes shared by all reorder buffers
+     * @param now the current time
      */
     InboundStream(
             StreamId id, TreeEdges edges, DisseminationSettings settings, Pacer pacer, ByteBudget budget, long now) {
@@ -66,17 +66,15 @@ public final class InboundStream extends KnownStream {
                 this, held, holes, large, settings.pullDelay().toNanos());
     }
 
-    /** What it asks for. */
     StreamRequests requests() {
         return requests;
     }
 
-    /** The large messages that were announced and are not settled. */
+    /** Returns the large messages that are announced but not settled. */
     LargeMessages large() {
         return large;
     }
 
-    /** What of it was given to subscribers. */
     StreamProgress progress() {
         return progress;
     }
@@ -95,12 +93,12 @@ public final class InboundStream extends KnownStream {
         return progress.next();
     }
 
-    /** Whether nothing came behind what is missing: only others told of it. */
+    /** Returns whether nothing has arrived after the missing messages, which are thus known only from digests. */
     boolean lacksTail() {
         return held.isEmpty();
     }
 
-    /** Whether it is known where the stream begins for this member. */
+    /** Returns whether the start of the stream for this member is known. */
     public boolean isOpen() {
         return next() > 0;
     }
@@ -109,20 +107,20 @@ public final class InboundStream extends KnownStream {
         return knownLast;
     }
 
-    /** Whether a range may have been asked for. */
+    /** Returns whether a range may have been requested. */
     boolean mayLack(Range range) {
         return Limits.isRange(range.from(), range.to())
                 && range.to() <= knownLast
                 && (isOpen() || !large.within(range).isEmpty());
     }
 
-    /** It rested since this sequence, up to which all is settled. */
+    /** Resumes a stream that was evicted as idle, with everything settled up to the given sequence. */
     void resumeAfter(long settled) {
         progress.beginWith(settled + 1);
         knownLast = settled;
     }
 
-    /** Whether it did not go on for long and nothing of it is missing or waits; what others depend on is remembered. */
+    /** Returns whether the stream is idle with nothing missing or pending. Causal streams are never evicted. */
     boolean isEvictable(long now) {
         return isOpen()
                 && knownLast < next()
@@ -134,17 +132,17 @@ public final class InboundStream extends KnownStream {
                 && !StreamName.isCausal(topic());
     }
 
-    /** Whether something has to be asked for, now or later. */
+    /** Returns whether anything must be requested, now or later. */
     boolean isIncomplete() {
         return !isOpen() || !holes.isEmpty();
     }
 
-    /** How many ranges it remembers as missing. */
+    /** Returns the number of missing ranges. */
     int holes() {
         return holes.count();
     }
 
-    /** Messages arrived. The usual case, all in order and nothing missing, comes first and costs nothing a message. */
+    /** Accepts a run. The fast path, in order with nothing missing, has no cost per message. */
     ReceiveResult accept(Publications run, long now, Effects out) {
         if (run.first() == next() && knownLast < next()) {
             knownLast = run.last();
@@ -157,7 +155,7 @@ public final class InboundStream extends KnownStream {
         return acceptOutOfOrder(run, now, out);
     }
 
-    /** Something came that is to stand at a sequence: what was not heard of before it is missing. */
+    /** Adds a hole for the unknown messages before a sequence that has just arrived. */
     private void reach(long sequence, long now) {
         if (isOpen() && sequence > knownLast + 1) {
             holes.add(knownLast + 1, sequence - 1, now + settings.pullDelay().toNanos());
@@ -196,14 +194,16 @@ public final class InboundStream extends KnownStream {
         return refused == fresh ? ReceiveResult.REFUSED : ReceiveResult.FRESH;
     }
 
-    /** Of a part that is retained even the bytes are copied: they may be views of a frame larger than what is counted. */
+    /** Copies the bytes of a partial run to be retained: they may be views of a frame larger than what is counted. */
     private List<Bytes> retainable(Publications run, Range part) {
         return !progress.isRetained() || Range.of(run).equals(part)
                 ? part.of(run.payloads(), run.first())
                 : ReorderBuffer.copy(run, part);
     }
 
-    /** Holds back what there is room for; the rest counts as missing, and is asked for when there is room. */
+    /**
+     * Buffers what fits, and returns the number of messages refused. These count as missing and are requested later.
+     */
     private long hold(Publications run, Range part, long now) {
         int taken = held.hold(run, part);
         if (isOpen() && taken > 0) {
@@ -219,7 +219,7 @@ public final class InboundStream extends KnownStream {
         }
     }
 
-    /** A large message was announced: it has its place, and is fetched by others than this class. */
+    /** Reserves the position of an announced large message. The {@link TransferScheduler} fetches it. */
     ReceiveResult announced(Announcement announcement, long now, Effects out) {
         long at = announcement.sequence();
         if (!isOpen() && at == 1) {
@@ -243,18 +243,18 @@ public final class InboundStream extends KnownStream {
             return ReceiveResult.REFUSED;
         }
         if (!isResumed) {
-            progressed(at, now); // somebody has it after all, and whoever announced it may have to wait for it
+            progressed(at, now); // a peer has it after all, but may itself be waiting for it
         }
         progress.drain(now, out);
         return isResumed ? ReceiveResult.RESUMED : transfer.isTooLong() ? ReceiveResult.REFUSED : ReceiveResult.FRESH;
     }
 
-    /** A large message is whole. */
+    /** Delivers what a completed large message unblocks. */
     void arrived(long now, Effects out) {
         progress.drain(now, out);
     }
 
-    /** A part of a large message came. */
+    /** Records the arrival of a chunk. */
     void progressed(long sequence, long now) {
         if (sequence == next()) {
             progress.progressed(now);
@@ -262,7 +262,7 @@ public final class InboundStream extends KnownStream {
         }
     }
 
-    /** Whether a message that was told of is still to come, and something of what is missing first came lately. */
+    /** Returns whether an advertised message is still outstanding, and the stream has recently made progress. */
     public boolean isComing(long sequence, long now) {
         return isOpen()
                 && next() <= sequence
@@ -288,23 +288,23 @@ public final class InboundStream extends KnownStream {
         return transfer == null ? super.part(sequence, offset, length) : transfer.part(offset, length);
     }
 
-    /** The origin told how far the stream is. */
+    /** Applies a state sent by the publisher. */
     void learn(StreamState state, long now, Effects out) {
         onAdvertised(state.start(), state.last(), settings.pullDelay().toNanos(), now, out);
-        // What was asked for may be on its way still: the answer will tell.
+        // Requested messages may still be in flight, so leave them to the response.
         long asked = Math.min(holes.firstAsked(), large.firstUnfinished());
         abandon(Math.min(state.retained(), asked) - 1, now, out);
     }
 
     /**
-     * Somebody told how far the stream is.
+     * Applies an advertised position.
      *
-     * @param start where it begins here if nobody has told yet
-     * @param last how far it is
-     * @param timeout how long what has not come may be merely late
-     * @param now the time
-     * @param out where effects go
-     * @return whether that was not known
+     * @param start where the stream starts, if it is not yet open
+     * @param last the advertised position
+     * @param timeout how long to wait for missing messages before requesting them
+     * @param now the current time
+     * @param out receives the effects
+     * @return whether the position is beyond what was known
      */
     boolean onAdvertised(long start, long last, long timeout, long now, Effects out) {
         if (!isOpen()) {
@@ -319,7 +319,8 @@ public final class InboundStream extends KnownStream {
     }
 
     private void open(long start, long now, Effects out) {
-        // What came was sent to us, whatever the origin says now: it may have forgotten us and met us anew since.
+        // Buffered messages were meant for this member, whatever the start: the publisher may have evicted its reader
+        // and created a new one since.
         progress.beginWith(Math.min(start, held.first()));
         progress.progressed(now);
         knownLast = Math.max(knownLast, next() - 1);
@@ -331,8 +332,8 @@ public final class InboundStream extends KnownStream {
     }
 
     /**
-     * What is missing up to a sequence will not come any more: it becomes gaps. An origin gives up its messages in their
-     * order, so this is always all up to a sequence and never a part behind one that can still come.
+     * Reports everything missing up to a sequence as gaps. A publisher evicts messages in order, so what is
+     * unrecoverable is always a prefix.
      */
     void abandon(long to, long now, Effects out) {
         while (next() <= to) {
@@ -346,9 +347,9 @@ public final class InboundStream extends KnownStream {
     }
 
     /**
-     * The origin is gone: what is missing becomes gaps and what is held back is delivered.
+     * Ends the stream of a departed publisher: reports missing messages as gaps, and delivers the buffered ones.
      *
-     * @return false if nothing is known that would be worth remembering
+     * @return false if the stream has no state worth keeping
      */
     boolean end(long now, Effects out) {
         if (!isOpen() && knownLast == 0) {
@@ -360,12 +361,12 @@ public final class InboundStream extends KnownStream {
         return true;
     }
 
-    /** Nobody can be hoped to have what is missing first: it becomes a gap, and what waited behind it is delivered. */
+    /** Reports the first hole as a gap because no peer can repair it, and delivers what was buffered behind it. */
     void giveUp(long now, Effects out) {
         if (isOpen()) {
             abandon(Math.min(knownLast, held.first() - 1), now, out);
         } else if (knownLast > 0) {
-            // Where it began cannot be learnt any more, and may have been with its first message.
+            // The start can never be learned, and may have been the first message.
             long first = Math.min(held.first(), knownLast + 1);
             if (first > 1) {
                 out.add(new Effect.Gap(topic(), origin(), 1, first - 1));
@@ -376,7 +377,7 @@ public final class InboundStream extends KnownStream {
         }
     }
 
-    /** What was only told of and nobody has is missing no more: should it come after all, it is taken. */
+    /** Forgets advertised messages that no peer has, without a gap. They are still accepted if they arrive. */
     void discardAdvertised(long now) {
         holes.remove(next(), knownLast, now);
         knownLast = next() - 1;

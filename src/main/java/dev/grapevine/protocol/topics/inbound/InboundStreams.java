@@ -33,10 +33,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The receiving half: the streams of the others, the requests for what is missing, and beyond a full mesh what is forwarded.
+ * The receiving side of topics: validates frames, applies them to the remote streams, requests missing messages and, in
+ * partial-view mode, forwards.
  *
- * <p>In a full mesh a member speaks for itself only, but for those to whom there is no link (a neighbour may find the cluster
- * too large for a mesh a little earlier). Beyond it every neighbour may speak for every member that is present.
+ * <p>In a full mesh a peer may send only its own streams, and those of publishers that are not linked, since it may
+ * switch to partial-view mode slightly earlier. In partial-view mode any neighbour may send the streams of any member.
  */
 public final class InboundStreams {
 
@@ -85,18 +86,18 @@ public final class InboundStreams {
         return table;
     }
 
-    /** How many more requests may go out before the next tick. */
+    /** Returns the budget of requests until the next tick. */
     public RequestBudget allowance() {
         return allowance;
     }
 
-    /** The streams of a publisher. */
+    /** Returns the streams of a publisher. */
     public Collection<InboundStream> streams(Origin publisher) {
         InboundSource source = table.source(publisher);
         return source == null ? List.of() : source.streams();
     }
 
-    /** This member's links in the tree of a publisher; null if nothing of it is known. */
+    /** Returns this member's links in a publisher's tree, or null if the publisher is unknown. */
     public @Nullable TreeEdges edges(Origin publisher) {
         InboundSource source = table.source(publisher);
         return source == null ? null : source.edges();
@@ -104,7 +105,6 @@ public final class InboundStreams {
 
     /** Resets the trees and all requests for a change of mode. Called while the topology still has the old mode. */
     public void prepareSwitch(boolean partial, long now, Effects out) {
-
         for (InboundSource source : table.sources()) {
             source.edges().forgetAll();
         }
@@ -146,7 +146,7 @@ public final class InboundStreams {
         }
     }
 
-    /** After messages, or the announcement of one: what is fresh goes on, and what is missing is asked for; before, this was known. */
+    /** Forwards new messages and requests missing ones; {@code before} is the highest sequence known previously. */
     private void arrived(
             Origin from, InboundStream stream, Pushed run, ReceiveResult arrival, long before, long now, Effects out) {
         Neighbour sender = topology.treeNeighbour(from);
@@ -159,7 +159,9 @@ public final class InboundStreams {
         repairQueue.follow(stream, now, out);
     }
 
-    /** A large message is announced. The announcement goes on at once, and what comes of the message is served at once. */
+    /**
+     * Handles the announcement of a large message. It is forwarded immediately, and chunks are served as they arrive.
+     */
     public void announcement(Origin from, Announcement announcement, long now, Effects out) {
         if (!maySend(from, announcement.origin())) {
             reject(RejectReason.FORGED_ORIGIN, from, "Peer may not send on behalf of " + announcement.origin(), out);
@@ -185,9 +187,9 @@ public final class InboundStreams {
     }
 
     /**
-     * A large message is announced that a replay asked for, and that its stream has behind it.
+     * Fetches an already settled large message that a replay requested.
      *
-     * @return false if it cannot be had of this peer
+     * @return false if it cannot be fetched from this peer
      */
     public boolean fetchForReplay(Origin from, Announcement announcement, long now, Effects out) {
         InboundStream stream = table.find(announcement.origin(), announcement.topic());
@@ -207,7 +209,7 @@ public final class InboundStreams {
         return true;
     }
 
-    /** A part of a large message came; of which, or null if it was not needed. */
+    /** Handles a chunk, and returns its transfer, or null if the chunk was rejected. */
     public @Nullable Transfer chunk(Origin from, Chunk chunk, long now, Effects out) {
         if (!maySend(from, chunk.origin())) {
             reject(RejectReason.FORGED_ORIGIN, from, "Peer may not send on behalf of " + chunk.origin(), out);
@@ -250,7 +252,7 @@ public final class InboundStreams {
         for (StreamState state : digest.streams()) {
             if (!maySend(from, state.origin())) {
                 boolean isOwn = state.origin().equals(self);
-                boolean mayDefer = topology.isPartial() || neighbours.isJoining(now); // it may be no neighbour here yet
+                boolean mayDefer = topology.isPartial() || neighbours.isJoining(now); // it may not be a neighbour yet
                 if (!isOwn && mayDefer && Limits.isState(state) && Limits.isName(state.topic())) {
                     pendingStarts.add(state);
                     if (isKnown(state.origin())) {
@@ -272,7 +274,7 @@ public final class InboundStreams {
                 stream = table.begin(from, state.origin(), state.topic(), now, out);
             }
             if (stream == null) {
-                mayBegin = false; // it was counted, once for the whole digest
+                mayBegin = false; // reject only once per digest
                 continue;
             }
             digestHandler.onDigest(from, treeSender, stream, state, now, out);
@@ -298,7 +300,7 @@ public final class InboundStreams {
         Neighbour by = topology.treeNeighbour(from);
         transfers.unavailable(from, stream, gone, now, out);
         if (!stream.isOpen()) {
-            return; // only large messages are asked for before it is known where a stream begins
+            return; // only large messages are requested before a stream is open
         }
         if (by == null) {
             stream.abandon(answer.to(), now, out);
@@ -321,7 +323,7 @@ public final class InboundStreams {
                 || (topology.isPartial() && table.departed().contains(origin));
     }
 
-    /** A publisher is present: what the first neighbours said of it counts. */
+    /** Applies the start positions that the first neighbours sent for a publisher that is now in the view. */
     public void memberPresent(Origin publisher, long now, Effects out) {
         if (topology.isPartial()) {
             applyPendingStarts(publisher, now, out);
@@ -348,7 +350,7 @@ public final class InboundStreams {
         out.add(new Effect.Rejected(reason, peer, detail));
     }
 
-    /** A link is open; the peer, if it is new, begins with what comes from now on. */
+    /** Handles a new link. For a new peer the forwarded streams start at about their current positions. */
     public void linkUp(Neighbour neighbour, long now) {
         InboundSource source = table.source(neighbour.origin());
         if (source != null) {
@@ -362,13 +364,13 @@ public final class InboundStreams {
         }
     }
 
-    /** Another link to the same peer took the place of one; what was asked for over the former may be lost with it. */
+    /** Handles the replacement of a link, which may have lost the requests sent over it. */
     public void replaced(Neighbour before, long now) {
         repairQueue.linkDown(before, now);
     }
 
     public void linkDown(Neighbour neighbour, long now, Effects out) {
-        repairQueue.linkDown(neighbour, now); // before what follows asks on, for it would ask the one that is gone
+        repairQueue.linkDown(neighbour, now); // first, or the steps below would send requests to the departed neighbour
         table.forEach(stream -> transfers.linkDown(stream, neighbour.origin(), now, out));
         for (InboundSource source : table.sources()) {
             boolean wasParent = source.edges().parent() == neighbour.slot();
@@ -379,24 +381,24 @@ public final class InboundStreams {
         }
     }
 
-    /** Nobody pushes what a publisher says any more. */
+    /** Looks for a new parent in a publisher's tree. */
     public void orphaned(Origin publisher, TreeEdges edges, Effects out) {
         tree.orphaned(publisher, edges, allowance, out);
     }
 
-    /** The sequence that comes next in each stream of a member. */
+    /** Returns the next sequence of each of a member's streams. */
     public Map<String, Long> next(Origin member) {
         Map<String, Long> next = new TreeMap<>();
         streams(member).forEach(stream -> next.put(stream.topic(), stream.last() + 1));
         return next;
     }
 
-    /** Whether no message is missing, or on its way in parts. */
+    /** Returns whether no message is missing or being fetched. */
     public boolean isIdle() {
         return repairQueue.isEmpty() && transfers.isIdle();
     }
 
-    /** Each incomplete stream in turn; those for which there was no turn left come first the next time. */
+    /** Renews the request budget, expires retained messages, and advances transfers and repairs. */
     public void tick(long now, Effects out) {
         allowance.renew();
         if (!neighbours.isJoining(now)) {

@@ -25,12 +25,13 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The streams of the others, at most {@code maxStreams} at a time, and of one publisher at most
- * {@link Limits#STREAMS_SHARE} times what is left (dynamic thresholds: Choudhury, Hahne, "Dynamic queue length thresholds for
- * shared-memory packet switches", 1998), so that whoever publishes to ever more topics leaves room to others. The streams of members that left count too and are
- * remembered for their return, for at most {@link Limits#GONE_SOURCES} members; the one that left first is forgotten first,
- * and when there is no room for a new stream otherwise. Should a forgotten one come back in the same life after all, its
- * streams begin anew where it says they begin, which may be before what was delivered.
+ * The table of remote streams, at most {@code maxStreams} in total. One publisher may have at most
+ * {@link Limits#STREAMS_SHARE} times the free capacity, so that it cannot crowd out the others (dynamic thresholds:
+ * Choudhury, Hahne, "Dynamic queue length thresholds for shared-memory packet switches", 1998).
+ *
+ * <p>The streams of up to {@link Limits#GONE_SOURCES} departed members are kept in case they return, and count towards
+ * the limit. The earliest departure is evicted first, also when a new stream needs the capacity. If an evicted member
+ * returns with the same epoch, its streams restart where it says, which may repeat delivered messages.
  */
 public final class InboundTable {
 
@@ -72,7 +73,7 @@ public final class InboundTable {
         return source;
     }
 
-    /** Who left, be anything known of its streams or not. */
+    /** Returns the departed members, including those with no known streams. */
     public DepartedMembers departed() {
         return departed;
     }
@@ -81,14 +82,13 @@ public final class InboundTable {
         return sources.values();
     }
 
-    /** From now on what is delivered is retained for others; null for no longer. */
+    /** Sets the window in which delivered messages are retained for other members; null stops retention. */
     void retainIn(@Nullable RetainedWindow window) {
         forwarded = window;
-
         forEach(stream -> stream.progress().retainIn(window));
     }
 
-    /** A stream that a peer tells of; null if it does not begin. */
+    /** Returns a stream, creating it if necessary, or null if it is rejected. */
     @Nullable InboundStream open(Origin from, Origin origin, String topic, long now, Effects out) {
         InboundStream stream = find(origin, topic);
         return stream != null ? stream : begin(from, origin, topic, now, out);
@@ -105,7 +105,7 @@ public final class InboundTable {
         return source.find(topic);
     }
 
-    /** A stream that a peer tells of for the first time; null, which is counted, if no topic has that name or there is no room. */
+    /** Creates a stream. Rejects it and returns null if its name is invalid or there is no capacity. */
     @Nullable InboundStream begin(Origin from, Origin origin, String topic, long now, Effects out) {
         if (!Limits.isName(topic)) {
             String detail = "Invalid topic name of " + topic.length() + " characters";
@@ -145,7 +145,7 @@ public final class InboundTable {
         return left > 0 && (source == null || source.streams().size() < (long) Limits.STREAMS_SHARE * left);
     }
 
-    /** Where all streams were before they went on lately, by their index; for {@link Neighbour#setStarts}. */
+    /** Returns each stream's position before its recent messages, by index: where it starts for a new neighbour. */
     long[] lastByIndex(Map<RetainedRuns, Long> firstAddedSince) {
         long[] last = new long[indexes.length()];
         forEach(stream -> {
@@ -155,12 +155,12 @@ public final class InboundTable {
         return last;
     }
 
-    /** How many streams were known so far, ever. */
+    /** Returns the number of streams ever created. */
     long everKnown() {
         return everKnown;
     }
 
-    /** How many streams were forgotten so far, ever. */
+    /** Returns the number of streams ever evicted. */
     public long everEvicted() {
         return everEvicted;
     }
@@ -171,14 +171,14 @@ public final class InboundTable {
         }
     }
 
-    /** The member is back. */
+    /** Marks a departed publisher as present again. */
     void returned(InboundSource source) {
         source.returned();
         gone.remove(source);
         departed.remove(source.origin());
     }
 
-    /** In a full mesh nobody else has what the member had; beyond it the neighbours may. */
+    /** Handles a departure. A full mesh ends the member's streams; in partial-view mode neighbours may repair them. */
     public void memberGone(Origin member, long now, Effects out) {
         InboundSource source = source(member);
         if (source != null && !topology.isPartial()) {
@@ -187,10 +187,10 @@ public final class InboundTable {
         if (source != null) {
             left(source, now, out);
         }
-        departed.add(member); // in a full mesh too: where a split heals there may be none any more
+        departed.add(member); // in a full mesh too, since a healing partition may switch the mode
     }
 
-    /** The member left: what is known of its streams is remembered for its return. */
+    /** Marks a publisher as departed, and keeps its streams in case it returns. */
     private void left(InboundSource source, long now, Effects out) {
         if (source.streams().isEmpty()) {
             sources.remove(source.origin());
@@ -204,7 +204,7 @@ public final class InboundTable {
         }
     }
 
-    /** Ends all streams of a source, and forgets those of which nothing is known that would be worth remembering. */
+    /** Ends all streams of a publisher, and evicts those with no state worth keeping. */
     void end(InboundSource source, long now, Effects out) {
         source.streams().removeIf(stream -> {
             boolean isOver = !stream.end(now, out);
@@ -216,7 +216,7 @@ public final class InboundTable {
         source.forgetLatest();
     }
 
-    /** Ends all streams of those who left. */
+    /** Ends the streams of all departed publishers. */
     void endGone(long now, Effects out) {
         gone.forEach(source -> end(source, now, out));
         gone.stream().filter(source -> source.streams().isEmpty()).forEach(source -> sources.remove(source.origin()));
@@ -224,12 +224,12 @@ public final class InboundTable {
         latest = null;
     }
 
-    /** Lets streams rest that did not go on for long, of publishers with many. */
+    /** Evicts idle streams of publishers that have many. */
     public void evictIdle(long now) {
         sources.values().forEach(source -> source.evictIdle(now).forEach(this::forget));
     }
 
-    /** Whether a stream rests, and did not go on since. */
+    /** Returns whether a stream was evicted as idle at exactly the advertised position. */
     boolean isIdleAt(StreamState state) {
         InboundSource source = source(state.origin());
         return source != null && state.last() > 0 && source.idleLast(state.topic()) == state.last();

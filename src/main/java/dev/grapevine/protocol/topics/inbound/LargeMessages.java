@@ -14,8 +14,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The large messages of one stream that were announced and are not settled. What each of them takes is counted in the budget
- * of what is held back, from its announcement until it is settled; only for the next one of the stream there is always room.
+ * The large messages of one stream that are announced but not settled. Each counts against the reorder budget from its
+ * announcement until it is settled, but the stream's next message is always admitted.
  */
 final class LargeMessages {
 
@@ -27,7 +27,7 @@ final class LargeMessages {
     private final Holes holes;
     private NavigableMap<Long, Transfer> transfers = Collections.emptyNavigableMap();
 
-    /** Those that are settled and fetched once more, for replays. */
+    /** Settled messages that are being fetched again for replays. */
     private NavigableMap<Long, Transfer> again = Collections.emptyNavigableMap();
 
     LargeMessages(
@@ -50,14 +50,14 @@ final class LargeMessages {
         return transfer == null ? again.get(sequence) : transfer;
     }
 
-    /** Those of a range; a copy. */
+    /** Returns a copy of the transfers in a range. */
     List<Transfer> within(Range range) {
         return all().stream()
                 .filter(transfer -> range.from() <= transfer.sequence() && transfer.sequence() <= range.to())
                 .toList();
     }
 
-    /** A copy. */
+    /** Returns a copy of all transfers. */
     List<Transfer> all() {
         if (transfers.isEmpty() && again.isEmpty()) {
             return List.of();
@@ -67,7 +67,7 @@ final class LargeMessages {
         return all;
     }
 
-    /** A message is missing no more, but on its way; false if there is no room for it. */
+    /** Moves a message from the holes to the reorder buffer; returns false if there is no capacity. */
     boolean place(Transfer transfer, long now) {
         long at = transfer.sequence();
         if (!held.place(transfer, at == stream.next())) {
@@ -77,7 +77,7 @@ final class LargeMessages {
         return true;
     }
 
-    /** Nobody is left to bring a message: it is missing. */
+    /** Turns a message back into a hole, because it has no holder left. */
     void suspend(Transfer transfer, long now) {
         held.displace(transfer);
         if (stream.isOpen()) {
@@ -85,7 +85,7 @@ final class LargeMessages {
         }
     }
 
-    /** The message that an announcement tells of, with what has come of it; null if there is no room to remember it. */
+    /** Returns the existing or a new transfer for an announcement, or null if there is no capacity for it. */
     @Nullable Transfer announced(Announcement announcement, boolean isNext) {
         Transfer known = transfers.get(announcement.sequence());
         if (known != null && known.length() == announcement.length()) {
@@ -123,7 +123,7 @@ final class LargeMessages {
                 isForReplay);
     }
 
-    /** A message that is settled is fetched once more, for a replay; false if there is no room to remember a second one. */
+    /** Adds a transfer of a settled message for a replay. The first is always admitted; others need capacity. */
     boolean fetchForReplay(Announcement announcement) {
         if (again.containsKey(announcement.sequence())) {
             return true;
@@ -139,21 +139,21 @@ final class LargeMessages {
         return true;
     }
 
-    /** A message is not needed any more. */
+    /** Removes a transfer, and releases its budget. */
     void forget(Transfer transfer) {
         (transfer.isForReplay() ? again : transfers).remove(transfer.sequence());
         transfer.over();
         budget.release(transfer.overhead() + transfer.reserved());
     }
 
-    /** All before a sequence is delivered or given up. */
+    /** Removes the transfers before a sequence, which are delivered or reported as gaps. */
     void settle(long next) {
         while (!transfers.isEmpty() && transfers.firstKey() < next) {
             forget(transfers.firstEntry().getValue());
         }
     }
 
-    /** The first that is on its way or waits for its turn; {@link Long#MAX_VALUE} if none does. */
+    /** Returns the sequence of the first running or queued transfer, or {@link Long#MAX_VALUE} if there is none. */
     long firstUnfinished() {
         for (Transfer transfer : transfers.values()) {
             if (transfer.isUnfinished()) {
@@ -163,7 +163,7 @@ final class LargeMessages {
         return Long.MAX_VALUE;
     }
 
-    /** The first that waits for its turn to be asked for; null if none does. */
+    /** Returns the first queued transfer, or null. */
     @Nullable Transfer firstWaiting() {
         Transfer first = firstWaiting(transfers);
         return first == null ? firstWaiting(again) : first;

@@ -13,20 +13,21 @@ import dev.grapevine.protocol.topics.stream.RequestBudget;
 import java.util.function.Predicate;
 
 /**
- * Repair beyond a full mesh: what a stream lacks is asked of one neighbour after the other, beginning with the one that told
- * of it. What never came by the tree is grafted with the first request (Plumtree); what is only lost between two
- * messages leaves the tree as it is.
+ * Repairs streams in partial-view mode by asking one neighbour after another, starting with the one that advertised the
+ * missing messages. If the tree has delivered nothing after them, the first request also grafts the link (Plumtree). A
+ * loss between two received messages leaves the tree unchanged.
  *
- * <p>A neighbour that does not retain what is missing says so, and likewise one that has not got it yet. Once all have said
- * that it is gone, it becomes a gap. If some only have not got it, all are asked again, up to
- * {@link Limits#REPAIR_ROUNDS} times with doubling pauses, since they may be asking themselves: half as often if it is gone
- * for others, and twice as often if some do not answer, or if its publisher is present and it is an
- * announced large message or nothing came behind it. Then it is a gap too; but for more
- * than {@link Limits#PULL_MESSAGES} of a publisher that is present that somebody told of and nobody has, and behind which
- * nothing came: these are not believed, so that whoever invents sequences cannot end a stream.
+ * <p>A neighbour responds that it has evicted the messages, or has not received them yet. If all have evicted them,
+ * they become a gap. Otherwise the neighbours may be repairing too, so all are asked again, for up to
+ * {@link Limits#REPAIR_ROUNDS} rounds with exponential backoff. The limit is halved if some have evicted the messages.
+ * It is doubled if some do not respond, or if the publisher is present and the hole is an announced large message or
+ * the tail of the stream.
  *
- * <p>Whoever tells in a pause that it has what is missing is asked at once; else what came late to one member would wait for a
- * pause at each member behind it. What is answered in a pause is no part of a round.
+ * <p>After the last round the hole becomes a gap, with one exception: a tail of more than {@link Limits#PULL_MESSAGES}
+ * messages from a present publisher is discarded as implausible, so that forged sequences cannot end a stream.
+ *
+ * <p>A neighbour that advertises the messages during a backoff is asked immediately; otherwise a late message would
+ * wait for one backoff at every member downstream. Responses during a backoff do not count towards a round.
  */
 final class NeighbourRepair {
 
@@ -49,7 +50,7 @@ final class NeighbourRepair {
         this.isPresent = isPresent;
     }
 
-    /** Sends the requests that have their turn. */
+    /** Sends the requests that are due. */
     void ask(InboundStream stream, long now, Effects out) {
         RepairRound round = stream.requests().round();
         round.setFront(stream.next(), now);
@@ -77,14 +78,14 @@ final class NeighbourRepair {
         ask(stream, now, out);
     }
 
-    /** A neighbour tells of messages that did not come. */
+    /** Prefers a neighbour that advertised missing messages, unless a request is in flight. */
     void onAdvertised(InboundStream stream, Neighbour from) {
         if (!stream.requests().isAsking()) {
             stream.requests().round().prefer(from);
         }
     }
 
-    /** A neighbour tells that it has what is missing first. */
+    /** Handles a neighbour advertising the first missing message. */
     void onAvailable(InboundStream stream, Neighbour neighbour, long now) {
         RepairRound round = stream.requests().round();
         round.setFront(stream.next(), now);
@@ -94,9 +95,8 @@ final class NeighbourRepair {
     }
 
     /**
-     * Whoever was asked in a pause has nothing: the pause goes on, and that was no round. Else whoever says that it has
-     * something, or announces a message and withdraws it, could make this member ask all others in no time, and give up what is
-     * only late.
+     * Resumes the backoff, if there is one, after an empty response. Counting it as a round would let a peer that
+     * advertises and withdraws messages exhaust the rounds quickly, and turn a late message into a gap.
      */
     private boolean pausesAgain(InboundStream stream, long now) {
         RepairRound round = stream.requests().round();
@@ -107,7 +107,7 @@ final class NeighbourRepair {
         return isPausing;
     }
 
-    /** A neighbour is behind, or does not retain what is missing up to a sequence. */
+    /** Handles a neighbour that is behind ({@code goneTo} is 0), or has evicted the messages up to {@code goneTo}. */
     void refused(InboundStream stream, Neighbour by, long goneTo, long now, Effects out) {
         RepairRound round = stream.requests().round();
         round.setFront(stream.next(), now);
@@ -117,7 +117,7 @@ final class NeighbourRepair {
         }
     }
 
-    /** A neighbour does not go on with a large message that is missing first, or not retain it up to a sequence. */
+    /** Handles a neighbour that stopped serving the next large message, or has evicted it. */
     void interrupted(InboundStream stream, Neighbour by, long goneTo, long now) {
         RepairRound round = stream.requests().round();
         round.setFront(stream.next(), now);
@@ -126,7 +126,7 @@ final class NeighbourRepair {
         }
     }
 
-    /** What was asked of one neighbour up to a sequence is asked of the next. */
+    /** Redirects the requests up to a sequence to the next neighbour. */
     private void next(InboundStream stream, Neighbour by, long to, long now, Effects out) {
         RepairRound round = stream.requests().round();
         stream.requests().reschedule(to, now);
@@ -141,9 +141,8 @@ final class NeighbourRepair {
             stream.abandon(gone, now, out);
             return;
         }
-        // Of a large message a neighbour may have a part, and takes its time to get the rest; it may be one that is
-        // only told of,
-        // and to wait for that holds up nothing as long as nothing came behind it.
+        // Wait longer for a large message, which a neighbour may still be fetching, and for the tail of a stream, which
+        // blocks no later messages.
         boolean extended =
                 (stream.large().find(stream.next()) != null || stream.lacksTail()) && isPresent.test(stream.origin());
         if (round.isLast(extended)) {
@@ -171,7 +170,7 @@ final class NeighbourRepair {
         }
     }
 
-    /** A link is gone: what was asked for over it is asked of another. */
+    /** Redirects the requests that were sent over a closed link. */
     void linkDown(InboundStream stream, Neighbour neighbour, long now) {
         RepairRound round = stream.requests().round();
         if (round.isAsked(neighbour)) {

@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Where the first neighbours of a new member said that streams begin for it, of publishers of whom it had not heard yet. It
- * counts once these are present and there is no full mesh: then only the first neighbours know what was published when others
- * had seen the new member already.
+ * Holds the start positions that a joining member's first neighbours sent for publishers that it does not know yet.
+ * They apply once the publisher is in the view and the mode is partial-view, where only the first neighbours know what
+ * was published after others had seen the new member.
  */
 final class PendingStarts {
 
@@ -20,15 +20,15 @@ final class PendingStarts {
     private int size;
 
     /**
-     * Nothing was said yet.
+     * Creates an empty buffer.
      *
-     * @param max of how many streams it is remembered; further ones begin where a later neighbour says
+     * @param max the maximum number of streams held; further ones start where a later neighbour says
      */
     PendingStarts(int max) {
         this.max = max;
     }
 
-    /** Somebody said how far a stream is, and where it begins for this member: the earliest word counts. */
+    /** Records an advertised state. The earliest start wins. */
     void add(StreamState state) {
         Map<String, StreamState> streams = states.computeIfAbsent(state.origin(), origin -> new HashMap<>());
         StreamState before = streams.get(state.topic());
@@ -38,7 +38,7 @@ final class PendingStarts {
         }
     }
 
-    /** Takes what was said of a publisher. */
+    /** Removes and returns the states of a publisher's streams. */
     List<StreamState> take(Origin publisher) {
         Map<String, StreamState> streams = states.remove(publisher);
         if (streams == null) {
@@ -48,12 +48,12 @@ final class PendingStarts {
         return new ArrayList<>(streams.values());
     }
 
-    /** Of whom something was said. */
+    /** Returns the publishers with pending states. */
     List<Origin> publishers() {
         return new ArrayList<>(states.keySet());
     }
 
-    /** The member is no new one any more. */
+    /** Discards all states, once this member has finished joining. */
     void clear() {
         states.clear();
         size = 0;

@@ -1,13 +1,13 @@
 package dev.grapevine.protocol.topics.inbound;
 
-/** What became of messages that arrived, or of one that was announced. */
+/** The outcome of receiving a run or an announcement. */
 enum ReceiveResult {
-    /** Some of it was not known. */
+    /** At least one message was new. */
     FRESH,
-    /** All of it was known. */
+    /** All messages were already known. */
     DUPLICATE,
-    /** A large message was known and missing, and is offered once more. */
+    /** A known but missing large message was announced again. */
     RESUMED,
-    /** What was not known was not taken, for want of room. */
+    /** The new messages were refused for lack of capacity. */
     REFUSED
 }

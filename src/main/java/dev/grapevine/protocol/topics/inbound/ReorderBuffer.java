@@ -12,10 +12,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages of one stream that came before an earlier one: runs in the order of their sequences that do not overlap, and
- * between them the places of large messages that are on their way.
- * Bounded in messages by itself and in bytes by a budget that all streams share; what does not fit is not taken. A run
- * costs more than its messages, {@link Limits#RUN_OVERHEAD}, since it is what separates two holes.
+ * Buffers the out-of-order messages of one stream: disjoint runs in sequence order, and placeholders for large messages
+ * that are being fetched. It is bounded by a message count of its own and a byte budget that all streams share, and
+ * refuses what does not fit. Each run is charged {@link Limits#RUN_OVERHEAD}, since it separates two holes.
  */
 final class ReorderBuffer {
 
@@ -34,25 +33,25 @@ final class ReorderBuffer {
         return runs.isEmpty();
     }
 
-    /** Sequence of the first message held; {@link Long#MAX_VALUE} if none is. */
+    /** Returns the first buffered sequence, or {@link Long#MAX_VALUE} if there is none. */
     long first() {
         return runs.isEmpty() ? Long.MAX_VALUE : runs.firstKey();
     }
 
-    /** Where the last run held begins; {@link Long#MAX_VALUE} if none is. */
+    /** Returns the first sequence of the last entry, or {@link Long#MAX_VALUE} if there is none. */
     long last() {
         return runs.isEmpty() ? Long.MAX_VALUE : runs.lastKey();
     }
 
     /**
-     * How many more it is worth asking for. None when more than half is full, so that these are not asked for in crumbs, and
-     * none after something did not fit, until something was taken out.
+     * Returns how many more messages are worth requesting. That is 0 while the buffer is more than half full, to avoid
+     * tiny requests, and after a refusal until an entry is removed.
      */
     int capacity() {
         return refused || messages > maxMessages / 2 ? 0 : maxMessages - messages;
     }
 
-    /** The parts of a range that are not held, in order. */
+    /** Returns the parts of a range that are not buffered, in order. */
     List<Range> absent(long from, long to) {
         List<Range> absent = new ArrayList<>();
         long at = from;
@@ -74,9 +73,9 @@ final class ReorderBuffer {
     }
 
     /**
-     * Holds messages that are absent so far.
+     * Buffers messages that are absent so far.
      *
-     * @return how many of them were taken, from the first on
+     * @return how many were accepted, counting from the first
      */
     int hold(Publications run, Range part) {
         List<Bytes> payloads = Range.of(run).equals(part) ? run.payloads() : copy(run, part);
@@ -90,7 +89,7 @@ final class ReorderBuffer {
         return taken;
     }
 
-    /** Takes of the budget, and counts, as many as there is room for. */
+    /** Reserves capacity for as many messages as fit, and returns their number. */
     private int fitting(List<Bytes> payloads) {
         if (!budget.reserve(Limits.RUN_OVERHEAD)) {
             return 0;
@@ -106,7 +105,7 @@ final class ReorderBuffer {
         return taken;
     }
 
-    /** Of a part even the bytes are copied: they may be views of a frame that is far larger than what is counted. */
+    /** Copies the bytes of a partial run, since they may be views of a frame far larger than what is counted. */
     static List<Bytes> copy(Publications run, Range part) {
         List<Bytes> copies = new ArrayList<>();
         for (Bytes payload : part.of(run.payloads(), run.first())) {
@@ -116,11 +115,11 @@ final class ReorderBuffer {
     }
 
     /**
-     * Keeps the place of a large message that is on its way.
+     * Adds a placeholder for a large message.
      *
      * @param transfer the message, absent so far
-     * @param isNext whether nothing is missing before it: for that one there is always room
-     * @return false if there is no room
+     * @param isNext whether it is the next to be delivered, in which case it is always admitted
+     * @return false if there is no capacity
      */
     boolean place(Transfer transfer, boolean isNext) {
         if (messages >= maxMessages && !isNext) {
@@ -133,21 +132,21 @@ final class ReorderBuffer {
         return true;
     }
 
-    /** A large message is missing, like others. */
+    /** Removes the placeholder of a large message. */
     void displace(Transfer transfer) {
         runs.remove(transfer.sequence());
         taken(transfer);
     }
 
-    /** Something did not fit. */
+    /** Records that something did not fit. */
     void refuse() {
         refused = true;
     }
 
     /**
-     * Takes out what begins with a sequence, if it can be delivered or is a gap.
+     * Removes and returns the entry at a sequence, if it can be delivered or reported as a gap.
      *
-     * @return null if there is nothing
+     * @return the entry, or null
      */
     @Nullable BufferEntry take(long first) {
         BufferEntry held = runs.get(first);
@@ -176,7 +175,7 @@ final class ReorderBuffer {
         }
     }
 
-    /** Where the first messages are that are all here; {@link Long#MAX_VALUE} if there are none. */
+    /** Returns the sequence of the first complete entry, or {@link Long#MAX_VALUE} if there is none. */
     long firstWhole() {
         for (Map.Entry<Long, BufferEntry> entry : runs.entrySet()) {
             if (entry.getValue().isWhole()) {
@@ -186,7 +185,7 @@ final class ReorderBuffer {
         return Long.MAX_VALUE;
     }
 
-    /** Gives up all before a sequence. */
+    /** Discards all entries before a sequence. */
     void drop(long before) {
         while (!runs.isEmpty() && runs.firstKey() < before) {
             taken(runs.pollFirstEntry().getValue());

@@ -8,8 +8,8 @@ import dev.grapevine.protocol.topics.stream.TreeDigestSender;
 import java.util.ArrayDeque;
 
 /**
- * The streams that lack something: each in its turn asks for it, in a full mesh its publisher and beyond it a neighbour, as far
- * as requests may go out between two ticks.
+ * A round-robin queue of the streams that lack messages or their start. Each sends requests within the budget per tick:
+ * to its publisher in a full mesh, and to a neighbour in partial-view mode.
  */
 final class RepairQueue {
 
@@ -30,7 +30,7 @@ final class RepairQueue {
         return streams.isEmpty();
     }
 
-    /** After each step of a stream: goes on asking, takes care that the ticks do, and tells neighbours how far it came. */
+    /** Follows up a change to a stream: sends due requests, queues it for retries, and schedules digests. */
     void follow(InboundStream stream, long now, Effects out) {
         if (topology.isPartial()) {
             followInTree(stream, now, out);
@@ -60,12 +60,12 @@ final class RepairQueue {
         }
     }
 
-    /** A link is gone. */
+    /** Reschedules the requests that were sent over a closed link. */
     void linkDown(Neighbour neighbour, long now) {
         streams.forEach(stream -> repair.linkDown(stream, neighbour, now));
     }
 
-    /** Each in turn; those for which there was no turn left come first the next time. */
+    /** Visits the streams in order. Those that the budget does not cover come first on the next tick. */
     void tick(long now, Effects out) {
         for (int left = streams.size(); left > 0 && !allowance.isEmpty(); left--) {
             InboundStream stream = streams.removeFirst();

@@ -7,18 +7,18 @@ import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which neighbour is asked for what a stream lacks, and which of them had nothing. A round is over when every neighbour was
- * asked for the lowest hole in vain, or twice if it said meanwhile that it has something; each time that something of it comes, the
- * first round begins.
+ * Selects the neighbour to ask for a stream's lowest hole, and tracks those that had nothing. A round ends when every
+ * neighbour was asked without success, or twice if it advertised the messages in between. Any progress on the hole
+ * restarts the count of rounds.
  */
 public final class RepairRound {
 
     private final BitSet exhausted = new BitSet();
 
-    /** Who said that it has something by now and was asked for it. */
+    /** Neighbours that advertised the messages and were asked because of that. */
     private final BitSet advertisers = new BitSet();
 
-    /** Who said so in a pause while another was asked. */
+    /** Neighbours that advertised them during a backoff while another was being asked. */
     private final BitSet queuedAdvertisers = new BitSet();
 
     private @Nullable Neighbour asked;
@@ -34,7 +34,7 @@ public final class RepairRound {
     private long pausedUntil;
     private @Nullable Neighbour expedited;
 
-    /** The lowest hole begins here now: if that is further on than before, all of it begins anew. */
+    /** Sets the start of the lowest hole. If it has moved, the rounds restart. */
     public void setFront(long next, long now) {
         if (next != front) {
             front = next;
@@ -42,7 +42,7 @@ public final class RepairRound {
         }
     }
 
-    /** Something of the lowest hole came. */
+    /** Restarts the rounds, because part of the lowest hole arrived. */
     void progressed(long now) {
         frontSince = now;
         begin();
@@ -61,7 +61,7 @@ public final class RepairRound {
         isGoneForSome = false;
     }
 
-    /** Whom to ask; null if all were asked in vain. */
+    /** Returns the neighbour to ask, or null if all were asked without success. */
     public @Nullable Neighbour target(Neighbours neighbours, int preferred) {
         Neighbour current = asked;
         if (current == null || neighbours.at(current.slot()) != current || exhausted.get(current.slot())) {
@@ -76,14 +76,14 @@ public final class RepairRound {
         return asked == neighbour;
     }
 
-    /** A neighbour tells of what is missing: it is asked first, unless it had nothing in this round. */
+    /** Selects a neighbour that advertised the messages, unless it had nothing in this round. */
     void prefer(Neighbour neighbour) {
         if (!exhausted.get(neighbour.slot())) {
             asked = neighbour;
         }
     }
 
-    /** Nobody has anything: nobody is asked before a time, unless somebody says that it has something by now. */
+    /** Backs off until the given time, unless a neighbour advertises the messages earlier. */
     void pause(long until) {
         isPaused = true;
         pausedUntil = until;
@@ -99,10 +99,10 @@ public final class RepairRound {
     }
 
     /**
-     * A neighbour says that it has by now what is missing first, which is believed once before the round or the pause ends. In a
-     * round it is asked again; in a pause it is asked at once, unless another is that said so.
+     * Handles a neighbour advertising the first missing message, which is honoured once per round or backoff. During a
+     * round it is asked again. During a backoff it is asked immediately, unless another advertiser is being asked.
      *
-     * @return whether what is missing is to be asked for now
+     * @return whether to send the request now
      */
     boolean onAvailable(Neighbour neighbour, long now) {
         int slot = neighbour.slot();
@@ -127,7 +127,7 @@ public final class RepairRound {
         expedited = neighbour;
     }
 
-    /** Whoever was asked in a pause has nothing: whether another said meanwhile that it has something, who is asked now. */
+    /** Selects the next queued advertiser after an empty response during a backoff; returns false if there is none. */
     boolean expediteNext(Neighbours neighbours) {
         expedited = null;
         for (int slot = queuedAdvertisers.nextSetBit(0); slot >= 0; slot = queuedAdvertisers.nextSetBit(slot + 1)) {
@@ -142,34 +142,35 @@ public final class RepairRound {
         return false;
     }
 
-    /** Whether nothing of the lowest hole came for so long. */
+    /** Returns whether the lowest hole has made no progress for the given time. */
     boolean isStuck(long now, long nanos) {
         return now - frontSince >= nanos;
     }
 
-    /** A neighbour answered that it has nothing: it never will up to a sequence, or only not yet, for 0. */
+    /** Records an empty response: the messages are evicted up to {@code gone}, or not yet received if that is 0. */
     public void answeredEmpty(Neighbour neighbour, long gone) {
         exhausted.set(neighbour.slot());
         goneTo = Math.min(goneTo, gone);
         isGoneForSome |= gone > 0;
     }
 
-    /** A neighbour did not answer. */
+    /** Records a timeout. */
     public void unanswered(Neighbour neighbour) {
         answeredEmpty(neighbour, 0);
         allAnswered = false;
     }
 
-    /** Up to where none that was asked in this round will ever have anything; 0 for nowhere. */
+    /** Returns the sequence up to which all neighbours asked in this round have evicted the messages, or 0. */
     public long goneTo() {
         return goneTo;
     }
 
     /**
-     * A round ended with nothing; the next one begins.
+     * Ends an unsuccessful round, and starts the next.
      *
-     * @param extended whether twice as many are worth it
-     * @return whether it was the last that is worth it: there were enough, or this hole has been there for so long already
+     * @param extended whether to allow twice as many rounds
+     * @return whether to give up: the rounds are used up, or this hole was already missing throughout those of an
+     *     earlier one
      */
     public boolean isLast(boolean extended) {
         rounds++;
@@ -185,12 +186,12 @@ public final class RepairRound {
         return rounds;
     }
 
-    /** Nobody had what is missing first, in many rounds: what is missing behind it was missing as long. */
+    /** Records that the holes up to a sequence have already been missing for a full set of rounds. */
     void waitedTo(long sequence) {
         waitedTo = Math.max(waitedTo, sequence);
     }
 
-    /** The slot belongs to nobody any more. */
+    /** Resets the state of a slot whose link was closed. */
     public void forget(int slot) {
         exhausted.clear(slot);
         advertisers.clear(slot);

@@ -3,7 +3,7 @@ package dev.grapevine.protocol.topics.inbound;
 import dev.grapevine.protocol.topics.stream.Limits;
 import dev.grapevine.protocol.topics.stream.Pacer;
 
-/** When to ask where a stream begins for this member, as long as nobody has told. */
+/** The retry timer of the query for where a stream starts for this member. */
 final class StartQuery {
 
     private final Pacer pacer;
@@ -20,19 +20,19 @@ final class StartQuery {
         return due - now <= 0;
     }
 
-    /** Whether an answer is overdue. */
+    /** Returns whether the response is overdue. */
     boolean isOverdue(long now) {
         return wasSent && isDue(now);
     }
 
-    /** It goes out now; the answer may take twice as long as the last time. */
+    /** Records a query, and doubles the timeout for the next. */
     void sent(long now) {
         wasSent = true;
         due = now + timeout;
         timeout = Math.max(timeout, Math.min(2 * timeout, Limits.MAX_BACKOFF_NANOS));
     }
 
-    /** Somebody else is to be asked, at a time. */
+    /** Resets the backoff, and schedules a query to another peer for the given time. */
     void renew(long at) {
         due = at;
         timeout = pacer.retryNanos();

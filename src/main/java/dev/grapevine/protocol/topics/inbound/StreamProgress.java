@@ -12,8 +12,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * From where on, and up to where, a stream was given to this member's subscribers: in order, each message or a gap. As long as
- * nobody told where it begins for this member, {@link #next} is 0.
+ * Delivers one stream in order, each message or a gap in its place, and tracks the delivered range. {@link #next} is 0
+ * until the start of the stream for this member is known.
  */
 final class StreamProgress {
 
@@ -35,7 +35,7 @@ final class StreamProgress {
         this.pullDelay = pullDelay;
     }
 
-    /** From now on what is delivered is retained for others; null for no longer. */
+    /** Sets the window in which delivered messages are retained for other members; null stops retention. */
     void retainIn(@Nullable RetainedWindow forwarded) {
         window = forwarded;
     }
@@ -48,21 +48,21 @@ final class StreamProgress {
         return begin;
     }
 
-    /** The first sequence that is neither delivered nor announced as a gap. */
+    /** Returns the first sequence that is neither delivered nor reported as a gap. */
     long next() {
         return next;
     }
 
-    /** It begins with a sequence, as far as is known. */
+    /** Sets the start of the stream, as far as it is known. */
     void beginWith(long start) {
         begin = start;
         next = start;
     }
 
     /**
-     * Another tells of an earlier beginning than the one that was told first: as long as nothing was given since, that counts.
-     * Where order is causal it has to be much earlier, so that whoever invents sequences does not end a stream before it has
-     * begun: what depends on the messages between may have been given.
+     * Moves the start back to an earlier advertised one, if nothing has been delivered. For a causal stream, dependents
+     * of the messages in between may have been delivered, so the start moves only by a large distance. That still keeps
+     * a forged start from ending the stream before it begins.
      */
     void beginsBefore(long start, long now) {
         if (begin - start > (StreamName.isCausal(stream.topic()) ? Limits.PULL_MESSAGES : 0)) {
@@ -70,7 +70,7 @@ final class StreamProgress {
         }
     }
 
-    /** The stream begins with its first message, if nothing was given yet. */
+    /** Moves the start back to sequence 1, if nothing has been delivered. */
     void beginAtOne(long now) {
         if (begin > 1) {
             goBack(1, now);
@@ -84,12 +84,12 @@ final class StreamProgress {
         }
     }
 
-    /** Something of what is next came. */
+    /** Records progress on the next message. */
     void progressed(long now) {
         progressAt = now;
     }
 
-    /** When that was last. */
+    /** Returns the time of the last progress. */
     long progressAt() {
         return progressAt;
     }
@@ -109,7 +109,7 @@ final class StreamProgress {
         }
     }
 
-    /** Delivers what was held back and is next. */
+    /** Delivers the buffered messages that are next in order. */
     void drain(long now, Effects out) {
         for (BufferEntry taken = held.take(next); taken != null; taken = held.take(next)) {
             if (taken.isWhole()) {
@@ -120,7 +120,7 @@ final class StreamProgress {
         }
     }
 
-    /** What is missing up to a sequence will not come. */
+    /** Reports a gap up to a sequence. */
     void gap(long to, Effects out) {
         out.add(new Effect.Gap(stream.topic(), stream.origin(), next, to));
         out.note(ProtocolEvent.GAP_ANNOUNCED);

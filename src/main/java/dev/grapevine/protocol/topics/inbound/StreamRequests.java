@@ -13,7 +13,7 @@ import dev.grapevine.protocol.topics.stream.Range;
 import dev.grapevine.protocol.topics.stream.RequestBudget;
 import org.jspecify.annotations.Nullable;
 
-/** What one stream asks for: where it begins, as long as nobody has told, and then what is missing. */
+/** Sends the requests of one stream: queries for its start until that is known, and then pulls for its holes. */
 final class StreamRequests {
 
     private final InboundStream stream;
@@ -37,7 +37,7 @@ final class StreamRequests {
         this.query = new StartQuery(pacer, now);
     }
 
-    /** Whom to ask, where several can be; begun anew when there is none. */
+    /** Returns the selection of a neighbour to ask, created on first use. */
     RepairRound round() {
         RepairRound current = round;
         if (current == null) {
@@ -47,25 +47,25 @@ final class StreamRequests {
         return current;
     }
 
-    /** A part came of what is next: whoever was asked is at it. */
+    /** Records progress on the next message, which shows that the selected neighbour is responding. */
     void progressed(long now) {
         if (round != null) {
             round.progressed(now);
         }
     }
 
-    /** Whether messages were asked for that did not come yet. */
+    /** Returns whether any requested messages are outstanding. */
     boolean isAsking() {
         return holes.firstAsked() != Long.MAX_VALUE;
     }
 
-    /** The origin can be asked again, and what it was asked before is forgotten. */
+    /** Reschedules all requests after the publisher has reconnected. */
     void linkUp(long now) {
         query.renew(now);
         holes.forgetRequests(now + pullDelay);
     }
 
-    /** Nobody can be hoped to answer what was asked for up to a sequence: it is asked for anew at a time. */
+    /** Cancels the requests up to a sequence, which will get no response, and schedules them for the given time. */
     void reschedule(long to, long due) {
         if (stream.isOpen()) {
             holes.forgetRequests(to, due);
@@ -74,25 +74,25 @@ final class StreamRequests {
         }
     }
 
-    /** All that is missing has its turn at a time: nobody has it before, or somebody says that it has it then. */
+    /** Schedules all requests for the given time: the end of a backoff, or now if a neighbour has the messages. */
     void rescheduleAll(long due) {
         holes.forgetRequests(due);
         query.notBefore(due);
     }
 
-    /** Whether the answer to what was asked for first is overdue. */
+    /** Returns whether the response to the first request is overdue. */
     boolean isOverdue(long now) {
         return stream.isOpen() ? holes.isFirstOverdue(now) : query.isOverdue(now);
     }
 
     /**
-     * Sends the requests that have their turn.
+     * Sends the requests that are due.
      *
-     * @param target whom to ask
-     * @param now the time
-     * @param allowance how many requests may go out
-     * @param out where effects go
-     * @return whether anything was asked for
+     * @param target the peer to ask
+     * @param now the current time
+     * @param allowance the request budget
+     * @param out receives the effects
+     * @return whether any request was sent
      */
     boolean ask(Origin target, long now, RequestBudget allowance, Effects out) {
         int before = allowance.left();
@@ -105,7 +105,7 @@ final class StreamRequests {
         return allowance.left() < before;
     }
 
-    /** Repeats the requests to the origin whose answer is overdue, then sends those that have their turn. */
+    /** Repeats the overdue requests to the publisher, and then sends those that are due. */
     void tick(long now, RequestBudget allowance, Effects out) {
         holes.askAgain(now, missing -> pull(stream.origin(), missing, allowance, out));
         ask(stream.origin(), now, allowance, out);

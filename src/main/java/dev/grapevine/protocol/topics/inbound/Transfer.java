@@ -14,9 +14,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One large message on its way here: what of it has come, what was asked for, and who has it. It is <em>placed</em> while
- * it stands in its stream's reorder buffer. Else it is a hole for which a part has come already: it goes on there once
- * somebody announces it again.
+ * The download of one large message: its received and requested chunks, and its <em>holders</em>, the peers that
+ * announced it. It is <em>placed</em> while it is in its stream's reorder buffer. Otherwise it is a partly received
+ * hole, and resumes when a peer announces it again.
  */
 public final class Transfer implements BufferEntry {
 
@@ -48,15 +48,15 @@ public final class Transfer implements BufferEntry {
     private long timeout;
 
     /**
-     * A message of which nothing has come.
+     * Creates a transfer with no chunks.
      *
-     * @param stream its stream
-     * @param sequence its sequence
+     * @param stream the stream
+     * @param sequence the sequence of the message
      * @param length its length in bytes
-     * @param isTooLong whether it is longer than this member takes: a gap in its place
-     * @param timeout how long nothing of it may come before somebody else is asked, in nanoseconds
-     * @param overhead what remembering it takes of the budget of what is held back, in bytes
-     * @param isForReplay whether its stream is further already, and only a replay wants it
+     * @param isTooLong whether it exceeds this member's payload limit, and so becomes a gap
+     * @param timeout how long to wait for a chunk before asking another holder, in nanoseconds
+     * @param overhead the bytes of the reorder budget reserved for bookkeeping
+     * @param isForReplay whether the message is already settled, and only a replay needs it
      */
     Transfer(
             InboundStream stream,
@@ -75,7 +75,7 @@ public final class Transfer implements BufferEntry {
         this.isForReplay = isForReplay;
     }
 
-    /** Whether its stream is further already, and only a replay wants it. */
+    /** Returns whether the message is already settled, and only a replay needs it. */
     public boolean isForReplay() {
         return isForReplay;
     }
@@ -107,7 +107,7 @@ public final class Transfer implements BufferEntry {
         return whole == null ? List.of() : List.of(whole);
     }
 
-    /** Whether it is a gap as soon as it is its turn. */
+    /** Returns whether the message exceeds the payload limit, and becomes a gap once it is next. */
     boolean isTooLong() {
         return isTooLong;
     }
@@ -120,30 +120,30 @@ public final class Transfer implements BufferEntry {
         isPlaced = value;
     }
 
-    /** Whether it is on its way, or waits for its turn to be. */
+    /** Returns whether the transfer is running or queued. */
     boolean isUnfinished() {
         return (isPlaced || isForReplay) && !isOver && !isTooLong && whole == null;
     }
 
     /**
-     * Whether it is whole, or parts of it are coming just now. To have been told of it is not enough: else members would tell
-     * each other of a message that none of them has.
+     * Returns whether the message is complete, or chunks are arriving. An announcement alone does not count, or members
+     * would keep announcing to each other a message that none of them has.
      */
     boolean isComing(long now) {
         return whole != null || (isRunning() && hasProgressed && !isStalled(now));
     }
 
-    /** Whether its chunks are being asked for. */
+    /** Returns whether chunks are being requested. */
     boolean isRunning() {
         return isRunning && !isOver;
     }
 
-    /** Whether it is a hole for which a part has come. */
+    /** Returns whether the message is a partly received hole. */
     boolean isSuspended() {
         return !isOver && !isPlaced && !isForReplay;
     }
 
-    /** Nobody needs it any more: it was delivered or given up. */
+    /** Marks the transfer as obsolete: the message was delivered or abandoned. */
     void over() {
         isOver = true;
     }
@@ -152,12 +152,12 @@ public final class Transfer implements BufferEntry {
         return isOver;
     }
 
-    /** Somebody has it, or will have. */
+    /** Adds a peer that has the message, or will have it. */
     void offeredBy(Origin holder) {
         holders.add(holder);
     }
 
-    /** Somebody does not have it, or does not go on with it. */
+    /** Removes a peer that lacks the message, or stopped serving it. */
     void withdrawnBy(Origin holder) {
         holders.remove(holder);
     }
@@ -170,13 +170,13 @@ public final class Transfer implements BufferEntry {
         return holders.contains(holder);
     }
 
-    /** The link to a peer is gone: what was asked of it does not come. */
+    /** Removes a peer whose link is closed, and whose responses will therefore not arrive. */
     void forget(Origin peer) {
         holders.remove(peer);
         asked.remove(peer);
     }
 
-    /** Whom to ask: who announced it first; null for nobody. */
+    /** Returns the holder to ask, initially the first to announce the message, or null if there is none. */
     @Nullable Origin holder() {
         return holders.isEmpty() ? null : holders.iterator().next();
     }
@@ -189,7 +189,7 @@ public final class Transfer implements BufferEntry {
         return overhead;
     }
 
-    /** Bytes that it has of the budget of what is held back. */
+    /** Returns the bytes reserved in the reorder budget. */
     long reserved() {
         return reserved;
     }
@@ -212,24 +212,24 @@ public final class Transfer implements BufferEntry {
         }
     }
 
-    /** What was asked for and has not come is not waited for. */
+    /** Stops the transfer, and abandons the requests in flight. */
     void stop() {
         isRunning = false;
         inFlight.clear();
     }
 
-    /** There is no room for the part that has come. */
+    /** Discards the received chunks, because there is no capacity for them. */
     void discardChunks() {
         received = 0;
         chunks = NONE;
     }
 
-    /** Nothing came for too long: the next time it may take twice as long. */
+    /** Doubles the timeout after a stall. */
     void stalled() {
         timeout = Math.max(timeout, Math.min(2 * timeout, Limits.MAX_BACKOFF_NANOS));
     }
 
-    /** Whether it has stalled so often that nobody need wait any longer. */
+    /** Returns whether the timeout has reached its maximum, so that further waiting is pointless. */
     boolean isBackoffExhausted() {
         return timeout >= Limits.MAX_BACKOFF_NANOS;
     }
@@ -239,8 +239,8 @@ public final class Transfer implements BufferEntry {
     }
 
     /**
-     * Whether so little came in a while that another holder had better go on. Once all were exchanged for being slow half as
-     * much is expected of each: where it is the way here that is slow, an exchange only makes chunks come twice.
+     * Returns whether the throughput is so low that another holder should take over. The threshold halves after each
+     * pass through all holders: if the bottleneck is on this side, switching only duplicates chunks.
      */
     boolean isSlow(long now) {
         long nanos = Limits.SLOW_NANOS << Math.min(exchanges / Math.max(1, holders.size()), Limits.SLOW_ROUNDS);
@@ -252,14 +252,14 @@ public final class Transfer implements BufferEntry {
         receivedThen = received;
     }
 
-    /** Those who could go on in place of the one that is asked, in their order. */
+    /** Returns the holders other than the current one, in order. */
     List<Origin> others() {
         return holders.stream().skip(1).toList();
     }
 
     /**
-     * Another goes on where it stands; whoever was asked so far is the last that is asked again. That is no progress: two that lack
-     * the same chunk would else ask each other for it for ever.
+     * Switches to another holder, and moves the current one to the end. This does not count as progress, or two members
+     * that lack the same chunk would request it from each other forever.
      */
     void exchange(Origin other, long now) {
         exchanges++;
@@ -275,7 +275,7 @@ public final class Transfer implements BufferEntry {
         measure(now);
     }
 
-    /** The next chunk to ask a holder for; null if there is none, or enough are under way. */
+    /** Returns the next chunk request for a holder, or null if none is left or enough are in flight. */
     @Nullable ChunkRequest next(Origin holder) {
         if (inFlight.cardinality() >= Limits.CHUNKS_IN_FLIGHT) {
             return null;
@@ -295,7 +295,7 @@ public final class Transfer implements BufferEntry {
         return Math.min(CHUNK_BYTES, length - offset);
     }
 
-    /** Whether a chunk is one of those that this message is asked for in. */
+    /** Returns whether a chunk has a valid offset and length for this message. */
     boolean fits(Chunk chunk) {
         int offset = chunk.offset();
         return offset >= 0
@@ -304,16 +304,15 @@ public final class Transfer implements BufferEntry {
                 && chunk.bytes().length() == lengthAt(offset);
     }
 
-    /** Whether a chunk that fits has come already, or nothing was ever asked for. */
+    /** Returns whether a valid chunk was already received, or none was ever requested. */
     boolean has(Chunk chunk) {
         return chunks.length == 0 || chunks[chunk.offset() / CHUNK_BYTES] != null;
     }
 
     /**
-     * A chunk that fits came. The last one makes the message whole: it is put together once, in an array of its own.
+     * Stores a valid chunk. The last one completes the message, which is assembled once into its own array.
      *
-     * @return whether more of it is here than ever before: what had to be let go for want of room and comes once more brings
-     *     nobody further
+     * @return whether more has been received than ever before. Fetching discarded chunks again is not progress
      */
     boolean take(Chunk chunk, long now) {
         int index = chunk.offset() / CHUNK_BYTES;
@@ -346,7 +345,7 @@ public final class Transfer implements BufferEntry {
         return Bytes.wrap(bytes);
     }
 
-    /** A part of the message, if it has come. */
+    /** Returns a part of the message, or null if it has not arrived. */
     @Nullable Bytes part(int offset, int count) {
         if (whole != null) {
             return whole.slice(offset, count);

@@ -19,33 +19,35 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings the large messages that were announced here: lazy push (Plumtree's IHAVE; Vyzovitis et al., "GossipSub", 2020,
- * whose IDONTWANT has nothing to suppress here, since a large message is never pushed). Each is asked of one of those who
- * announced it, chunk by chunk with {@link Limits#CHUNKS_IN_FLIGHT} under way, and whoever does not go on with it is
- * exchanged for the next one, at the chunk where it stood; so is whoever sends less than {@link Limits#SLOW_BYTES} in
- * {@link Limits#SLOW_NANOS}, if another could go on, or in twice the time once all were exchanged for that. When nobody is left the message is a hole, and all that is true
- * of holes is true of it.
+ * Fetches announced large messages. This is lazy push, like Plumtree's IHAVE; the IDONTWANT of Vyzovitis et al.,
+ * "GossipSub", 2020, is unnecessary because a large message is never pushed.
  *
- * <p>At most {@link Limits#TRANSFERS} run at a time besides slow ones, {@link Limits#TRANSFERS_PER_PEER} of one peer, the streams in turn and of
- * each the lowest first. One begins when all that has still to come of it has room in the budget of what is held
- * back. Since what it waits for may itself be held back behind it, one that is next in its stream may run beyond the budget;
- * or one that only a replay wants, which need not wait for others.
+ * <p>Each message is fetched from one of its holders, with {@link Limits#CHUNKS_IN_FLIGHT} chunks in flight. If the
+ * holder stalls, the next one resumes at the same chunk. That also happens if it sends less than
+ * {@link Limits#SLOW_BYTES} in {@link Limits#SLOW_NANOS} and another is available; the period doubles once all have
+ * been too slow. With no holder left, the message becomes an ordinary hole.
+ *
+ * <p>At most {@link Limits#TRANSFERS} transfers run at a time, not counting slow ones, and
+ * {@link Limits#TRANSFERS_PER_PEER} per peer. Streams are served round-robin, lowest sequence first. A transfer starts
+ * when its remaining bytes fit into the reorder budget. One transfer may exceed the budget: either the next message of
+ * its stream, since the budget may be held by messages buffered behind it, or one for a replay, which need not wait for
+ * others.
  */
 final class TransferScheduler {
 
-    /** What happens to a stream by what happens to its transfers. */
+    /** Receives the events of transfers that affect their streams. */
     interface Owner {
-        /** After each step of a stream. */
+        /** Called after each change to a stream. */
         void follow(InboundStream stream, long now, Effects out);
 
         /**
-         * A message is a hole again.
+         * Called when a message has become a hole again.
          *
          * @param stream its stream
          * @param sequence its sequence
-         * @param by who did not go on with it last
-         * @param goneTo up to where that one has nothing any more; 0 if it did not say so
-         * @param now the time
+         * @param by the last holder that failed
+         * @param goneTo the sequence up to which that holder has evicted the stream, or 0 if it did not say
+         * @param now the current time
          */
         void interrupted(InboundStream stream, long sequence, Origin by, long goneTo, long now);
     }
@@ -61,12 +63,12 @@ final class TransferScheduler {
         this.owner = owner;
     }
 
-    /** Whether nothing is on its way or waits for its turn. */
+    /** Returns whether no transfer is running or queued. */
     boolean isIdle() {
         return running.isEmpty() && waiting.isEmpty();
     }
 
-    /** A peer has announced a message, and its stream has taken note of it. */
+    /** Adds a holder for an announcement that the stream has accepted, and starts the transfer if possible. */
     void announced(Origin from, Announcement announcement, InboundStream stream, long now, Effects out) {
         Transfer transfer = stream.large().find(announcement.sequence());
         if (transfer == null || !transfer.isUnfinished()) {
@@ -92,7 +94,7 @@ final class TransferScheduler {
         }
     }
 
-    /** Lets those begin that may. */
+    /** Starts the queued transfers that the limits allow. */
     private void begin(long now, Effects out) {
         running.removeIf(transfer -> !transfer.isRunning());
         if (overBudget != null && overBudget.isOver()) {
@@ -148,7 +150,7 @@ final class TransferScheduler {
         return false;
     }
 
-    /** What has come of a message and is beyond the budget stays only if it finds room. */
+    /** Keeps the chunks of an over-budget transfer only if they fit into the budget now. */
     private void fitIn(Transfer transfer) {
         if (!transfer.isUnfinished() && !transfer.isSuspended()) {
             return;
@@ -168,14 +170,14 @@ final class TransferScheduler {
         }
     }
 
-    /** A message that its stream has behind it is fetched for a replay. */
+    /** Fetches a settled message for a replay. */
     void fetchForReplay(Origin from, Announcement announcement, InboundStream stream, long now, Effects out) {
         if (stream.large().fetchForReplay(announcement)) {
             announced(from, announcement, stream, now, out);
         }
     }
 
-    /** A chunk came; of which message, or null if it was not needed. */
+    /** Handles a chunk, and returns its transfer, or null if the chunk was rejected. */
     @Nullable Transfer chunk(Origin from, Chunk chunk, @Nullable InboundStream stream, long now, Effects out) {
         Transfer transfer = stream == null ? null : stream.large().find(chunk.sequence());
         if (stream == null || transfer == null || transfer.isWhole() || !transfer.wasAsked(from)) {
@@ -195,7 +197,7 @@ final class TransferScheduler {
         return null;
     }
 
-    /** Who sends a chunk after all goes on with the message, even if it had been given up on. */
+    /** Resumes a suspended transfer when a late chunk arrives; returns false if there is no capacity. */
     private boolean resumed(Transfer transfer, Origin from, long now) {
         if (!transfer.isPlaced() && !transfer.isForReplay()) {
             if (!transfer.stream().large().place(transfer, now)) {
@@ -207,7 +209,7 @@ final class TransferScheduler {
         return true;
     }
 
-    /** What comes late, to a transfer that does not run, has nothing reserved yet. */
+    /** Reserves budget for a late chunk of a stopped transfer, which has no reservation. */
     private boolean fitsBudget(Transfer transfer, Chunk chunk) {
         if (transfer.isRunning()) {
             return true;
@@ -238,12 +240,12 @@ final class TransferScheduler {
             begin(now, out);
         } else if (!transfer.isRunning()) {
             begin(now, out);
-        } else if (holder != null) { // who may be another by now: what came late is not asked of it
+        } else if (holder != null) { // possibly not the sender, if the chunk came late from a previous holder
             ask(transfer, holder, out);
         }
     }
 
-    /** A peer says that it has no messages of a range any more. */
+    /** Handles a peer that has evicted a range of messages. */
     void unavailable(Origin from, InboundStream stream, Range gone, long now, Effects out) {
         for (Transfer transfer : stream.large().within(gone)) {
             if (transfer.isOfferedBy(from)) {
@@ -253,7 +255,7 @@ final class TransferScheduler {
         begin(now, out);
     }
 
-    /** A link is gone. */
+    /** Withdraws a peer whose link is closed from a stream's transfers. */
     void linkDown(InboundStream stream, Origin peer, long now, Effects out) {
         for (Transfer transfer : stream.large().all()) {
             if (transfer.isOfferedBy(peer)) {
@@ -283,7 +285,7 @@ final class TransferScheduler {
         }
     }
 
-    /** What has not come gives its room back. What has come stays, beyond the budget until another has to go there. */
+    /** Releases the budget of the missing chunks. Received ones stay, over budget until another transfer needs that. */
     private void stop(Transfer transfer) {
         transfer.stop();
         running.remove(transfer);
@@ -295,7 +297,7 @@ final class TransferScheduler {
         }
     }
 
-    /** Other members may speak for the publishers from now on: all is asked for anew. */
+    /** Turns a stream's transfers back into holes after a change of mode, since other peers serve them from now on. */
     void reschedule(InboundStream stream, long now) {
         for (Transfer transfer : stream.large().all()) {
             if (transfer.isUnfinished()) {
@@ -326,7 +328,7 @@ final class TransferScheduler {
         begin(now, out);
     }
 
-    /** Whoever sends a chunk now and then could keep a message for ever from here. */
+    /** Switches away from a slow holder, which could otherwise delay a message forever with an occasional chunk. */
     private void exchange(Transfer transfer, long now, Effects out) {
         for (Origin other : transfer.others()) {
             if (isFree(other)) {

@@ -9,10 +9,9 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * When the peers are told how far the streams are. A lost message is seen by the one behind it; the last one has none
- * behind it, so a digest follows each publication, {@link Limits#DIGEST_REPEATS} times because it can be lost too, and
- * every now and then all streams are told for what all those digests missed. Where a round may not tell of all that is due, the
- * rest comes in the next ones.
+ * Schedules digests in a full mesh. The loss of a message is revealed by the next one, but the last has no successor,
+ * so a digest follows each publication. It is sent {@link Limits#DIGEST_REPEATS} times because it can be lost too, and
+ * a periodic idle digest of all streams covers the rest. Streams that exceed a round's budget wait for later rounds.
  */
 final class DigestSchedule {
 
@@ -37,7 +36,7 @@ final class DigestSchedule {
         enlist(stream, pacer.digestRepeats());
     }
 
-    /** A peer asks for the newest message: others may have lost it too, and the digests that told of it. */
+    /** Repeats digests after a peer requested the newest message: others may have lost both it and its digests. */
     void lost(LocalStream stream, long now) {
         pacer.lost();
         if (active.isEmpty()) {
@@ -46,7 +45,9 @@ final class DigestSchedule {
         enlist(stream, Limits.DIGEST_REPEATS_AFTER_LOSS);
     }
 
-    /** Probes get lost, and so may a message of late and all the digests that told of it: then nobody asks. */
+    /**
+     * Repeats digests of recently used streams after probe loss. A peer that lost them all would never send a request.
+     */
     void lossSeen(long now) {
         active.stream().filter(stream -> !stream.isUnused(now)).forEach(stream -> lost(stream, now));
     }
@@ -58,12 +59,12 @@ final class DigestSchedule {
         stream.digestsLeft(Math.max(repeats, stream.digestsLeft()));
     }
 
-    /** How long it is until a digest has to follow a publication. */
+    /** Returns the time until the digest that follows a publication is due. */
     long untilDue(long now) {
         return active.isEmpty() ? Long.MAX_VALUE : activeDue - now;
     }
 
-    /** The streams to tell so many peers of now; mostly none. If there are any, {@link #told} follows. */
+    /** Returns the streams to advertise now, usually none. If there are any, the caller then calls {@link #sent}. */
     Collection<LocalStream> due(Collection<LocalStream> all, int peers, long now) {
         if (started && idleDue - now <= 0) {
             idleDue = pacer.nextIdle(now);
@@ -76,13 +77,13 @@ final class DigestSchedule {
         return take(pacer.digestBytes() / Math.max(1, peers));
     }
 
-    /** The peers were told of what was due, in so many bytes. */
+    /** Records the size of the round that was sent. */
     void sent(long bytes, long now) {
         pacer.sent(bytes, now);
         activeDue = pacer.nextDigests(now);
     }
 
-    /** Those that have waited longest, of which it takes so many bytes to tell a peer, and at least one. */
+    /** Takes the streams that have waited longest, at least one, up to a digest size per peer. */
     private List<LocalStream> take(long maxBytes) {
         List<LocalStream> sent = new ArrayList<>();
         long bytes = 0;

@@ -7,11 +7,13 @@ import java.util.Iterator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The large messages of this member that one peer was told of and has not fetched, so that their publishers are asked for
- * less before they fall out of the retained window. A peer that fetches nothing for {@link Limits#UNFETCHED_NANOS} lags, and
- * so does one that fetches less than {@link Limits#MIN_FETCHED_BYTES} in that time while another has fetched all there is:
- * whoever is slower than that holds up nobody. Only what is waited for counts, so nobody gains time by fetching other messages
- * over and over. Of a peer that lags nothing is remembered until it is faster or fetches the newest.
+ * Tracks the large messages that were announced to one peer and that it has yet to fetch, so that publishers get
+ * backpressure before those messages are evicted from the retained window.
+ *
+ * <p>A peer is <em>lagging</em>, and delays no publisher, if it fetches nothing for {@link Limits#UNFETCHED_NANOS}, or
+ * less than {@link Limits#MIN_FETCHED_BYTES} in that time while another peer has caught up. Only backlog bytes count,
+ * so fetching other messages repeatedly gains no time. A lagging peer is not tracked until it speeds up or fetches the
+ * newest message.
  */
 final class FetchBacklog {
 
@@ -23,10 +25,10 @@ final class FetchBacklog {
     private long fetchedBytes;
     private boolean isLagging;
 
-    /** Whether it had fetched all there was at some time since this was judged last; not so if it was told of nothing. */
+    /** Whether the peer emptied its backlog at some point since the last check; false if nothing was announced. */
     private boolean wasCaughtUp;
 
-    /** The peer is told of a message. */
+    /** Adds an announced message to the backlog. */
     void announced(KnownStream stream, long sequence, int length, long now) {
         newest = new Message(stream, sequence, length);
         if (isLagging) {
@@ -43,8 +45,8 @@ final class FetchBacklog {
     }
 
     /**
-     * The peer was sent a part of a message. It fetches the messages of a stream in their order: those before, of which it
-     * asked for nothing here, it has from others.
+     * Records a chunk sent to the peer. A peer fetches a stream's messages in order, so it has obtained elsewhere any
+     * earlier ones that it never requested here.
      */
     void fetched(KnownStream stream, long sequence, int length, long now) {
         if (newest != null && newest.isOf(stream, sequence)) {
@@ -73,14 +75,14 @@ final class FetchBacklog {
         return done;
     }
 
-    /** The peer has what there is from others, or is gone. */
+    /** Empties the backlog, because the peer is served by others or is gone. */
     void clear() {
         messages.clear();
         bytes = 0;
         wasCaughtUp = false;
     }
 
-    /** How many bytes the peer has yet to fetch; 0 if it lags. */
+    /** Returns how many bytes the peer has yet to fetch, or 0 if it is lagging. */
     long bytes(long now) {
         return isStalled(now) ? 0 : bytes;
     }
@@ -89,22 +91,21 @@ final class FetchBacklog {
         return now - fetchedAt >= Limits.UNFETCHED_NANOS;
     }
 
-    /** Whether there is nothing that it has yet to fetch. */
     boolean isEmpty() {
         return messages.isEmpty();
     }
 
-    /** Whether it had fetched all there was at some time since this was judged last. */
+    /** Returns whether the peer emptied its backlog at some point since the last check. */
     boolean wasCaughtUp() {
         return wasCaughtUp;
     }
 
     /**
-     * Decides whether the peer lags.
+     * Decides whether the peer is lagging.
      *
-     * @param since when this was judged the last time
-     * @param anyCaughtUp whether a peer had fetched all there was at some time since
-     * @param now the time
+     * @param since the time of the previous check
+     * @param anyCaughtUp whether any peer emptied its backlog since then
+     * @param now the current time
      */
     void checkLag(long since, boolean anyCaughtUp, long now) {
         boolean isSlow = fetchedBytes < Limits.MIN_FETCHED_BYTES;
@@ -135,7 +136,9 @@ final class FetchBacklog {
             return stream == other && sequence == number;
         }
 
-        /** A part of a message of the stream was sent; how many bytes less have to be. */
+        /**
+         * Records a chunk sent of any message in the stream, and returns the bytes that this message has less to send.
+         */
         private long fetched(long of, int length) {
             isBegun |= of == sequence;
             long done = of == sequence ? Math.min(length, left) : of > sequence && !isBegun ? left : 0;

@@ -7,7 +7,7 @@ import dev.grapevine.protocol.topics.stream.Limits;
 import dev.grapevine.protocol.topics.stream.StreamId;
 import dev.grapevine.protocol.topics.stream.TreeEdges;
 
-/** What this member published to one topic: how far it is, and the runs that are still retained. */
+/** A stream that this member publishes: its position and its retained runs. */
 public final class LocalStream extends KnownStream {
 
     private final long begin;
@@ -17,11 +17,11 @@ public final class LocalStream extends KnownStream {
     private int digestsLeft;
 
     /**
-     * A stream to which nothing was published yet, or not since it rested.
+     * Creates a stream that is new, or resumes after it was evicted as idle.
      *
      * @param id its identity
-     * @param edges of this member's tree
-     * @param last the sequence after which it begins
+     * @param edges this member's links in its own tree
+     * @param last the sequence after which it starts
      */
     LocalStream(StreamId id, TreeEdges edges, long last) {
         super(id, edges);
@@ -40,12 +40,12 @@ public final class LocalStream extends KnownStream {
         return begin;
     }
 
-    /** Sequence with which it begins for a peer that does not know it, unless that was met later. */
+    /** Returns where the stream starts for a peer that does not know it, unless that peer was met later. */
     long start() {
         return start;
     }
 
-    /** Who does not know it has been told all so far, and may have forgotten it. */
+    /** Moves that start to the next message: a peer that does not know the stream has seen all of it and evicted it. */
     void startHere() {
         start = last + 1;
     }
@@ -54,7 +54,7 @@ public final class LocalStream extends KnownStream {
         last = run.last();
     }
 
-    /** Something was published to it, or asked of it. */
+    /** Records a publication or a request. */
     void used(long now) {
         usedAt = now;
     }
@@ -63,12 +63,14 @@ public final class LocalStream extends KnownStream {
         return now - usedAt >= Limits.UNUSED_NANOS;
     }
 
-    /** Whether nobody misses it: all were told how far it is, and no message of others names one of it as its cause. */
+    /**
+     * Returns whether the stream is unused, has no digest pending, and is not causal, so that nothing depends on it.
+     */
     boolean isEvictable(long now) {
         return isUnused(now) && digestsLeft == 0 && !StreamName.isCausal(topic());
     }
 
-    /** Digests that still have to tell of the newest publication. */
+    /** Returns how many more digests must advertise the newest message. */
     int digestsLeft() {
         return digestsLeft;
     }

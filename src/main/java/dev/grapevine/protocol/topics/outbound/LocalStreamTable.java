@@ -15,8 +15,8 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This member's own streams by name. Of a member that publishes under ever more names, those rest that it has not used for a while:
- * nothing of them is retained, no digest tells of them, and should it use one again it goes on where it was.
+ * The local streams by name. When there are many, idle ones are evicted: they retain nothing and appear in no digest,
+ * but continue their numbering if they are used again.
  */
 final class LocalStreamTable {
 
@@ -30,11 +30,11 @@ final class LocalStreamTable {
     private long begun;
 
     /**
-     * No streams yet.
+     * Creates an empty table.
      *
-     * @param self who publishes them
-     * @param max how many there may be that do not rest
-     * @param window where they are retained
+     * @param self the publisher
+     * @param max the maximum number of active streams
+     * @param window where their messages are retained
      */
     LocalStreamTable(Origin self, int max, RetainedWindow window) {
         this.self = self;
@@ -42,12 +42,12 @@ final class LocalStreamTable {
         this.window = window;
     }
 
-    /** This member's links in the tree of all that it publishes. */
+    /** Returns this member's links in its own broadcast tree. */
     TreeEdges edges() {
         return edges;
     }
 
-    /** Those that do not rest. */
+    /** Returns the active streams. */
     Collection<LocalStream> all() {
         return active.values();
     }
@@ -56,30 +56,30 @@ final class LocalStreamTable {
         return active.get(topic);
     }
 
-    /** The last sequence published to a stream, or 0 if it is unknown. */
+    /** Returns the last sequence published to a stream, or 0 if it is unknown. */
     long last(String topic) {
         LocalStream stream = active.get(topic);
         return stream != null ? stream.last() : idle.last(topic);
     }
 
-    /** Whether a stream rests that came at least so far: nothing of it is retained. */
+    /** Returns whether a stream was evicted at or beyond a sequence, so that nothing of it is retained. */
     boolean hasIdleUpTo(String topic, long sequence) {
         return !active.containsKey(topic) && sequence <= idle.last(topic);
     }
 
-    /** Whether a stream has begun, or there is room for one more. */
+    /** Returns whether the stream exists, or there is capacity for another. */
     boolean mayPublish(String topic) {
         return active.containsKey(topic) || active.size() < max;
     }
 
-    /** The stream to publish to; null if there is no room for it. */
+    /** Returns the stream to publish to, creating it if necessary, or null if the table is full. */
     @Nullable LocalStream open(String topic) {
         LocalStream stream = active.get(topic);
         if (stream == null && active.size() < max) {
             long last = idle.last(topic);
             int index = indexes.nextClearBit(0);
             indexes.set(index);
-            // Who remembers a stream that is forgotten here would take lower sequences for old messages.
+            // Start above all dropped positions: a reader that remembers one would discard lower sequences as old.
             stream = new LocalStream(
                     new StreamId(self, topic, index, begun++), edges, last > 0 ? last : idle.forgotten());
             active.put(topic, stream);
@@ -87,19 +87,19 @@ final class LocalStreamTable {
         return stream;
     }
 
-    /** Where they begin for a peer that is met now. */
+    /** Returns the start positions for a peer that is met now. */
     StreamStarts starts(ToLongFunction<LocalStream> next) {
         long[] numbers = new long[indexes.length()];
         active.values().forEach(stream -> numbers[stream.index()] = next.applyAsLong(stream));
         return new StreamStarts(numbers, begun);
     }
 
-    /** Whether readers may have forgotten a stream that was not used for long, as they do of a publisher with so many. */
+    /** Returns whether readers may have evicted an idle stream, as they do for a publisher with many streams. */
     boolean mayBeForgotten(LocalStream stream, long now) {
         return begun > Limits.ACTIVE_STREAMS && stream.isUnused(now);
     }
 
-    /** Of many streams lets those rest that were not used for long; all who read them know how far they are. */
+    /** Evicts idle streams in excess of {@link Limits#ACTIVE_STREAMS}. All readers must know their positions. */
     void evictIdle(long now) {
         int excess = active.size() - Limits.ACTIVE_STREAMS;
         if (excess <= 0) {

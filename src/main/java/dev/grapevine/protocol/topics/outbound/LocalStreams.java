@@ -28,7 +28,7 @@ import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The publishing half: this member's own streams, and its peers as their readers. */
+/** The publishing side of topics: sends this member's streams, and serves the peers that read them. */
 public final class LocalStreams {
 
     private final Origin self;
@@ -47,10 +47,10 @@ public final class LocalStreams {
     private boolean isCheckingLag;
     private long lagCheckedAt;
 
-    /** Every peer may be served as much as it ever may, and none waits for anything: most of the time. */
+    /** Whether every peer has its full allowance and none is waiting, which is the common case. */
     private boolean isIdle;
 
-    /** A peer has asked for something since the last tick, so that it may be served less until the next. */
+    /** Whether a request arrived since the last tick, so that some allowance may need renewal. */
     private boolean isAsked;
 
     public LocalStreams(
@@ -84,14 +84,13 @@ public final class LocalStreams {
         return streams.all();
     }
 
-    /** This member's links in the tree of all that it publishes. */
+    /** Returns this member's links in its own broadcast tree. */
     public TreeEdges edges() {
         return streams.edges();
     }
 
     /** Resets the tree for a change of mode, and schedules digests of all streams as the new mode sends them. */
     public void prepareSwitch(boolean partial, long now) {
-
         isIdle = false;
         streams.edges().forgetAll();
         for (LocalStream stream : streams.all()) {
@@ -121,7 +120,7 @@ public final class LocalStreams {
         long first = stream.last() + 1;
         for (int from = 0; from < all.size(); ) {
             int to = endOfRun(all, from);
-            // A part is copied, so that evicting the other parts really frees them.
+            // Copy a partial batch, so that evicting the other parts frees their memory.
             List<Bytes> part = to - from == all.size() ? all : List.copyOf(all.subList(from, to));
             Publications run = new Publications(self, stream.topic(), stream.last() + 1, part);
             window.add(stream.runs(), run, now);
@@ -142,7 +141,7 @@ public final class LocalStreams {
         out.add(new Effect.Deliver(stream.topic(), self, first, all));
     }
 
-    /** Whether a stream has begun, or there is room for one more. */
+    /** Returns whether the stream exists, or there is capacity for another. */
     public boolean mayPublish(String topic) {
         return streams.mayPublish(topic);
     }
@@ -170,7 +169,7 @@ public final class LocalStreams {
         return end;
     }
 
-    /** A large message is not pushed: whoever lacks it fetches it. */
+    /** Announces a large message instead of pushing it; peers that lack it fetch it. */
     private void announce(LocalStream stream, Publications run, long now, Effects out) {
         if (!isCheckingLag) {
             isCheckingLag = true;
@@ -186,7 +185,7 @@ public final class LocalStreams {
         moved(length, now, out);
     }
 
-    /** So many bytes of large messages were published, or came: whoever asks for them is served them at that pace. */
+    /** Raises the peers' allowances for large-message bytes published or received, so that serving keeps up. */
     public void moved(int length, long now, Effects out) {
         bytesSinceTick += length;
         for (RemoteReader peer : readers.linked()) {
@@ -194,7 +193,7 @@ public final class LocalStreams {
         }
     }
 
-    /** A peer has what somebody publishes from others; only large messages of this member's own are waited for. */
+    /** Stops waiting for a peer to fetch this member's large messages once it has pruned this member's tree. */
     public void pruned(Origin peer, Origin publisher) {
         RemoteReader reader = readers.linked(peer);
         if (reader != null && publisher.equals(self)) {
@@ -202,12 +201,12 @@ public final class LocalStreams {
         }
     }
 
-    /** Whether no peer has yet to fetch so much that another large message could push out what it has not. */
+    /** Returns whether another large message can be retained without evicting one that a peer has yet to fetch. */
     public boolean hasRoomForLarge(long now) {
         return unfetched(now) <= maxUnfetched;
     }
 
-    /** The most bytes of large messages that a peer was told of and has yet to fetch; those that lag do not count. */
+    /** Returns the largest fetch backlog in bytes among the peers that are not lagging. */
     public long unfetched(long now) {
         long max = 0;
         for (RemoteReader peer : readers.linked()) {
@@ -232,7 +231,7 @@ public final class LocalStreams {
         }
     }
 
-    /** Who stands in another zone, and passes on there what it is given. */
+    /** Returns the relays for other zones. */
     public ZoneRelays zones() {
         return zones;
     }
@@ -243,13 +242,13 @@ public final class LocalStreams {
         sendDigest(reader, streams.all(), out);
     }
 
-    /** What is remembered of a peer to which there is a link, and which asks for something. */
+    /** Returns the reader for a peer that sent a request, or null if it is not linked. */
     public @Nullable RemoteReader reader(Origin peer) {
         asked();
         return readers.linked(peer);
     }
 
-    /** Where a stream begins for a peer to which there is a link. */
+    /** Returns where a stream starts for a linked peer. */
     public long start(LocalStream stream, Origin peer) {
         RemoteReader reader = readers.linked(peer);
         return reader == null ? stream.last() + 1 : reader.start(stream);
@@ -260,7 +259,7 @@ public final class LocalStreams {
         readers.linkDown(peer);
     }
 
-    /** Users see a member, and may publish for it before there is a link: the streams begin for it here. */
+    /** Fixes the start positions for a visible member, since the application may publish for it before it is linked. */
     public void memberPresent(Origin member, boolean wasRunningFirst) {
         if (!topology.isPartial()) {
             readers.memberPresent(member, wasRunningFirst);
@@ -325,7 +324,7 @@ public final class LocalStreams {
         }
     }
 
-    /** The stream that a request is about, or a rejection: of another member's streams we keep nothing to answer with. */
+    /** Returns the local stream that a request is for, or else rejects the request and returns null. */
     private @Nullable LocalStream own(Origin from, Origin origin, String topic, long now, Effects out) {
         if (readers.linked(from) == null) {
             reject(RejectReason.NOT_READY, from, "Request from a peer without a link", out);
@@ -353,14 +352,14 @@ public final class LocalStreams {
         isIdle = false;
     }
 
-    /** What is sent to peers gets lost. */
+    /** Handles evidence of packet loss. */
     public void lossSeen(long now) {
         if (!topology.isPartial()) {
             schedule.lossSeen(now);
         }
     }
 
-    /** How long the next tick may take to come: it is wanted soon while a peer is served or fetches, and when a digest is due. */
+    /** Returns how long the next tick may be delayed: not at all while serving peers, else until a digest is due. */
     public long untilTick(long now) {
         if (isAsked || isServing()) {
             return 0;
@@ -368,12 +367,12 @@ public final class LocalStreams {
         return topology.isPartial() ? Long.MAX_VALUE : schedule.untilDue(now);
     }
 
-    /** Whether a peer waits for repairs, or has large messages to fetch. */
+    /** Returns whether a peer is waiting for repairs, or has large messages to fetch. */
     public boolean isServing() {
         return readers.linked().stream().anyMatch(RemoteReader::isWaiting);
     }
 
-    /** Lets streams rest that were not used for a while; who is away would not be told of them when it is back. */
+    /** Evicts idle streams, unless a peer is unlinked: it would not learn their positions when it reconnects. */
     public void evictIdle(long now) {
         if (readers.areAllLinked()) {
             streams.evictIdle(now);
@@ -405,7 +404,7 @@ public final class LocalStreams {
         }
     }
 
-    /** Who of those that fetch large messages is too slow to be waited for. */
+    /** Determines which peers fetch large messages too slowly to be waited for. */
     private void checkLag(long now) {
         if (!isCheckingLag || now - lagCheckedAt < Limits.UNFETCHED_NANOS) {
             return;

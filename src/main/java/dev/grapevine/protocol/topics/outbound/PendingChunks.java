@@ -14,8 +14,8 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The chunks that one peer asked for and has not been sent: because it has been sent enough for now, or because they have
- * not come here yet. Those that are here pass those that are not.
+ * One peer's unserved chunk requests. A request waits because the allowance is exhausted, or because the chunk has not
+ * arrived here yet. Available chunks overtake the others.
  */
 final class PendingChunks {
 
@@ -36,7 +36,7 @@ final class PendingChunks {
         pending.clear();
     }
 
-    /** Takes note of a request; false if too many wait already. */
+    /** Queues a request; returns false if too many are pending. */
     boolean add(KnownStream stream, ChunkRequest request, long now) {
         for (Pending other : pending) {
             if (other.stream == stream && other.request.equals(request)) {
@@ -51,12 +51,9 @@ final class PendingChunks {
     }
 
     /**
-     * Sends what is here.
+     * Sends the available chunks, and returns the number of bytes sent.
      *
-     * @param allowance how many bytes may be sent; it may be passed by one chunk
-     * @param now the time
-     * @param out where effects go
-     * @return how many bytes were
+     * @param allowance how many bytes may be sent; one chunk may exceed it
      */
     long serve(long allowance, long now, Effects out) {
         long cost = 0;
@@ -66,7 +63,7 @@ final class PendingChunks {
             if (answer == null) {
                 if (now - next.since < Limits.MAX_BACKOFF_NANOS) {
                     pending.add(next);
-                } // else whoever asked has long asked somebody else, or once more
+                } // else drop it: the peer has long since retried, here or elsewhere
                 continue;
             }
             out.add(new Effect.Send(peer, next.stream.repairLane(), answer));
@@ -79,7 +76,7 @@ final class PendingChunks {
     }
 
     private record Pending(KnownStream stream, ChunkRequest request, long since) {
-        /** The chunk, or that there is none; null as long as it has not come. */
+        /** Returns the chunk or an {@code Unavailable} response, or null while the chunk has yet to arrive. */
         private @Nullable DisseminationFrame answer() {
             long sequence = request.sequence();
             if (request.offset() + (long) request.length() > stream.largeLength(sequence)) {

@@ -12,8 +12,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who reads this member's streams, and where they begin for each: its peers, and those without a link that may come back or have
- * yet to be linked.
+ * Tracks the readers of this member's streams and their start positions: linked peers, and unlinked members that may
+ * reconnect or have yet to connect.
  */
 final class Readers {
 
@@ -24,16 +24,9 @@ final class Readers {
     private final Map<Origin, RemoteReader> linked = new LinkedHashMap<>();
     private final Map<Origin, RemoteReader> unlinked = new LinkedHashMap<>();
 
-    /** Those who were removed last: should one come back in the same life, the streams go on for it where they were. */
+    /** The most recently removed members. One that returns with the same epoch keeps its start positions. */
     private final Map<Origin, StreamStarts> removed = new LinkedHashMap<>();
 
-    /**
-     * Nobody yet.
-     *
-     * @param streams what they read
-     * @param window where it is retained
-     * @param repairs what they may be sent again
-     */
     Readers(Topology topology, LocalStreamTable streams, RetainedWindow window, RepairBudget repairs) {
         this.topology = topology;
         this.streams = streams;
@@ -41,27 +34,27 @@ final class Readers {
         this.repairs = repairs;
     }
 
-    /** Those to whom there is a link. */
+    /** Returns the linked readers. */
     Collection<RemoteReader> linked() {
         return linked.values();
     }
 
-    /** What is remembered of a peer to which there is a link. */
+    /** Returns the reader for a peer, or null if it is not linked. */
     @Nullable RemoteReader linked(Origin peer) {
         return linked.get(peer);
     }
 
-    /** Whether nobody is away who would have to be told of a stream when it is back. */
+    /** Returns whether no reader is unlinked, so that none will need a digest when it reconnects. */
     boolean areAllLinked() {
         return unlinked.isEmpty();
     }
 
     /**
-     * There is a link to a peer.
+     * Registers a link, and returns the peer's reader.
      *
-     * @param peer who
-     * @param wasRunningFirst whether it was there when this member joined, and is owed all that this one said before they met
-     * @param presentSince since when the peer may have been spoken to by way of others; null if it was not lately
+     * @param peer the peer
+     * @param wasRunningFirst whether it was running when this member joined, and so is owed all earlier messages
+     * @param presentSince since when it has been reachable through others, or null if it did not arrive recently
      */
     RemoteReader linkUp(Origin peer, boolean wasRunningFirst, @Nullable Long presentSince) {
         RemoteReader reader = unlinked.remove(peer);
@@ -69,7 +62,8 @@ final class Readers {
             reader = linked.get(peer);
         }
         if (reader == null) {
-            // Who came long ago knows by now of all streams but those that began since, or that it was cut off from.
+            // Members that arrived in partial-view mode were not recorded. One that arrived long ago knows all streams,
+            // except those that started since or that it was partitioned from.
             boolean isOwedAll = wasRunningFirst || (topology.wasEverPartial() && presentSince == null);
             reader = met(peer, isOwedAll || presentSince == null ? starts(isOwedAll) : startsOfNeighbour(presentSince));
         }
@@ -85,7 +79,7 @@ final class Readers {
         }
     }
 
-    /** Users see a member, and may publish for it before there is a link: the streams begin for it here. */
+    /** Fixes the start positions for a visible member, since the application may publish for it before it is linked. */
     void memberPresent(Origin member, boolean wasRunningFirst) {
         if (!linked.containsKey(member) && !unlinked.containsKey(member)) {
             remember(met(member, starts(wasRunningFirst)));
@@ -100,7 +94,7 @@ final class Readers {
         }
     }
 
-    /** A peer is met for the first time, or is back after it was removed. */
+    /** Creates the reader for a peer that is new, or returns after its removal. */
     private RemoteReader met(Origin peer, StreamStarts now) {
         StreamStarts before = removed.remove(peer);
         return new RemoteReader(peer, before == null ? now : before, repairs);
@@ -110,7 +104,7 @@ final class Readers {
         return streams.starts(stream -> isOwedAll ? stream.begin() : stream.last() + 1);
     }
 
-    /** Beyond a full mesh a new neighbour may have been seen by others a moment before this member saw it. */
+    /** Starts slightly earlier, because in partial-view mode others may have seen a new neighbour first. */
     private StreamStarts startsOfNeighbour(long presentSince) {
         Map<RetainedRuns, Long> firstAddedSince = window.firstAddedSince(presentSince - Limits.START_LOOKBACK_NANOS);
         return streams.starts(stream -> firstAddedSince.getOrDefault(stream.runs(), stream.last() + 1));

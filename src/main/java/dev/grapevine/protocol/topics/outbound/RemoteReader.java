@@ -15,13 +15,12 @@ import dev.grapevine.protocol.topics.stream.Limits;
 import java.util.ArrayDeque;
 
 /**
- * What this member remembers of a peer as a reader of its streams: where they begin for it, and the repairs that it
- * asked for and has not been sent. Repairs are served in the order of the requests, up to a number of bytes between two
- * ticks; so a request costs what is sent, whatever range it names.
+ * A peer as a reader of this member's streams: its start positions and its pending repair requests. Requests are served
+ * in order, within a byte allowance per tick, so a request costs what is sent, whatever range it names.
  */
 public final class RemoteReader {
 
-    /** Whether it waits in the queue of those whose repairs found no budget; kept here so that the queue needs no look-up. */
+    /** Whether this reader is queued in the {@link RepairBudget}; kept here to avoid a lookup. */
     boolean awaitsBudget;
 
     private final Origin origin;
@@ -33,11 +32,11 @@ public final class RemoteReader {
     private long allowance = Limits.REPAIR_BYTES_PER_TICK;
 
     /**
-     * A peer met just now.
+     * Creates the reader for a new peer.
      *
-     * @param origin who
-     * @param starts where the streams begin for it
-     * @param repairs what it may be sent again
+     * @param origin the peer
+     * @param starts where the streams start for it
+     * @param repairs the retransmission budget of all peers
      */
     RemoteReader(Origin origin, StreamStarts starts, RepairBudget repairs) {
         this.origin = origin;
@@ -58,7 +57,7 @@ public final class RemoteReader {
         return starts;
     }
 
-    /** Takes bytes from what this peer may be served before the next tick; false if nothing is left. */
+    /** Deducts bytes from this tick's allowance; returns false if it is already exhausted. */
     public boolean charge(int bytes) {
         if (allowance <= 0) {
             return false;
@@ -67,7 +66,7 @@ public final class RemoteReader {
         return true;
     }
 
-    /** Serves a range, now or on later ticks; false if too many wait already. */
+    /** Serves a range, now or on later ticks; returns false if too many are pending. */
     public boolean pull(KnownStream stream, long from, long to, Effects out) {
         for (Repair repair : pending) {
             if (repair.covers(stream, from, to)) {
@@ -82,7 +81,7 @@ public final class RemoteReader {
         return true;
     }
 
-    /** Serves a part of a large message, now, on later ticks or when it has come here. */
+    /** Serves a chunk of a large message: now, on a later tick, or once it has arrived here. */
     public void chunk(KnownStream stream, ChunkRequest request, long now, Effects out) {
         if (!chunks.add(stream, request, now)) {
             String detail = "Chunk request rejected: too many chunks are pending";
@@ -93,9 +92,9 @@ public final class RemoteReader {
     }
 
     /**
-     * Tells of the large messages of a stream that are on their way here, from a sequence on as far as they follow each other.
+     * Announces the consecutive large messages, starting at a sequence, that this member is still fetching.
      *
-     * @return false if there is none
+     * @return false if there are none
      */
     public boolean announce(KnownStream stream, long from, long to, long now, Effects out) {
         long at = from;
@@ -118,18 +117,18 @@ public final class RemoteReader {
                 stream.edges().way());
     }
 
-    /** What of this member's large messages it has not fetched. */
+    /** Returns this member's large messages that the peer has yet to fetch. */
     FetchBacklog unfetched() {
         return unfetched;
     }
 
-    /** So many bytes went their way besides what waits: as much more may be served at once. */
+    /** Raises the allowance by twice the bytes of new large-message data, and serves pending chunks. */
     void moved(long bytes, long now, Effects out) {
         allowance = Math.min(allowance + 2 * bytes, Limits.MAX_REPAIR_BYTES_PER_TICK);
         serveChunks(now, out);
     }
 
-    /** Serves what waits, within what may be sent before the next tick. */
+    /** Renews the allowance, and serves pending requests within it. */
     void tick(long repairBytes, long now, Effects out) {
         allowance = repairBytes;
         if (!pending.isEmpty()) {
@@ -144,7 +143,7 @@ public final class RemoteReader {
         }
     }
 
-    /** Whether something that it asked for is still to be served, or something is still to be asked for. */
+    /** Returns whether the peer has pending requests, or large messages to fetch. */
     boolean isWaiting() {
         return !pending.isEmpty() || !chunks.isEmpty() || !unfetched.isEmpty();
     }
@@ -163,7 +162,7 @@ public final class RemoteReader {
         }
     }
 
-    /** Serves what waits, as far as it may. */
+    /** Serves pending repairs within the allowance and the shared budget. */
     void serveInTurn(Effects out) {
         long served = 0;
         while (!pending.isEmpty() && allowance > 0 && !repairs.isEmpty()) {
@@ -210,7 +209,7 @@ public final class RemoteReader {
         repairs.take(bytes);
     }
 
-    /** What is left to be sent of a range that was asked for. */
+    /** The unsent remainder of a requested range. */
     private static final class Repair {
         private final KnownStream stream;
         private final long to;

@@ -4,9 +4,8 @@ import dev.grapevine.protocol.step.Effects;
 import java.util.ArrayDeque;
 
 /**
- * What messages that are sent again may take, over all peers: a token bucket that is filled at a rate up to what may be sent at
- * once, and passed by one frame. Who finds it empty waits in a queue, so that one peer that asks for much does not keep the
- * others from what they ask for.
+ * A token bucket that limits retransmissions to all peers together; one frame may overdraw it. Peers that find it empty
+ * are queued, so that one peer with many requests cannot starve the others.
  */
 final class RepairBudget {
 
@@ -16,14 +15,14 @@ final class RepairBudget {
     private long left;
     private long filledAt;
 
-    /** So much from now on; 0 for any number. */
+    /** Sets the rate and the burst size in bytes. A rate of 0 means unlimited. */
     void limit(long perSecond, long burst) {
         left = bytesPerSecond == 0 ? burst : Math.min(left, burst);
         bytesPerSecond = perSecond;
         burstBytes = burst;
     }
 
-    /** Whether something may be sent, and nobody waits for that. */
+    /** Returns whether tokens are available and no peer is queued for them. */
     boolean isOpen() {
         return bytesPerSecond == 0 || (left > 0 && waiting.isEmpty());
     }
@@ -36,7 +35,7 @@ final class RepairBudget {
         left -= bytesPerSecond == 0 ? 0 : bytes;
     }
 
-    /** A peer has its turn as soon as something may be sent again. */
+    /** Queues a peer until tokens are available. */
     void await(RemoteReader peer) {
         if (!peer.awaitsBudget) {
             peer.awaitsBudget = true;
@@ -44,7 +43,7 @@ final class RepairBudget {
         }
     }
 
-    /** Time has passed: those who wait have their turn. */
+    /** Refills the bucket, and serves the queued peers in order. */
     void tick(long now, Effects out) {
         double filled = bytesPerSecond * ((now - filledAt) / 1e9);
         filledAt = now;

@@ -14,8 +14,8 @@ import java.util.function.LongSupplier;
 /**
  * Decides which peers were running before this member, and so receive what it published before it had any link.
  *
- * <p>Epochs answer that only as well as wall clocks agree. A new member therefore adds its uptime to the digests for its first
- * peers, and a receiver with a longer uptime reads its streams from the beginning.
+ * <p>Epochs answer that only as well as wall clocks agree. A new member therefore adds its uptime to the digests for
+ * its first peers, and a receiver with a longer uptime reads its streams from the beginning.
  */
 public final class StartOrderResolver {
 
@@ -47,7 +47,7 @@ public final class StartOrderResolver {
         return false;
     }
 
-    /** The uptime to send in a digest for this peer, or 0 for none. */
+    /** Returns the uptime to send in a digest for this peer, or 0 for none. */
     long uptimeMillisFor(Origin peer) {
         return undecided.containsKey(peer) && capabilities.supports(peer, Capability.UPTIME)
                 ? Math.max(1, uptimeMillis())

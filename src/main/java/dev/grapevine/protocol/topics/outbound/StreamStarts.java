@@ -2,17 +2,17 @@ package dev.grapevine.protocol.topics.outbound;
 
 import dev.grapevine.protocol.topics.stream.Limits;
 
-/** Where this member's streams begin for a peer that was met at some time. */
+/** A snapshot of where the local streams start for one peer. */
 final class StreamStarts {
 
     private final long[] next;
     private final long begun;
 
     /**
-     * As things stand.
+     * Creates a snapshot.
      *
-     * @param next the next sequence of each stream, by its index
-     * @param begun how many streams have begun: later ones begin with their first message
+     * @param next the start sequence of each stream, by index
+     * @param begun how many streams had been created; later ones start with their first message
      */
     StreamStarts(long[] next, long begun) {
         this.next = next;
@@ -23,7 +23,7 @@ final class StreamStarts {
         return stream.number() < begun ? Math.max(next[stream.index()], stream.start()) : stream.start();
     }
 
-    /** Whether it costs little to remember. */
+    /** Returns whether the snapshot is cheap to keep. */
     boolean isSmall() {
         return next.length <= 2 * Limits.ACTIVE_STREAMS;
     }

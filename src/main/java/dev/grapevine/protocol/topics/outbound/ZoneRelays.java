@@ -14,16 +14,16 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What goes to another zone in a full mesh crosses to it once: one member there passes it on to the others, since traffic between
- * zones costs money. Whoever lacks something asks the publisher itself, as always, which is also how a relay that does not answer
- * is found out: another takes its place, and when all have had their turn everybody is sent to directly for a while.
+ * Sends each run once to each other zone of a full mesh, where one member relays it to the rest, because cross-zone
+ * traffic costs money. Repairs are still requested from the publisher, which is how it detects a failed relay and picks
+ * the next. When all candidates have failed, it sends directly for a while.
  */
 public final class ZoneRelays {
 
-    /** A relay is not blamed for what is asked for sooner after it took its place: that may be older. */
+    /** A new relay is not blamed for requests within this time, since they may concern earlier messages. */
     private static final long TRIAL_NANOS = 500_000_000L;
 
-    /** How long everybody is sent to directly when no relay was any good. */
+    /** How long to send directly after all relays of a zone have failed. */
     private static final long DIRECT_NANOS = 30_000_000_000L;
 
     private final Origin self;
@@ -31,7 +31,7 @@ public final class ZoneRelays {
     private final Map<Origin, Zone> zoneOf = new HashMap<>();
 
     /**
-     * Everybody is in the same zone.
+     * Creates an instance with no other zones.
      *
      * @param self the publisher
      */
@@ -43,7 +43,7 @@ public final class ZoneRelays {
         return zones.isEmpty();
     }
 
-    /** There is a link to a member of another zone that passes on what it is given. */
+    /** Adds a linked member of another zone that supports relaying. */
     public void add(Origin peer, String name) {
         remove(peer);
         Zone zone = zones.computeIfAbsent(name, named -> new Zone());
@@ -51,7 +51,7 @@ public final class ZoneRelays {
         zoneOf.put(peer, zone);
     }
 
-    /** The link is gone. */
+    /** Removes a member whose link is closed. */
     void remove(Origin peer) {
         Zone zone = zoneOf.remove(peer);
         if (zone != null) {
@@ -60,7 +60,7 @@ public final class ZoneRelays {
         }
     }
 
-    /** Sends a run to one member of each zone, for all of them; the caller sends it to those that this does not reach. */
+    /** Sends a run to the relay of each zone. The caller sends it directly to peers that no relay reaches. */
     void send(Publications run, Lane lane, long now, Effects out) {
         for (Zone zone : zones.values()) {
             if (zone.isRelayed(now)) {
@@ -69,13 +69,13 @@ public final class ZoneRelays {
         }
     }
 
-    /** Whether a peer is sent to by way of a relay. */
+    /** Returns whether a peer is reached through a relay. */
     boolean reaches(Origin peer, long now) {
         Zone zone = zoneOf.get(peer);
         return zone != null && zone.isRelayed(now);
     }
 
-    /** A peer asks for what it should have been given. */
+    /** Records a repair request from a peer, which counts against its zone's relay. */
     void missed(Origin peer, long now) {
         @Nullable Zone zone = zoneOf.get(peer);
         if (zone != null && zone.isRelayed(now)) {
@@ -83,7 +83,7 @@ public final class ZoneRelays {
         }
     }
 
-    /** Those of another zone to whom there is a link. */
+    /** The linked members of one other zone. */
     private static final class Zone {
 
         private final List<Origin> members = new ArrayList<>();

@@ -7,8 +7,8 @@ import dev.grapevine.protocol.topics.stream.Limits;
 import dev.grapevine.protocol.topics.stream.RetainedRuns;
 
 /**
- * The newest messages of a stream that were delivered here while a subscription still catches up with it, so that its last
- * step needs nobody else. Bounded by itself and by a budget over all of them; the oldest give way, and are asked for again.
+ * Buffers the newest live messages of a stream while a replay catches up, so that the last step needs no request. It is
+ * bounded by a limit of its own and a shared budget. The oldest messages are evicted, and requested again.
  */
 final class LiveTail {
 
@@ -20,7 +20,7 @@ final class LiveTail {
         this.budget = budget;
     }
 
-    /** Lowest sequence that is here, of those from a sequence on; {@link Long#MAX_VALUE} if none is. */
+    /** Returns the lowest buffered sequence at or after the given one, or {@link Long#MAX_VALUE} if there is none. */
     long firstFrom(long sequence) {
         return runs.firstFrom(sequence);
     }
@@ -39,12 +39,12 @@ final class LiveTail {
         }
     }
 
-    /** Messages from one on that is here, up to a sequence, as far as they go into one run. */
+    /** Returns messages from a buffered sequence up to {@code to}, as many as fit into one run. */
     Publications run(long from, long to) {
         return runs.repair(from, to);
     }
 
-    /** Those up to a sequence are not needed any more. */
+    /** Discards the messages up to a sequence. */
     void forget(long to) {
         while (runs.first() <= to) {
             evictOldest();

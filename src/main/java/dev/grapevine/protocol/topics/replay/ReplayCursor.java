@@ -15,9 +15,9 @@ import dev.grapevine.protocol.topics.stream.Range;
 import java.util.List;
 
 /**
- * Where a subscription that began at the retained window is in one stream. Until it has caught up with what is delivered here
- * it is given, in order, what came last and is at hand, what this member retains, and what others do; what it was to be given
- * and nobody retains any more is a gap. From then on it is given what everybody is.
+ * The position of a replay in one stream. Until it reaches the live position, it takes the next messages from the live
+ * tail, from the local retained window, or from other members, in that order of preference. Messages that no member
+ * retains any more become a gap.
  */
 final class ReplayCursor {
 
@@ -30,21 +30,20 @@ final class ReplayCursor {
     private final ReplayFetcher pull;
     private final long startsNow;
 
-    /** What it was given begins with this sequence; 0 until that is known. */
+    /** The first sequence of the replay; 0 until it is known. */
     private long begin;
 
     private long next;
     private boolean isUnheard;
 
     /**
-     * A subscription that has been given nothing of a stream yet.
+     * Creates a cursor that has delivered nothing.
      *
-     * @param replay the subscription
-     * @param origin who publishes
-     * @param name the stream's name
-     * @param startsNow the sequence with which a subscription would begin that did not ask for what is retained: from there on
-     *     nothing may be left out in silence
-     * @param sources where it finds what is retained
+     * @param replay the session
+     * @param origin the publisher
+     * @param name the stream name
+     * @param startsNow where a live subscription would start; from there on nothing may be skipped silently
+     * @param sources the sources of retained messages
      */
     ReplayCursor(ReplaySession replay, Origin origin, String name, long startsNow, ReplaySources sources) {
         this.replay = replay;
@@ -65,16 +64,16 @@ final class ReplayCursor {
         return name;
     }
 
-    /** Messages were delivered here while it catches up, and it is its turn. */
+    /** Buffers a live delivery while this cursor is being served. */
     void delivered(Effect.Deliver messages) {
         tail.add(new Publications(origin, name, messages.first(), messages.payloads()));
     }
 
-    /** Goes on as far as it can now. */
+    /** Advances as far as possible, and returns whether the live position is reached. */
     boolean hasCaughtUp(long now, Effects out) {
         KnownStream stream = sources.find(origin, name);
         if (stream == null) {
-            return true; // it was forgotten here, and should it come again it begins anew
+            return true; // the stream was evicted, and starts afresh if it reappears
         }
         if (next == 0 && !hasBegun(stream, now, out)) {
             return false;
@@ -137,12 +136,12 @@ final class ReplayCursor {
         next = to + 1;
     }
 
-    /** The publisher may have said more than what was heard here. */
+    /** Records the publisher's possible tail loss, to be reported after the replay. */
     void unheard() {
         isUnheard = true;
     }
 
-    /** Tells so behind what it was given, be it that the publisher was gone before the subscription began. */
+    /** Reports possible tail loss after the replayed messages, even if the publisher left before the subscription. */
     void reportUnheard(Effects out) {
         if (isUnheard || (deliveredBefore() > 1 && sources.isUnheard(origin))) {
             long from = isUnresolved() ? 1 : next;
@@ -150,24 +149,24 @@ final class ReplayCursor {
         }
     }
 
-    /** Up to before which sequence it was given the stream; 1 if it was given nothing. */
+    /** Returns the sequence after the last one replayed, or 1 if nothing was replayed. */
     long deliveredBefore() {
         return next == begin ? 1 : next;
     }
 
-    /** Whether it was given nothing, and nobody could say what is retained. */
+    /** Returns whether nothing was replayed, and no member could say what is retained. */
     boolean isUnresolved() {
         return next == 0 || (next == begin && !seek.isAnswered() && !sources.isOwn(origin));
     }
 
-    /** Messages came from a neighbour; whether they were asked of it for this. */
+    /** Handles messages from a neighbour, and returns whether they answer this cursor's request. */
     boolean answered(Neighbour by, Publications run, long now, Effects out) {
         KnownStream stream = sources.find(origin, name);
         if (stream == null || !pull.isAsked(by) || run.first() > next || run.last() < next) {
             return false;
         }
         if (stream.last() < next) {
-            return false; // it turned out to begin earlier since: everybody is yet to be given these
+            return false; // the start has since moved back, so these still have to be delivered live
         }
         Range part = new Range(next, Math.min(Math.min(run.last(), stream.last()), pull.to()));
         deliver(part.from(), part.of(run.payloads(), run.first()), out);
@@ -175,7 +174,7 @@ final class ReplayCursor {
         return true;
     }
 
-    /** A neighbour announces a large message; whether it was asked of it for this, and is to be fetched. */
+    /** Handles the announcement of a large message, and returns whether it was requested and should be fetched. */
     boolean announced(Neighbour by, Announcement announcement, long now) {
         boolean isAnswer = pull.isAsked(by) && announcement.sequence() == next;
         if (isAnswer) {
@@ -184,16 +183,16 @@ final class ReplayCursor {
         return isAnswer;
     }
 
-    /** A part of a large message came, or the last one. */
+    /** Handles a chunk of a large message, possibly the last. */
     void fetched(Transfer transfer, long now, Effects out) {
-        // Without room, which others may have taken meanwhile, it is fetched once more when there is.
+        // Other messages may have used up the demand meanwhile; it is then fetched again when there is more.
         if (transfer.sequence() == next && transfer.isWhole() && replay.demand() > 0) {
             deliver(next, transfer.payloads(), out);
         }
         pull.progressed(next, now);
     }
 
-    /** A neighbour does not retain some any more. */
+    /** Handles a neighbour that has evicted requested messages. */
     void unavailable(Neighbour by, Unavailable answer, long now, Effects out) {
         if (!pull.isAsked(by) || answer.from() > next || answer.to() < next) {
             return;
@@ -205,7 +204,7 @@ final class ReplayCursor {
         }
     }
 
-    /** A neighbour told how far the stream is. */
+    /** Applies a stream state from a neighbour's digest. */
     void onDigest(Neighbour by, StreamState state, long now) {
         seek.answered(by, state);
         if (pull.isAsked(by) && state.last() < next) {
@@ -218,18 +217,18 @@ final class ReplayCursor {
         pull.linkDown(neighbour);
     }
 
-    /** Whether nothing can be hoped for just now: who was asked does not answer, or nobody can be asked. */
+    /** Returns whether no progress is possible now: a response is overdue, or no source is linked. */
     boolean isStuck(long now) {
         KnownStream stream = sources.find(origin, name);
         return pull.isOverdue(now) || seek.isOverdue(now) || (stream != null && sources.isAway(stream));
     }
 
-    /** Whether something is to be done at some time though nothing comes. */
+    /** Returns whether a timeout is pending. */
     boolean isWaiting() {
         return next == 0 ? seek.isWaiting() : pull.isWaiting();
     }
 
-    /** It is not its turn any more. */
+    /** Releases the request and the live tail when this cursor stops being served. */
     void suspend() {
         pull.finish();
         tail.forget(Long.MAX_VALUE - 1);

@@ -13,8 +13,8 @@ import dev.grapevine.protocol.topics.stream.Range;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks others for what a replay of one stream lacks, one range at a time: in a full mesh its publisher, which knows what is
- * gone; beyond it one neighbour after the other as in {@link NeighbourRepair}, until none has it.
+ * Requests what the replay of one stream lacks, one range at a time. In a full mesh it asks the publisher, which knows
+ * what is evicted. In partial-view mode it asks one neighbour after another, as a repair does, until all have failed.
  */
 final class ReplayFetcher {
 
@@ -31,30 +31,30 @@ final class ReplayFetcher {
         this.timeout = sources.retryNanos();
     }
 
-    /** Whether a request is under way to a neighbour. */
+    /** Returns whether a request to a neighbour is in flight. */
     boolean isAsked(Neighbour neighbour) {
         return asked == neighbour;
     }
 
-    /** Whether something is to be done at some time though nothing comes. */
+    /** Returns whether a timeout is pending. */
     boolean isWaiting() {
         return asked != null || isPausing;
     }
 
-    /** Last sequence that was asked for. */
+    /** Returns the last requested sequence. */
     long to() {
         return to;
     }
 
-    /** Whether the answer is overdue. */
+    /** Returns whether the response is overdue. */
     boolean isOverdue(long now) {
         return asked != null && due - now <= 0;
     }
 
     /**
-     * Asks for a range unless it was asked for and the answer may still come.
+     * Requests a range, unless a response may still arrive.
      *
-     * @return up to which sequence it is given up, 0 for nowhere
+     * @return the sequence up to which the range is unrecoverable, or 0
      */
     long ask(ReplaySession replay, KnownStream stream, Range missing, long now, Effects out) {
         if (isWaiting() && due - now > 0) {
@@ -100,7 +100,7 @@ final class ReplayFetcher {
         return 0;
     }
 
-    /** All neighbours were asked in vain. */
+    /** Ends a round in which no neighbour had the messages. */
     private long conclude(Range missing, long now) {
         long gone = Math.min(round.goneTo(), missing.to());
         if (gone >= missing.from()) {
@@ -114,13 +114,13 @@ final class ReplayFetcher {
         return 0;
     }
 
-    /** The answer is a large message that has still to be fetched: what is behind it is asked for afterwards. */
+    /** Cuts the request short at a large message that must be fetched first; the rest is requested afterwards. */
     void endAt(long last, long now) {
         to = last;
         due = now + timeout;
     }
 
-    /** A part of the answer came, up to before a sequence. */
+    /** Records a partial response that ends before {@code next}. */
     void progressed(long next, long now) {
         timeout = sources.retryNanos();
         due = now + timeout;
@@ -129,7 +129,7 @@ final class ReplayFetcher {
         }
     }
 
-    /** Who was asked has nothing from a sequence on: not yet, for 0, or up to another one never. */
+    /** Records an empty response: the messages are evicted up to {@code goneTo}, or not yet received if that is 0. */
     void answeredEmpty(Neighbour by, long next, long goneTo, long now) {
         finish();
         round.setFront(next, now);
@@ -143,7 +143,7 @@ final class ReplayFetcher {
         round.forget(neighbour.slot());
     }
 
-    /** The request is over, answered or not. */
+    /** Ends the request, answered or not, and releases its permit. */
     void finish() {
         if (asked != null) {
             asked = null;

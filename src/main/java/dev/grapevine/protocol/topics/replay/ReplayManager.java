@@ -20,12 +20,12 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The subscriptions that began at the retained window. What they are given is what everybody is, and before that of each
- * stream what is retained here or by others: of every stream that is known when the subscription begins, and of each
- * that is met later and did not begin then.
+ * Manages the subscriptions that start with the retained messages. Each receives, before the live messages of a stream,
+ * what this member or others retain of it. That applies to every stream known when the subscription starts, and to
+ * every stream discovered later that already has earlier messages.
  *
- * <p>Nothing that was fetched is kept here: no more is asked for than the subscription has room for. A range is asked for
- * with the frames of repair, and so served within the same bounds.
+ * <p>Fetched messages are not stored, since no more is requested than the subscriber demands. Requests use the frames
+ * of repair, and are therefore served within the same limits.
  */
 public final class ReplayManager {
 
@@ -71,7 +71,7 @@ public final class ReplayManager {
         return byTopic.getOrDefault(topic, List.of());
     }
 
-    /** Where a step's effects go, so that replays see what everybody is given. */
+    /** Wraps a sink so that the sessions observe live deliveries and gaps. */
     public Effects watch(Effects out) {
         return replays.isEmpty() ? out : effect -> passOn(effect, out);
     }
@@ -88,9 +88,9 @@ public final class ReplayManager {
     }
 
     /**
-     * Messages came. Whatever a replay asked for and everybody was given before is for replays alone.
+     * Offers received messages to the sessions.
      *
-     * @return whether nobody else needs them
+     * @return whether they are consumed: a session requested them, and they were already delivered live
      */
     public boolean answered(Origin from, Publications run, long now, Effects out) {
         Neighbour by = replays.isEmpty() ? null : sources.neighbours().get(from);
@@ -105,7 +105,7 @@ public final class ReplayManager {
         return stream != null && run.last() <= stream.last();
     }
 
-    /** A large message was announced; whether a replay asked for it and everybody was given it before. */
+    /** Returns whether an announced large message was requested by a session, and was already delivered live. */
     public boolean expects(Origin from, Announcement announcement, long now) {
         Neighbour by = replays.isEmpty() ? null : sources.neighbours().get(from);
         KnownStream stream = by == null ? null : sources.find(announcement.origin(), announcement.topic());
@@ -119,7 +119,7 @@ public final class ReplayManager {
         return isExpected;
     }
 
-    /** A part of a large message came that is fetched for replays, or the last one. */
+    /** Handles a chunk of a large message that is fetched for replays, possibly the last. */
     public void fetched(Transfer transfer, long now, Effects out) {
         of(StreamName.topic(transfer.stream().topic())).forEach(replay -> replay.fetched(transfer, now, out));
     }
@@ -131,7 +131,7 @@ public final class ReplayManager {
         }
     }
 
-    /** A neighbour told how far streams are, and that has been learnt. */
+    /** Passes a neighbour's digest to the sessions, after the inbound streams have applied it. */
     public void onDigest(Origin from, StreamDigest digest, long now) {
         Neighbour by = replays.isEmpty() ? null : sources.neighbours().get(from);
         if (by != null) {
@@ -145,7 +145,7 @@ public final class ReplayManager {
         replays.values().forEach(replay -> replay.linkDown(neighbour));
     }
 
-    /** A publisher may have said more than what was heard here, which is told to all others as it is. */
+    /** Passes a publisher's possible tail loss to the sessions. */
     private void unheard(Effect.Unheard unheard, Effects out) {
         for (ReplaySession replay : replays.values()) {
             for (String name : List.of(StreamName.critical(replay.topic()), replay.topic())) {
@@ -157,7 +157,7 @@ public final class ReplayManager {
         }
     }
 
-    /** A member left; others that left before may have been forgotten over it. */
+    /** Handles a departure, which may have evicted the streams of members that departed earlier. */
     public void memberGone() {
         if (!replays.isEmpty()) {
             Set<Origin> known = sources.publishers();
@@ -165,7 +165,7 @@ public final class ReplayManager {
         }
     }
 
-    /** Whether nobody waits for an answer. */
+    /** Returns whether no session is waiting for a response. */
     public boolean isIdle() {
         return replays.isEmpty() || replays.values().stream().noneMatch(ReplaySession::isWaiting);
     }
@@ -178,7 +178,7 @@ public final class ReplayManager {
         }
     }
 
-    /** Goes on after a step. */
+    /** Advances the scheduled sessions at the end of a step. */
     public void proceed(long now, Effects out) {
         for (ReplaySession next = sources.nextReady(); next != null; next = sources.nextReady()) {
             next.proceed(now, out);

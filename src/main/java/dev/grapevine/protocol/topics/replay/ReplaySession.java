@@ -21,9 +21,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One subscription that began at the retained window. It catches up with one stream after the other, and is given of the
- * retained only as much as it says it takes; what goes on in the streams with which it has caught up comes in between, as it
- * would to any subscription.
+ * One subscription that starts with the retained messages. It catches up with one stream at a time, within the
+ * subscriber's demand. Live messages of the streams that have caught up are interleaved, as for any subscription.
  */
 final class ReplaySession {
 
@@ -34,12 +33,12 @@ final class ReplaySession {
     private final ReplaySources sources;
 
     /**
-     * The streams with which it has caught up, and up to before which sequence it was given them then: a stream of which nobody
-     * was given anything yet may begin earlier than was told at first.
+     * The streams that have caught up, with the next sequence at that time. The sequence prevents duplicates: a stream
+     * with no deliveries yet may turn out to start earlier than first advertised.
      */
     private final Map<Stream, Long> live = new HashMap<>();
 
-    /** In the order in which it is their turn; the first one is served. */
+    /** The streams that are catching up, in queue order; the first is being served. */
     private final Map<Stream, ReplayCursor> behind = new LinkedHashMap<>();
 
     private int demand;
@@ -55,13 +54,13 @@ final class ReplaySession {
         return topic;
     }
 
-    /** A stream that has messages already, of which it is to be given what is retained; it would begin with one now. */
+    /** Queues a non-empty stream for replay; {@code startsNow} is where a live subscription would start. */
     void begin(Origin origin, String name, long startsNow) {
         behind.put(new Stream(origin, name), new ReplayCursor(this, origin, name, startsNow, sources));
         sources.ready(this);
     }
 
-    /** Everybody is given messages. */
+    /** Handles a live delivery. */
     void delivered(Effect.Deliver messages, Effects out) {
         Stream stream = new Stream(messages.origin(), messages.topic());
         if (isLive(stream, messages.first())) {
@@ -88,7 +87,7 @@ final class ReplaySession {
         }
     }
 
-    /** The publisher of a stream may have said more than what was heard here; whoever still catches up is told then. */
+    /** Reports a publisher's possible tail loss, or defers the report if the stream is still catching up. */
     void unheard(Origin publisher, String name, long next, Effects out) {
         Stream stream = new Stream(publisher, name);
         ReplayCursor cursor = behind.get(stream);
@@ -100,7 +99,7 @@ final class ReplaySession {
         }
     }
 
-    /** Everybody is told of a gap. */
+    /** Handles a live gap. */
     void lost(Effect.Gap gap, Effects out) {
         Stream stream = new Stream(gap.origin(), gap.topic());
         if (isLive(stream, gap.from())) {
@@ -111,7 +110,7 @@ final class ReplaySession {
         }
     }
 
-    /** Whether it is given what everybody is. A stream that begins here with its first message has nothing before. */
+    /** Returns whether a stream is delivered live. One that starts at sequence 1 has nothing to replay. */
     private boolean isLive(Stream stream, long first) {
         if (live.containsKey(stream)) {
             return true;
@@ -138,13 +137,13 @@ final class ReplaySession {
         return behind.isEmpty() ? null : behind.values().iterator().next();
     }
 
-    /** Where it is in a stream if it is that stream's turn. */
+    /** Returns the cursor of a stream if it is the one being served, or else null. */
     private @Nullable ReplayCursor served(Stream stream) {
         ReplayCursor cursor = behind.get(stream);
         return cursor == first() ? cursor : null;
     }
 
-    /** How many messages it takes. */
+    /** Returns how many more messages the subscriber accepts. */
     int demand() {
         return demand;
     }
@@ -163,11 +162,11 @@ final class ReplaySession {
     }
 
     void deliver(Effect.Deliver messages, Effects out) {
-        // Room is told in messages, large ones take more of it than one: whoever takes them is asked after each.
+        // Demand counts messages, but a large one uses more than one unit, so ask the subscriber again after each.
         boolean isLarge = Limits.isLarge(messages.payloads().get(0).length());
         demand = isLarge
                 ? 0
-                : Math.max(0, demand - messages.payloads().size()); // behind a large one more may be on its way
+                : Math.max(0, demand - messages.payloads().size()); // more may be in flight behind a large one
         out.add(new Effect.Replayed(subscription, messages));
     }
 
@@ -175,11 +174,11 @@ final class ReplaySession {
         out.add(new Effect.ReplayGap(subscription, gap));
     }
 
-    /** Goes on as far as it can. */
+    /** Advances as far as possible. */
     void proceed(long now, Effects out) {
         ReplayCursor cursor = first();
         for (int others = behind.size() - 1; others > 0 && cursor != null && cursor.isStuck(now); others--) {
-            cursor.suspend(); // holds up no other for longer than that
+            cursor.suspend(); // a stuck stream must not block the others
             Stream stream = new Stream(cursor.origin(), cursor.name());
             behind.remove(stream);
             behind.put(stream, cursor);
@@ -191,18 +190,18 @@ final class ReplaySession {
             behind.remove(stream);
             if (!cursor.isUnresolved()) {
                 live.put(stream, cursor.deliveredBefore());
-            } // else its publisher is gone, and is asked should it come back
+            } // else its publisher is gone, and is asked if it returns
             cursor.reportUnheard(out);
             cursor = first();
         }
     }
 
-    /** Whether it has caught up with every stream. */
+    /** Returns whether all streams have caught up. */
     boolean hasCaughtUp() {
         return behind.isEmpty();
     }
 
-    /** Whether something is to be done at some time though nothing comes. */
+    /** Returns whether a timeout is pending. */
     boolean isWaiting() {
         ReplayCursor served = first();
         return served != null && served.isWaiting();
@@ -217,13 +216,13 @@ final class ReplaySession {
         return isAnswer;
     }
 
-    /** A large message is announced; whether it is what was asked for. */
+    /** Handles the announcement of a large message, and returns whether this session requested it. */
     boolean announced(Neighbour by, Announcement announcement, long now) {
         ReplayCursor cursor = served(new Stream(announcement.origin(), announcement.topic()));
         return cursor != null && cursor.announced(by, announcement, now);
     }
 
-    /** A part of a large message came, or the last one. */
+    /** Handles a chunk of a large message, possibly the last. */
     void fetched(Transfer transfer, long now, Effects out) {
         ReplayCursor cursor =
                 served(new Stream(transfer.stream().origin(), transfer.stream().topic()));
@@ -259,12 +258,12 @@ final class ReplaySession {
         behind.values().forEach(cursor -> cursor.linkDown(neighbour));
     }
 
-    /** Forgets the streams of all publishers but some. */
+    /** Forgets the live streams of all publishers except the given ones. */
     void retainOnly(Set<Origin> known) {
         live.keySet().removeIf(stream -> !known.contains(stream.origin));
     }
 
-    /** The subscription is over. */
+    /** Ends the subscription, and releases its resources. */
     void end() {
         behind.values().forEach(ReplayCursor::suspend);
         behind.clear();

@@ -21,8 +21,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where replays find what is retained, and whose turn it is to ask others: at most {@link Limits#REPLAY_REQUESTS} requests
- * are under way at a time; who finds none left waits for an answer to another.
+ * Gives replays access to the local streams and the neighbours, and schedules the sessions. At most
+ * {@link Limits#REPLAY_REQUESTS} requests are in flight; further sessions wait for a permit.
  */
 public final class ReplaySources {
 
@@ -58,7 +58,7 @@ public final class ReplaySources {
         return neighbours;
     }
 
-    /** Takes one of the requests that may go out before the next tick; false if none is left. */
+    /** Takes one request from the budget of this tick; returns false if none is left. */
     boolean takeRequest() {
         return inbound.allowance().take();
     }
@@ -67,7 +67,7 @@ public final class ReplaySources {
         return pacer.failoverNanos();
     }
 
-    /** A stream of which it is known where it begins here, or null. */
+    /** Returns a local stream or an open remote one, or else null. */
     @Nullable KnownStream find(Origin origin, String name) {
         if (origin.equals(self)) {
             return local.find(name);
@@ -76,7 +76,7 @@ public final class ReplaySources {
         return stream != null && stream.isOpen() ? stream : null;
     }
 
-    /** The streams of a name of which something was published or given here. */
+    /** Returns the streams of a name that have published or delivered anything. */
     List<KnownStream> begun(String name) {
         List<KnownStream> begun = new ArrayList<>();
         LocalStream own = local.find(name);
@@ -92,7 +92,7 @@ public final class ReplaySources {
         return begun;
     }
 
-    /** Whoever publishes something that is known here, and this member; a copy. */
+    /** Returns a new set of all known publishers, including this member. */
     Set<Origin> publishers() {
         Set<Origin> known = new HashSet<>();
         known.add(self);
@@ -100,7 +100,7 @@ public final class ReplaySources {
         return known;
     }
 
-    /** Whether a publisher is gone that may have said more than what was heard here. */
+    /** Returns whether a publisher departed with possible tail loss. */
     boolean isUnheard(Origin publisher) {
         return inbound.table().departed().isUnheard(publisher);
     }
@@ -109,12 +109,12 @@ public final class ReplaySources {
         return publisher.equals(self);
     }
 
-    /** The slots of all who may retain what is not here. */
+    /** Returns the slots of the neighbours that may retain messages that this member lacks. */
     BitSet whoMayRetain(KnownStream stream) {
         return isOwn(stream.origin()) ? new BitSet() : topology.repairSources(stream.origin());
     }
 
-    /** Whether nobody who may retain it has a link, but may have one again. */
+    /** Returns whether no source of a stream is linked, although one may reconnect. */
     boolean isAway(KnownStream stream) {
         if (isOwn(stream.origin()) || topology.isPartial()) {
             return topology.isPartial() && neighbours.isEmpty();
@@ -123,7 +123,7 @@ public final class ReplaySources {
         return !neighbours.contains(stream.origin()) && source != null && !source.isGone();
     }
 
-    /** Whether a replay may ask now; otherwise its turn comes. */
+    /** Acquires a permit for a request, or else queues the session and returns false. */
     boolean acquirePermit(ReplaySession replay) {
         if (inFlight >= Limits.REPLAY_REQUESTS) {
             waiting.add(replay);
@@ -142,12 +142,12 @@ public final class ReplaySources {
         }
     }
 
-    /** A replay may be able to go on. */
+    /** Schedules a session that may be able to advance. */
     void ready(ReplaySession replay) {
         ready.add(replay);
     }
 
-    /** The next replay that may be able to go on, or null. */
+    /** Returns the next scheduled session, or null. */
     @Nullable ReplaySession nextReady() {
         if (ready.isEmpty()) {
             return null;

@@ -11,15 +11,15 @@ import dev.grapevine.protocol.topics.stream.Neighbour;
 import java.util.BitSet;
 
 /**
- * Finds out with which message the retained part of a stream begins: everybody who may retain it is asked how far it is. Once
- * all have answered, or some have and the others were asked twice, the oldest counts. The requests are counted with those of
- * repair; where no more may go out now the rest follows on later ticks.
+ * Finds the oldest retained sequence of a stream by querying every member that may retain it. The search ends when all
+ * have responded, or when some have and the others were asked twice. Queries share the request budget with repairs, and
+ * those that exceed it follow on later ticks.
  */
 final class ReplayStartFinder {
 
     private final BitSet unanswered = new BitSet();
 
-    /** Those of them that are still to be asked, or to be asked again. */
+    /** The unanswered neighbours that are due for a first or repeated query. */
     private final BitSet toAsk = new BitSet();
 
     private final long last;
@@ -29,12 +29,12 @@ final class ReplayStartFinder {
     private long due;
     private long timeout;
 
-    /** Nobody was asked yet about a stream that is as far as this here. */
+    /** Creates a search for a stream whose local position is {@code last}. */
     ReplayStartFinder(long last) {
         this.last = last;
     }
 
-    /** Asks as far as it is time to; true once it is over. */
+    /** Sends the queries that are due, and returns whether the search has ended. */
     boolean isOver(ReplaySources sources, KnownStream stream, long now, Effects out) {
         if (tries == 0) {
             if (sources.isAway(stream)) {
@@ -81,17 +81,17 @@ final class ReplayStartFinder {
         toAsk.clear(slot);
     }
 
-    /** Whether anybody has answered. */
+    /** Returns whether any neighbour has responded. */
     boolean isAnswered() {
         return isAnswered;
     }
 
-    /** Whether it waits for answers that may be overdue at some time. */
+    /** Returns whether responses are outstanding. */
     boolean isWaiting() {
         return !unanswered.isEmpty();
     }
 
-    /** Whether some did not answer in time. */
+    /** Returns whether some responses are overdue. */
     boolean isOverdue(long now) {
         return isWaiting() && toAsk.isEmpty() && due - now <= 0;
     }
@@ -100,7 +100,7 @@ final class ReplayStartFinder {
         if (state.last() >= last) {
             settled(by.slot());
             isAnswered = true;
-        } // else it is behind, or this is an answer to somebody else's question that took its time
+        } // else the neighbour is behind, or this is a late response to another query
         if (state.retained() <= state.last()) {
             oldest = Math.min(oldest, state.retained());
         }
@@ -110,11 +110,11 @@ final class ReplayStartFinder {
         boolean wasAsked = unanswered.get(neighbour.slot());
         settled(neighbour.slot());
         if (wasAsked && unanswered.isEmpty() && !isAnswered) {
-            tries = 0; // nobody is left who could answer: begins anew when somebody has a link
+            tries = 0; // no source is left: restart when one is linked
         }
     }
 
-    /** Oldest sequence that anybody retains; {@link Long#MAX_VALUE} if nobody does. */
+    /** Returns the oldest sequence that any neighbour retains, or {@link Long#MAX_VALUE} if there is none. */
     long oldest() {
         return oldest;
     }

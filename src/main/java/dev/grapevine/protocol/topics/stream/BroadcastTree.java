@@ -11,26 +11,26 @@ import dev.grapevine.protocol.step.Effects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which links carry whose messages where not everybody is linked to everybody (Plumtree: Leitao, Pereira, Rodrigues,
- * "Epidemic broadcast trees", SRDS 2007, section 3). What is fresh is pushed on over all eager links but the one that it
- * came by; who is pushed what it has prunes that link; what did not come is grafted from whoever tells of it;
- * and the parent is exchanged for a neighbour by whom the way is shorter (section 3.8, there by hops).
+ * Maintains the broadcast trees of partial-view mode (Plumtree: Leitao, Pereira, Rodrigues, "Epidemic broadcast trees",
+ * SRDS 2007, section 3). New messages are pushed over all eager links except the one they arrived on. A duplicate
+ * prunes its link, a missing message grafts the link to the neighbour that advertised it, and the parent is swapped for
+ * a neighbour with a shorter path (section 3.8, which counts hops).
  *
- * <p>How long a way is: its links one way, as probes measured them, and {@link Limits#HOP_MICROS} for each member that passes
- * the message on; so hops count within a site, and links between sites. The neighbour is asked to push first, and
- * the parent is pruned when it has: nothing is lost between the two, and who says that its way is short but pushes nothing
- * becomes nobody's parent.
+ * <p>The length of a path ({@link Way}) is the one-way latency of its links, as probes measured it, plus
+ * {@link Limits#HOP_MICROS} for each forwarding member. Hops therefore dominate within a site, and latency between
+ * sites. A swap grafts the neighbour first and prunes the parent only once the neighbour has pushed. Nothing is lost in
+ * between, and a neighbour that claims a short path but pushes nothing never becomes a parent.
  *
- * <p>Who loses its parent asks another at once: the nearest of those that were nearer to the publisher than this member, which
- * therefore do not have the messages from here (the feasibility condition of DUAL, Garcia-Luna-Aceves, IEEE/ACM Transactions
- * on Networking 1993), or else the nearest of all. If none was nearer it asks those as well that have the messages from here, and
- * whoever is asked by its own parent has lost its way too and does the same: the query of DUAL's diffusing computation, which goes
- * down the tree until it comes to members that know of another way. These hang the lost branch on again at many places, within a few
- * round trips. Otherwise it waited for the first digest that one of its members is told, and hung on that one.
+ * <p>A member that loses its parent immediately grafts another: the nearest neighbour that was closer to the publisher,
+ * and so cannot be a descendant (the feasibility condition of DUAL: Garcia-Luna-Aceves, IEEE/ACM Transactions on
+ * Networking 1993), or else the nearest of all. If none was closer it also grafts its children. A member grafted by its
+ * own parent has lost its path too and does the same. Like the query of DUAL's diffusing computation, this descends the
+ * tree until it reaches members that know another path, and reattaches the branch at many points within a few round
+ * trips. Without it the branch would wait for the first digest to reach one of its members, and depend on that member
+ * alone.
  *
- * <p>There is one tree a publisher, unlike in the paper. A tree is then a tree of shortest paths for its publisher, and what
- * several publish at the same time cannot prune each other's links. Critical streams flood all links and teach nothing about
- * the tree.
+ * <p>Unlike in the paper, each publisher has its own tree. It is thus a shortest-path tree, and concurrent publishers
+ * cannot prune each other's links. Critical streams flood all links and do not affect the tree.
  */
 public final class BroadcastTree {
 
@@ -40,7 +40,7 @@ public final class BroadcastTree {
         this.neighbours = neighbours;
     }
 
-    /** Pushes a run of a stream over the eager links, or all if it is critical, except one. */
+    /** Pushes a run over the eager links, or all links if the stream is critical, except the one in the given slot. */
     public void push(KnownStream stream, Pushed run, int except, Effects out) {
         Lane lane = stream.lane();
         for (Neighbour neighbour : neighbours.all()) {
@@ -55,12 +55,12 @@ public final class BroadcastTree {
         return neighbour != null && isPushed(stream, neighbour);
     }
 
-    /** Whether a neighbour is pushed what is fresh of a stream. */
+    /** Returns whether new messages of a stream are pushed to a neighbour. */
     boolean isPushed(KnownStream stream, Neighbour neighbour) {
         return stream.isCritical() || !stream.edges().isLazy(neighbour.slot());
     }
 
-    /** A run came of which something was not known: it goes on, and if nothing newer is known its sender is the parent. */
+    /** Forwards a run with new messages. If nothing newer is known, its sender becomes the parent. */
     public void fresh(KnownStream stream, Neighbour sender, Pushed run, boolean isNewest, Effects out) {
         Way way = run.way().on(sender.micros());
         if (isNewest && !stream.isCritical() && !stream.edges().wasPruned(sender.slot())) {
@@ -70,8 +70,8 @@ public final class BroadcastTree {
     }
 
     /**
-     * A run came that was known: one of two links is superfluous, the sender's or, if its way is the shorter, the parent's. Not
-     * if it was asked for there.
+     * Handles a duplicate run by pruning the redundant link: the sender's, or the parent's if the sender's path is
+     * shorter. Duplicates from a neighbour that was asked for a repair are ignored.
      */
     public void duplicate(KnownStream stream, Neighbour sender, Pushed run, long now, Effects out) {
         TreeEdges edges = stream.edges();
@@ -95,7 +95,7 @@ public final class BroadcastTree {
         out.add(new Effect.Send(neighbour.origin(), Lane.CONTROL, new Prune(stream.origin())));
     }
 
-    /** Messages are missing that a neighbour has: it is to push from now on. */
+    /** Asks a neighbour that has missing messages to push from now on. */
     public void graft(KnownStream stream, Neighbour from, Effects out) {
         if (!stream.isCritical()) {
             graft(stream.origin(), stream.edges(), from, out);
@@ -107,7 +107,7 @@ public final class BroadcastTree {
         out.add(new Effect.Send(from.origin(), Lane.CONTROL, new Graft(publisher)));
     }
 
-    /** A neighbour that is only told of messages says how far it is from their publisher. */
+    /** Records a neighbour's advertised distance from the publisher, and grafts it if its path is clearly shorter. */
     public void offered(KnownStream stream, Neighbour by, Way neighbourWay, long now, Effects out) {
         TreeEdges edges = stream.edges();
         edges.distance(by.slot(), length(neighbourWay));
@@ -118,8 +118,8 @@ public final class BroadcastTree {
     }
 
     /**
-     * The parent in a publisher's tree is gone, or has lost its own: another neighbour is asked to push, as far as requests may
-     * go out. If none was nearer to the publisher than this member, so are those that get its messages from here.
+     * Grafts another neighbour after the parent is gone or has lost its own path, within the request budget. If no
+     * neighbour was closer to the publisher than this member, the children are grafted too.
      */
     public void orphaned(Origin publisher, TreeEdges edges, RequestBudget allowance, Effects out) {
         int lost = edges.orphaned();
@@ -136,7 +136,7 @@ public final class BroadcastTree {
         }
     }
 
-    /** Whether a neighbour seems to get a publisher's messages from here: it takes them, and says nothing of another way. */
+    /** Returns whether a neighbour seems to be a child: its link is eager, and it has advertised no path of its own. */
     private static boolean isChild(TreeEdges edges, Neighbour neighbour) {
         return !edges.isLazy(neighbour.slot()) && edges.distance(neighbour.slot()) == Long.MAX_VALUE;
     }
@@ -158,12 +158,12 @@ public final class BroadcastTree {
         return best;
     }
 
-    /** Whether a neighbour was nearer to the publisher than this member, and so cannot have its messages from here. */
+    /** Returns whether a neighbour was closer to the publisher than this member, and so cannot be a descendant. */
     private static boolean isNearer(TreeEdges edges, Neighbour neighbour) {
         return edges.distance(neighbour.slot()) < length(edges.way());
     }
 
-    /** By a margin, so that what measurements vary by moves nobody. */
+    /** Requires a margin, so that jitter in the measurements causes no swaps. */
     private static boolean isClearlyShorter(Way way, Way present) {
         long gain = length(present) - length(way);
         return gain >= Math.max(Limits.SWAP_MICROS, length(present) / Limits.SWAP_SHARE);

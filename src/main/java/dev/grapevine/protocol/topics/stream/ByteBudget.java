@@ -1,6 +1,6 @@
 package dev.grapevine.protocol.topics.stream;
 
-/** The bytes that all streams together may hold back. A stream that finds none left loses time, not messages. */
+/** A byte limit shared by several buffers. When it is exhausted a stream is delayed, but loses no messages. */
 public final class ByteBudget {
 
     private final long limit;

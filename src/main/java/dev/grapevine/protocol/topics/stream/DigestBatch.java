@@ -11,8 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What one peer is told of streams, in frames of a bounded size. Digests travel behind the publications that they tell of:
- * seen sooner, these would be taken for lost.
+ * Collects stream states for one peer into digest frames of bounded size. A digest uses the same lane as the messages
+ * that it advertises; if it overtook them, they would be considered lost.
  */
 public final class DigestBatch {
 
@@ -33,7 +33,7 @@ public final class DigestBatch {
         this.out = out;
     }
 
-    /** About what it takes to tell of a stream. */
+    /** Returns the approximate encoded size of one stream's state. */
     public static int bytes(String topic) {
         return 79 + topic.length();
     }
@@ -42,14 +42,14 @@ public final class DigestBatch {
         (lane == Lane.CRITICAL ? critical : normal).add(state);
     }
 
-    /** Sends what was not sent yet; how many bytes were sent in all. */
+    /** Sends the remaining states, and returns the total number of bytes sent. */
     public long end() {
         critical.end();
         normal.end();
         return sent;
     }
 
-    /** What goes by one lane. */
+    /** The pending states of one lane. */
     private final class Part {
         private final Lane lane;
         private final List<StreamState> states = new ArrayList<>();

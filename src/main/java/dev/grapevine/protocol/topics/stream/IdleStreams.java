@@ -4,8 +4,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * How far the streams of one publisher were that nobody has used for a while, so that names that are used once cost next to
- * nothing. Remembers at least the newest so many, and at most twice as many.
+ * The last sequences of one publisher's streams that were evicted as idle, so that single-use topic names cost almost
+ * nothing. Two generations keep at least the newest {@code max} entries, and at most twice as many.
  */
 public final class IdleStreams {
 
@@ -18,7 +18,7 @@ public final class IdleStreams {
         this.max = max;
     }
 
-    /** A stream rests, and this is its last sequence. */
+    /** Records the last sequence of an evicted stream. */
     public void add(String topic, long last) {
         if (young.size() == max) {
             old.values().forEach(sequence -> forgotten = Math.max(forgotten, sequence));
@@ -28,13 +28,13 @@ public final class IdleStreams {
         young.put(topic, last);
     }
 
-    /** The last sequence of a stream that rests, or 0. */
+    /** Returns the last sequence of an evicted stream, or 0. */
     public long last(String topic) {
         Long last = young.get(topic);
         return last != null ? last : old.getOrDefault(topic, 0L);
     }
 
-    /** No stream that was forgotten had a higher sequence. */
+    /** Returns the highest sequence among the entries that were dropped. */
     public long forgotten() {
         return forgotten;
     }

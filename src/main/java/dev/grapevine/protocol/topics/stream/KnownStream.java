@@ -8,7 +8,7 @@ import dev.grapevine.protocol.frame.StreamName;
 import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
-/** A stream that this member can tell of and repair: one of its own, or in a partial view one that it forwards. */
+/** A stream that this member can advertise and repair: a local one or, in partial-view mode, one that it forwards. */
 public abstract class KnownStream {
 
     private final Origin origin;
@@ -18,26 +18,26 @@ public abstract class KnownStream {
     private final TreeEdges edges;
     private final RetainedRuns runs = new RetainedRuns();
 
-    /** The neighbours, by their slots, that are not known to know how far it is. */
+    /** The slots of the neighbours that may not know the current position. */
     final BitSet awaitingDigest = new BitSet();
 
-    /** How far it was when it was last to be told of. */
+    /** The position when digests were last scheduled. */
     long announced;
 
-    /** When that was. */
+    /** The time when digests were last scheduled. */
     long changedAt;
 
-    /** How often all are still to be told that it did not go on. */
+    /** How many idle digests are still to repeat the unchanged position. */
     int idleRepeatsLeft;
 
-    /** Whether it waits to be told of. */
+    /** Whether the stream is queued for a digest. */
     boolean isDigestPending;
 
     /**
-     * A stream of which nothing is known.
+     * Creates an empty stream.
      *
      * @param id its identity
-     * @param edges of its publisher's tree
+     * @param edges this member's links in the publisher's tree
      */
     protected KnownStream(StreamId id, TreeEdges edges) {
         this.origin = id.origin();
@@ -63,17 +63,17 @@ public abstract class KnownStream {
         return number;
     }
 
-    /** Where publications and digests travel: together, so that no digest tells of a message that is still behind it. */
+    /** Returns the lane of publications and digests, which is shared so that a digest never overtakes its messages. */
     public final Lane lane() {
         return isCritical() ? Lane.CRITICAL : Lane.DATA;
     }
 
-    /** Whether it floods all links in the place of taking the tree. */
+    /** Returns whether the stream floods all links instead of following the tree. */
     public final boolean isCritical() {
         return StreamName.isCritical(topic);
     }
 
-    /** Where repairs travel, and the answer that there is none. */
+    /** Returns the lane of retransmissions and {@code Unavailable} responses. */
     public final Lane repairLane() {
         return repairLane(topic);
     }
@@ -109,32 +109,32 @@ public abstract class KnownStream {
         return isDigestPending;
     }
 
-    /** Length of a large message that is here, or of which parts are coming just now; 0 if neither. */
+    /** Returns the length of a large message that is complete or currently arriving, or else 0. */
     public int offered(long sequence, long now) {
         return largeLength(sequence);
     }
 
-    /** Length of a large message of which something is here; 0 if nothing is. */
+    /** Returns the length of a large message that is at least partly available, or else 0. */
     public int largeLength(long sequence) {
         Bytes large = runs.large(sequence);
         return large == null ? 0 : large.length();
     }
 
-    /** A part of a large message, if that is here. */
+    /** Returns a part of a large message, or null if that part is not available. */
     public @Nullable Bytes part(long sequence, int offset, int length) {
         Bytes large = runs.large(sequence);
         return large == null ? null : large.slice(offset, length);
     }
 
-    /** Oldest sequence that can be repaired; {@code last + 1} if none. */
+    /** Returns the oldest sequence that can be retransmitted, or {@code last + 1} if there is none. */
     public final long retained() {
         return runs.isEmpty() ? last() + 1 : runs.first();
     }
 
-    /** Newest sequence that others are told of, 0 if none: all up to here were published, and given to users here. */
+    /** Returns the highest sequence to advertise, or 0. Everything up to it was published and delivered locally. */
     public abstract long last();
 
-    /** Sequence with which it begins here. */
+    /** Returns the sequence at which the stream starts on this member. */
     public abstract long begin();
 
     public final StreamState state(long start) {

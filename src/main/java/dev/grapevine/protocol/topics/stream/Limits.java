@@ -8,221 +8,225 @@ import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
 import dev.grapevine.protocol.frame.StreamName;
 import java.util.List;
 
-/** Bounds of topics that nobody needs to set, and what is possible within them. */
+/** The fixed limits of topics, and validation against them. */
 public final class Limits {
 
-    /** Largest sequence: no publisher gets there, and sums of two stay within a long. */
+    /** The largest sequence. No publisher reaches it, and the sum of two fits into a long. */
     public static final long MAX_SEQUENCE = 1L << 60;
 
-    /** A digest is ended by the stream that passes this many bytes. */
+    /** A digest frame ends with the stream that takes it past this size. */
     static final int DIGEST_BYTES = 48 << 10;
 
-    /** A longer message is a large one, which is not pushed. */
+    /** A message longer than this is <em>large</em>: it is announced and fetched in chunks instead of being pushed. */
     public static final int LARGE_BYTES = DisseminationFrame.MAX_CHUNK_BYTES;
 
-    /** What keeping a message costs beyond its bytes. */
+    /** The memory overhead of a stored message, in bytes. */
     public static final int MESSAGE_OVERHEAD = DisseminationFrame.MESSAGE_OVERHEAD;
 
-    /** What holding back a run costs beyond its messages: its place among the runs, and the hole in front of it. */
+    /** The memory overhead of a buffered run: its entry, and the hole before it. */
     public static final int RUN_OVERHEAD = 192;
 
-    /** What remembering a large message costs beyond its bytes: the object, who has it, its place among those held back, */
+    /** The memory overhead of a transfer: the object, its holders and its entry in the reorder buffer. */
     private static final int TRANSFER_OVERHEAD = 1 << 10;
 
-    /** and for each of its chunks the object that it comes in. */
+    /** The memory overhead of each chunk of a transfer. */
     private static final int CHUNK_OVERHEAD = 64;
 
     /**
-     * Most chunks of one large message that are under way at a time: enough to keep a link busy for a round trip of 50 ms at
-     * 4 MB/s and message, few enough that repairs, which share their lane, do not wait long behind them.
+     * Maximum chunks of one message in flight. Enough for 4 MB/s per message at a round trip of 50 ms, and few enough
+     * not to delay the repairs that share their lane.
      */
     public static final int CHUNKS_IN_FLIGHT = 4;
 
-    /** Most large messages that are on their way here at a time. */
+    /** Maximum concurrent inbound transfers. */
     public static final int TRANSFERS = 8;
 
-    /** Most of them that are asked of the same peer. */
+    /** Maximum concurrent transfers from one peer. */
     public static final int TRANSFERS_PER_PEER = 2;
 
-    /** Most streams with large messages that wait for their turn that are looked at in a step; the next ones in the next. */
+    /** Maximum streams with queued transfers examined per step; the rest follow in later steps. */
     public static final int TRANSFER_SCAN = 64;
 
-    /** Of a large message at least so many bytes are to come, */
+    /** A transfer that receives fewer bytes than this within {@link #SLOW_NANOS} moves to the next holder. */
     public static final int SLOW_BYTES = 256 << 10;
 
-    /** in so long a time: otherwise the next one who has it is asked. */
+    /** The period over which {@link #SLOW_BYTES} is measured. */
     public static final long SLOW_NANOS = 4_000_000_000L;
 
-    /** How often the time is doubled, each time that all who have it were exchanged: less is no progress at all. */
+    /** How often that period may double, once for each pass through all holders. Anything slower is no progress. */
     public static final int SLOW_ROUNDS = 4;
 
-    /** Requested chunks of one peer that wait to be served; a further request is rejected and repeated. */
+    /** Maximum queued chunk requests per peer. A further request is rejected, and the peer repeats it. */
     public static final int PENDING_CHUNKS = 64;
 
-    /** Publishers of large messages wait while a peer has not fetched more bytes than these of what it was told of. */
+    /** Publishers of large messages wait while a peer has more announced bytes than this left to fetch. */
     public static final long UNFETCHED_BYTES = 1 << 20;
 
-    /** For how long a peer that fetches nothing may hold up the publishers of large messages. */
+    /** How long a peer that fetches nothing may delay the publishers of large messages. */
     public static final long UNFETCHED_NANOS = 1_000_000_000L;
 
-    /** What a peer fetches in that time at the least, if it is to hold up publishers while another has all there is. */
+    /** What a peer must fetch in that time to keep delaying publishers while another peer has caught up. */
     public static final long MIN_FETCHED_BYTES = 256 << 10;
 
-    /** Most large messages of which it is remembered that a peer has not fetched them; the oldest is forgotten first. */
+    /** Maximum unfetched messages tracked per peer; the oldest is dropped first. */
     public static final int UNFETCHED_MESSAGES = 64;
 
     /**
-     * Most messages of one stream that are asked for at a time; further ones follow as these come. The lowest need no room
-     * to be held back, so this bounds what one answer may cost, and with half of it on each round trip lets a stream of
-     * 40,000 messages a second be overtaken at 200 ms.
+     * Maximum outstanding requested messages per stream; more are requested as they arrive. The lowest need no buffer
+     * space, so this bounds the cost of one response. At half of it per round trip of 200 ms, repair outpaces a stream
+     * of 40,000 messages per second.
      */
     public static final int PULL_MESSAGES = 16_384;
 
-    /** Most separate ranges of one stream that are asked for at a time. */
+    /** Maximum outstanding requested ranges per stream. */
     public static final int PULL_RANGES = 16;
 
-    /** Most messages that one request has sent again between two that are missing, when holes are too many to ask for each. */
+    /** Maximum received messages between two holes that one request may span, when there are too many holes to list. */
     public static final int PULL_OVERLAP = 16;
 
-    /** How often a publication is told of after a loss, and twice as soon each time: a peer may not know of it yet. */
+    /**
+     * How many digests repeat a publication after a loss, at half the interval, since a peer may not know of it yet.
+     */
     public static final int DIGEST_REPEATS_AFTER_LOSS = 10;
 
-    /** Longest pause between two requests for the same thing, in nanoseconds. */
+    /** The maximum backoff between two requests for the same data. */
     public static final long MAX_BACKOFF_NANOS = 8_000_000_000L;
 
-    /** How soon a message that alone is missing is asked for again, */
+    /** The minimum retry interval when a single message is missing. */
     public static final long LONE_RETRY_NANOS = 100_000_000L;
 
-    /** and after this part of the time since it was asked for first, if that is longer. */
+    /** That interval grows to the time since the first request divided by this. */
     public static final int LONE_RETRY_SHARE = 32;
 
-    /** Most requests of all streams together between two ticks: the control lane belongs to membership. */
+    /** Maximum requests of all streams per tick, which keeps the control lane free for membership. */
     public static final int REQUESTS_PER_TICK = 64;
 
     /**
-     * Bytes of repair that one peer is served between two ticks, besides twice what was published between the two before:
-     * so a reader that fell behind catches up however fast the stream goes on. It may be passed by one frame.
+     * Repair bytes served to one peer per tick, plus twice what was published during the previous tick, so that a
+     * lagging reader catches up at any publishing rate. One frame may exceed it.
      */
     public static final int REPAIR_BYTES_PER_TICK = 512 << 10;
 
-    /** What chunks of large messages leave of that to what is smaller. */
+    /** The part of that allowance that chunks leave for smaller repairs. */
     public static final int NON_CHUNK_RESERVE_BYTES = 64 << 10;
 
-    /** Most bytes of repair that one peer is served between two ticks however much is published: a full outbox loses. */
+    /** The cap on repair bytes per peer and tick at any publishing rate, because a full outbox drops frames. */
     public static final int MAX_REPAIR_BYTES_PER_TICK = 4 << 20;
 
-    /** Requested ranges of one peer that wait to be served; a further one is rejected and asked for again. */
+    /** Maximum queued ranges per peer. A further request is rejected, and the peer repeats it. */
     public static final int PENDING_REPAIRS = 256;
 
-    /** A publisher begins no more streams here when it has so many times what is left: alone three quarters of all. */
+    /** A publisher may have this many times the free stream capacity: on its own, three quarters of the total. */
     public static final int STREAMS_SHARE = 3;
 
-    /** So many streams of one publisher are known however long they are not used; */
+    /** The number of streams per publisher that are kept however long they are idle. */
     public static final int ACTIVE_STREAMS = 1024;
 
-    /** of others those rest that were not used for so long, and here, where they are read, for twice as long. */
+    /** Beyond that number, a publisher evicts streams that are idle for this long, and a reader after twice as long. */
     public static final long UNUSED_NANOS = 5_000_000_000L;
 
-    /** How often it is looked whether some may. */
+    /** The interval between sweeps for idle streams. */
     public static final long IDLE_SWEEP_NANOS = 1_000_000_000L;
 
-    /** Of at least so many streams that rest a publisher remembers how far they were, and its readers of a quarter. */
+    /** A publisher remembers the positions of at least this many evicted streams, and a reader a quarter as many. */
     public static final int IDLE_STREAMS = 32_768;
 
-    /** How often a digest tells of a publication before only the idle digest does. */
+    /** How many digests repeat a publication before only idle digests do. */
     public static final int DIGEST_REPEATS = 5;
 
-    /** Digests that come sooner than was set take no more than this in a second, if no budget says how much they may. */
+    /** The rate limit for digests sent more often than configured, unless a budget sets one. */
     static final long QUICK_DIGEST_BYTES_PER_SECOND = 64 << 10;
 
-    /** Peers without a link whose place in the streams is remembered; the one longest without is forgotten first. */
+    /** Maximum unlinked peers whose start positions are kept; the one unlinked longest is evicted first. */
     public static final int UNLINKED_PEERS = 4096;
 
-    /** Peers that are no members any more of which the same is remembered: as many as a full mesh has by default. */
+    /** Maximum removed members whose start positions are kept: the default size limit of a full mesh. */
     public static final int REMOVED_PEERS = 64;
 
-    /** Origins that left whose streams are remembered, so that a return gives no duplicates; the eldest goes first. */
+    /**
+     * Maximum departed origins whose streams are kept, so that a return yields no duplicates. The eldest goes first.
+     */
     public static final int GONE_SOURCES = 256;
 
-    /** For so long what still comes of a publisher that died is gathered before subscribers are told again that there may be more. */
+    /** How long late messages of a dead publisher are collected before possible tail loss is reported again. */
     public static final long LATE_NANOS = 1_000_000_000L;
 
-    /** Links that are opened so soon after the first one are those of a new member: streams begin with what they tell as now. */
+    /** A member is joining for this long after its first link. Peers linked in that time set where streams start. */
     public static final long FIRST_LINKS_NANOS = 5_000_000_000L;
 
     /**
-     * What came so shortly before a link counts as published while the new peer was there: its publisher may have seen it by
-     * way of others, whom it met first.
+     * Messages received this shortly before a new peer appeared count as published while it was present, because their
+     * publisher may have learned of it earlier through other members.
      */
     public static final long START_LOOKBACK_NANOS = 500_000_000L;
 
-    /** How long a new peer is told where the streams that are forwarded began for it. */
+    /** How long digests to a new peer carry its start positions in the forwarded streams. */
     public static final long STARTS_NANOS = 30_000_000_000L;
 
-    /** How long what a neighbour tells of may still be on its way through the tree before it is asked for. */
+    /** How long to wait for an advertised message to arrive through the tree before requesting it. */
     public static final long GRAFT_DELAY_NANOS = 200_000_000L;
 
-    /** How long after a request what comes twice is taken for an answer to it. */
+    /** How long after a repair request duplicates are treated as responses to it. */
     static final long REPAIR_NANOS = 2_000_000_000L;
 
-    /** How often every neighbour is asked for what none of them has yet; twice as often if some do not answer. */
+    /** How many times all neighbours are asked for what none has yet; twice as many if some do not respond. */
     public static final int REPAIR_ROUNDS = 6;
 
-    /** What it counts for in the length of a way that a member has to pass a message on, in microseconds. */
+    /** The cost of one forwarding hop in the length of a path, in microseconds. */
     static final int HOP_MICROS = 1_000;
 
-    /** How long a link counts one way, in microseconds, until it was measured: nobody prefers it for that. */
+    /** The assumed one-way latency of an unmeasured link, in microseconds; high, so that it is not preferred. */
     static final int UNMEASURED_MICROS = 100_000;
 
-    /** By how much a neighbour's way has to be shorter to take the parent's place: so many microseconds, */
+    /** The minimum gain in path length for swapping the parent, in microseconds. It decides within a site. */
     static final int SWAP_MICROS = 500;
 
-    /** and this part of the way so far: the first decides within a site, the second between sites. */
+    /** The gain must also reach the current length divided by this. It decides between sites. */
     static final int SWAP_SHARE = 16;
 
-    /** How often the parent in one tree is exchanged, at the most. */
+    /** The minimum interval between parent swaps in one tree. */
     static final long SWAP_NANOS = 1_000_000_000L;
 
-    /** For so many runs that are passed on one lazy neighbour is told of them, but at least one an interval. */
+    /** One lazy neighbour gets a digest for this many forwarded runs, and at least one per interval. */
     static final int RUNS_PER_DIGEST = 5;
 
-    /** How often neighbours are told once more of a stream that does not go on. */
+    /** How many idle digests repeat an unchanged position to the neighbours. */
     static final int IDLE_DIGEST_REPEATS = 2;
 
-    /** Most requests of replays under way at a time; further ones wait for these. */
+    /** Maximum replay requests in flight; further ones wait. */
     public static final int REPLAY_REQUESTS = 16;
 
-    /** Most streams of which one subscription is given what is retained; it is given others from now on. */
+    /** Maximum streams replayed to one subscription; further streams are delivered live only. */
     public static final int REPLAY_STREAMS = 65_536;
 
-    /** Bytes of the newest messages that are kept for a subscription while it catches up with their stream. */
+    /** Bytes of live messages buffered for a subscription while it catches up with their stream. */
     public static final int REPLAY_TAIL_BYTES = 256 << 10;
 
-    /** Bytes that are kept so for all subscriptions together; what finds no room is asked for again. */
+    /** The same limit for all subscriptions together. What does not fit is requested again. */
     public static final long REPLAY_TAILS_BYTES = 16L << 20;
 
-    /** Most publishers that a message of a causal topic names as what it depends on. */
+    /** Maximum publishers that a message of a causal topic lists as dependencies. */
     public static final int CAUSES = 1024;
 
-    /** Every so many messages of a causal topic name all that they depend on, for those who lost the ones between. */
+    /** One message in this many lists all dependencies, for receivers that lost the messages in between. */
     public static final int FULL_CAUSES_EVERY = 64;
 
-    /** How long after it came a message of a causal topic is given without what it depends on. */
+    /** How long after its arrival a causal message is delivered without its missing dependencies. */
     public static final long CAUSE_NANOS = 30_000_000_000L;
 
-    /** How long after it came at the latest, as long as what it depends on goes on coming. */
+    /** The extended limit, which applies while the dependencies keep arriving. */
     public static final long MAX_CAUSE_NANOS = 120_000_000_000L;
 
-    /** What is waited for may wait for others itself: over so many it is followed to what has still to come. */
+    /** The maximum depth to which a chain of blocked dependencies is followed. */
     public static final int CAUSE_LINKS = 16;
 
-    /** How long it waits, beyond a full mesh, for a publisher of whom nobody here has heard: it may just have joined. */
+    /** How long to wait, in partial-view mode, for a dependency on an unknown publisher, which may just have joined. */
     public static final long UNKNOWN_PUBLISHER_NANOS = 5_000_000_000L;
 
-    /** What holding back one that it depends on costs: the object, its publisher's, its place in a list. */
+    /** The memory overhead of a buffered dependency: the object, its origin and its list entry. */
     public static final int CAUSE_OVERHEAD = 96;
 
-    /** Most publishers of which is remembered, for each that depends on them, that they are not waited for. */
+    /** Maximum publishers that one causal stream remembers as not worth waiting for. */
     public static final int SKIPPED_PUBLISHERS = 16;
 
     private Limits() {}
@@ -231,7 +235,7 @@ public final class Limits {
         return payload.length() + (long) MESSAGE_OVERHEAD;
     }
 
-    /** What remembering a large message costs beyond its bytes, if it is fetched up to a length. */
+    /** Returns the memory overhead of a transfer that fetches the given number of bytes. */
     public static int transferOverhead(int length) {
         return TRANSFER_OVERHEAD + length / DisseminationFrame.MAX_CHUNK_BYTES * CHUNK_OVERHEAD;
     }
@@ -240,12 +244,12 @@ public final class Limits {
         return length > LARGE_BYTES;
     }
 
-    /** Whether a run is one large message, which never shares a run with others. */
+    /** Returns whether a run is a large message, which never shares a run with others. */
     public static boolean isLarge(Publications run) {
         return run.payloads().size() == 1 && isLarge(run.payloads().get(0).length());
     }
 
-    /** Whether a part of a message of a length is asked for; of any length, if that is 0. */
+    /** Returns whether a request is for a valid part of a message of the given length; 0 stands for any length. */
     public static boolean isPart(ChunkRequest request, int messageLength) {
         long end = request.offset() + (long) request.length();
         return (messageLength == 0 || end <= messageLength)

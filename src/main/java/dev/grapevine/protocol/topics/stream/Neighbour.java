@@ -3,10 +3,10 @@ package dev.grapevine.protocol.topics.stream;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.Way;
 
-/** A peer for as long as this member has a link to it. */
+/** A peer, for the lifetime of one link to it. */
 public final class Neighbour {
 
-    /** So many of the last round trips are kept: the shortest of them is the link's, the others had to wait somewhere. */
+    /** The number of recent round trips kept. The shortest is the link's latency; the others include queueing. */
     private static final int ROUND_TRIPS = 4;
 
     private final Origin origin;
@@ -20,13 +20,13 @@ public final class Neighbour {
     private int measured;
 
     /**
-     * A link that is open.
+     * Creates the neighbour for an open link.
      *
-     * @param origin to whom
-     * @param slot a small number that no other open link has
-     * @param isInitial whether it is one of the first links of this member's life, so that streams begin with what it tells
-     *     as now
-     * @param since when it was opened
+     * @param origin the peer
+     * @param slot a small number that is unique among the open links
+     * @param isInitial whether the link was opened while this member was joining, so that the peer's digests set where
+     *     streams start
+     * @param since when the link was opened
      */
     Neighbour(Origin origin, int slot, boolean isInitial, long since) {
         this.origin = origin;
@@ -52,23 +52,23 @@ public final class Neighbour {
     }
 
     /**
-     * It tells how far streams are. Beyond a full mesh a peer may take this member for a neighbour long after the link was
-     * opened. Only then it tells that streams begin with what comes next, as for a new member; what came meanwhile would be lost
-     * in silence.
+     * Records a digest from the peer. In partial-view mode a peer may accept this member as a neighbour long after the
+     * link opened, and its first digest then starts all streams at their next message. If that digest arrives after the
+     * join, the peer does not count as initial, or the messages in between would be lost silently.
      *
-     * @param isFirst whether whoever is met now is one of the first of this member's life
+     * @param isFirst whether this member is still joining
      */
     void onDigest(boolean isFirst) {
         isInitial &= hasSentDigest || isFirst;
         hasSentDigest = true;
     }
 
-    /** A round trip was measured, in nanoseconds. */
+    /** Records a round-trip time in nanoseconds. */
     public void roundTrip(long nanos) {
         roundTrips[measured++ % ROUND_TRIPS] = nanos;
     }
 
-    /** How long the link is one way, in microseconds; long as long as that is not known. */
+    /** Returns the one-way latency in microseconds, or a high default until it is measured. */
     int micros() {
         if (measured == 0) {
             return Limits.UNMEASURED_MICROS;
@@ -80,18 +80,18 @@ public final class Neighbour {
         return (int) Math.min(shortest / 2000, Way.MAX_MICROS);
     }
 
-    /** Remembers where the streams that are forwarded are now: there they begin for a peer that is new. */
+    /** Records the current positions of the forwarded streams, which is where they start for a new peer. */
     public void setStarts(long[] lastByIndex, long before) {
         starts = lastByIndex;
         startsBefore = before;
     }
 
-    /** The peer has been told often enough where they begin for it. */
+    /** Discards the start positions once they have been sent often enough. */
     void forgetStarts() {
         setStarts(new long[0], 0);
     }
 
-    /** Sequence with which a stream begins for the peer if it is new: streams that came up later, where they did here. */
+    /** Returns where a forwarded stream starts for the peer, if it is new. Later streams start where they did here. */
     public long start(KnownStream stream) {
         return stream.number() < startsBefore ? starts[stream.index()] + 1 : stream.begin();
     }

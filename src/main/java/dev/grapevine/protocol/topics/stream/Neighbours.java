@@ -10,22 +10,22 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The peers to which there is a link, in the order in which the links were opened. Each has a slot, a small number that is
- * used again, so that what is remembered of each neighbour for each publisher is one bit.
+ * The linked peers, in the order in which their links opened. Each has a slot, a small reusable number, so that state
+ * per neighbour and publisher takes one bit.
  */
 public final class Neighbours {
 
     private final Map<Origin, Neighbour> linked = new LinkedHashMap<>();
     private final BitSet slots = new BitSet();
 
-    /** Since when those members are present that came lately. */
+    /** When each recently arrived member entered the view. */
     private final Map<Origin, Long> arrivals = new HashMap<>();
 
     private @Nullable Neighbour[] bySlot = new Neighbour[8];
     private boolean metAnybody;
     private long firstMet;
 
-    /** A link is open; the one before to the same peer, if any, goes on with its slot. */
+    /** Registers a link. If it replaces a link to the same peer, it keeps that slot. */
     public Neighbour linkUp(Origin peer, long now) {
         if (!metAnybody) {
             metAnybody = true;
@@ -43,12 +43,12 @@ public final class Neighbours {
         return neighbour;
     }
 
-    /** Whether whoever is met now is one of the first of this member's life: what it tells is where streams begin. */
+    /** Returns whether this member is still meeting its first peers, whose digests set where streams start. */
     public boolean isJoining(long now) {
         return !metAnybody || now - firstMet <= Limits.FIRST_LINKS_NANOS;
     }
 
-    /** A peer tells how far streams are; null if there is no link to it. */
+    /** Records a digest from a peer, and returns the neighbour, or null if the peer is not linked. */
     public @Nullable Neighbour onDigest(Origin peer, long now) {
         Neighbour treeSender = linked.get(peer);
         if (treeSender != null) {
@@ -78,20 +78,20 @@ public final class Neighbours {
         return linked.isEmpty();
     }
 
-    /** A member is present. */
+    /** Records that a member entered the view. */
     public void present(Origin member, long now) {
         arrivals.putIfAbsent(member, now);
     }
 
     /**
-     * Since when a peer to which a link opens was there to be spoken to by way of others; null if it came long ago. Beyond a full
-     * mesh a new member may wait for its first neighbours for seconds.
+     * Returns since when a peer has been in the view, and so reachable through others, or null if that is not recent.
+     * In partial-view mode a new member may wait seconds for its first neighbours.
      */
     public @Nullable Long presentSince(Origin peer) {
         return arrivals.get(peer);
     }
 
-    /** Forgets who came, and where streams began for whom: those were told often enough. */
+    /** Expires arrival times and start positions. */
     public void tick(long now) {
         arrivals.values().removeIf(since -> now - since > Limits.FIRST_LINKS_NANOS);
         for (Neighbour neighbour : linked.values()) {
@@ -101,12 +101,12 @@ public final class Neighbours {
         }
     }
 
-    /** Valid until a link is opened or closed. */
+    /** Returns all neighbours. The result is valid until a link opens or closes. */
     public Collection<Neighbour> all() {
         return linked.values();
     }
 
-    /** The slots in use; not to be changed. */
+    /** Returns the slots in use. The caller must not modify them. */
     BitSet slots() {
         return slots;
     }
@@ -115,7 +115,7 @@ public final class Neighbours {
         return slot >= 0 && slot < bySlot.length ? bySlot[slot] : null;
     }
 
-    /** The first in the order of the slots, beginning behind one and starting over, that is not excluded. */
+    /** Returns the first neighbour after a slot, wrapping around, that is not excluded; null if there is none. */
     public @Nullable Neighbour after(int slot, BitSet excluded) {
         for (int at = slots.nextSetBit(slot + 1); at >= 0; at = slots.nextSetBit(at + 1)) {
             if (!excluded.get(at)) {
@@ -130,7 +130,7 @@ public final class Neighbours {
         return null;
     }
 
-    /** The next in the order of the slots, starting over behind the last; there is one. */
+    /** Returns the neighbour after a slot, wrapping around. There must be at least one. */
     Neighbour behind(int slot) {
         int next = slots.nextSetBit(slot + 1);
         return Objects.requireNonNull(bySlot[next >= 0 ? next : slots.nextSetBit(0)]);

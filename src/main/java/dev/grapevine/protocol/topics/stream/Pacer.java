@@ -5,8 +5,8 @@ import dev.grapevine.protocol.step.TopicPace;
 import java.util.random.RandomGenerator;
 
 /**
- * When streams are told of and what is missing is asked for again: as set, until what was measured or a budget makes another
- * {@link TopicPace}. A round of digests that sent more than it may puts the next one off until that is paid for.
+ * Times digests and retries: as configured, until measurements or a budget supply another {@link TopicPace}. A round of
+ * digests that exceeds its byte budget delays the next round until the excess is paid off.
  */
 public final class Pacer {
 
@@ -18,17 +18,17 @@ public final class Pacer {
     private long interval;
     private long retry;
 
-    /** How many rounds of digests come twice as soon. */
+    /** How many more rounds of digests use half the interval. */
     private int fastRoundsLeft;
 
     private boolean owes;
     private long paidAt;
 
     /**
-     * All as set.
+     * Creates a pacer with the configured rates.
      *
      * @param settings the intervals
-     * @param random for their jitter
+     * @param random the source of jitter
      */
     public Pacer(DisseminationSettings settings, RandomGenerator random) {
         this.random = random;
@@ -56,38 +56,38 @@ public final class Pacer {
         return true;
     }
 
-    /** How long an answer may take until the same is asked for again. */
+    /** Returns how long to wait for a response before repeating a request. */
     public long retryNanos() {
         return retry;
     }
 
-    /** As much, but not less than was set: how long to wait until somebody else is tried, or all are asked anew. */
+    /** Returns how long to wait before trying another peer or round: the retry timeout, at least as configured. */
     public long failoverNanos() {
         return Math.max(retry, configuredRetry);
     }
 
-    /** How long a stream has gone on no more when it rests; so soon it is told of. */
+    /** Returns the digest interval, which is also how long a stream must be unchanged to count as quiet. */
     long digestInterval() {
         return interval;
     }
 
-    /** Something was lost, so a peer may not know of the newest message. */
+    /** Speeds up digests after a loss, since a peer may not know of the newest message. */
     public void lost() {
         fastRoundsLeft = Limits.DIGEST_REPEATS_AFTER_LOSS;
     }
 
-    /** How often a publication is told of: for as long as was set, however short the intervals are. */
+    /** Returns how many digests repeat a publication, so that they span the configured time at any interval. */
     public int digestRepeats() {
         return (int) Math.ceil(Limits.DIGEST_REPEATS * Math.max(1, (double) configuredInterval / interval));
     }
 
-    /** How many bytes of digests a round may send, unless a single stream takes more. */
+    /** Returns the byte budget of one round of digests. A single stream may exceed it. */
     public long digestBytes() {
         double bytes = pace.digestBytesPerSecond() * (interval / 1e9);
         return pace.digestBytesPerSecond() == 0 ? Long.MAX_VALUE : Math.max(1, (long) bytes);
     }
 
-    /** A round of digests sent so many bytes. */
+    /** Records the size of a round of digests. */
     public void sent(long bytes, long now) {
         double pays = 0;
         fastRoundsLeft = Math.max(0, fastRoundsLeft - 1);
@@ -100,22 +100,22 @@ public final class Pacer {
         paidAt = now + (long) pays;
     }
 
-    /** When the next round of digests is due, if there is anything to tell. */
+    /** Returns when the next round of digests is due, if there is anything to send. */
     public long nextDigests(long now) {
         return notBeforePaid(now + jittered(fastRoundsLeft > 0 ? interval / 2 : interval));
     }
 
-    /** When all streams are told of that were not told of for long. */
+    /** Returns when the next idle digest is due. */
     public long nextIdle(long now) {
         return now + jittered(idleInterval);
     }
 
-    /** A time, or when the last round of digests is paid for if that is later. */
+    /** Returns the given time, or the time when the last round of digests is paid off if that is later. */
     public long notBeforePaid(long time) {
         return owes && paidAt - time > 0 ? paidAt : time;
     }
 
-    /** Within a tenth, so that members that started together do not stay in step. */
+    /** Adds up to 10% of jitter either way, so that members that started together do not stay synchronised. */
     private long jittered(long nanos) {
         return (long) (nanos * (0.9 + 0.2 * random.nextDouble()));
     }

@@ -5,10 +5,10 @@ import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import java.util.List;
 
 /**
- * Consecutive sequences of one stream.
+ * A range of consecutive sequences of one stream.
  *
- * @param from the first
- * @param to the last, inclusive, not before the first
+ * @param from the first sequence
+ * @param to the last sequence, inclusive; not less than {@code from}
  */
 public record Range(long from, long to) {
 
@@ -20,7 +20,7 @@ public record Range(long from, long to) {
         return to - from + 1;
     }
 
-    /** The payloads of this range out of those that begin with a sequence. */
+    /** Returns the payloads in this range, from a list that starts at sequence {@code first}. */
     public List<Bytes> of(List<Bytes> payloads, long first) {
         return from == first && count() == payloads.size()
                 ? payloads

@@ -1,6 +1,6 @@
 package dev.grapevine.protocol.topics.stream;
 
-/** How many more requests may go out before the next tick, of all streams together. */
+/** Limits the requests of all streams together between two ticks. */
 public final class RequestBudget {
 
     private int left = Limits.REQUESTS_PER_TICK;
@@ -17,7 +17,7 @@ public final class RequestBudget {
         return left;
     }
 
-    /** Takes one; false if none is left. */
+    /** Takes one request from the budget; returns false if none is left. */
     public boolean take() {
         if (left == 0) {
             return false;

@@ -9,8 +9,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The runs of one stream that are retained, in the order of their sequences; of another member's stream some may be
- * missing between two. They stand in a ring, so that a repair finds its place by bisection and the oldest leaves in O(1).
+ * The retained runs of one stream, in sequence order; those of a remote stream need not be contiguous. A ring buffer
+ * gives binary search for repairs and O(1) eviction of the oldest.
  */
 public final class RetainedRuns {
 
@@ -25,12 +25,12 @@ public final class RetainedRuns {
         return size == 0;
     }
 
-    /** Oldest sequence that is retained; {@link Long#MAX_VALUE} if none is. */
+    /** Returns the oldest retained sequence, or {@link Long#MAX_VALUE} if there is none. */
     public long first() {
         return size == 0 ? Long.MAX_VALUE : first;
     }
 
-    /** Lowest sequence that is retained, of those from a sequence on; {@link Long#MAX_VALUE} if none is. */
+    /** Returns the lowest retained sequence at or after the given one, or {@link Long#MAX_VALUE} if there is none. */
     public long firstFrom(long sequence) {
         if (sequence <= first || size == 0) {
             return first();
@@ -42,12 +42,12 @@ public final class RetainedRuns {
         return position + 1 < size ? run(position + 1).first() : Long.MAX_VALUE;
     }
 
-    /** The first sequence of so many of the newest runs. */
+    /** Returns the first sequence of the given number of newest runs. */
     long firstOfNewest(int runs) {
         return runs >= size ? first : run(size - runs).first();
     }
 
-    /** Adds a run behind all others. */
+    /** Appends a run, which must follow all retained ones. */
     public void append(Publications run) {
         if (size == ring.length) {
             grow();
@@ -59,7 +59,7 @@ public final class RetainedRuns {
         size++;
     }
 
-    /** The large message with a sequence; null if it is not retained, or none. */
+    /** Returns the large message at a sequence, or null if it is not retained or not large. */
     @Nullable Bytes large(long sequence) {
         if (size == 0 || sequence < first) {
             return null;
@@ -73,7 +73,7 @@ public final class RetainedRuns {
         return run.payloads().get((int) (first - run.first()));
     }
 
-    /** Gives up the oldest message; true if that was the last one of its run. */
+    /** Evicts the oldest message, and returns whether it was the last of its run. */
     public boolean evictOldest() {
         first++;
         if (first <= run(0).last()) {
@@ -86,7 +86,7 @@ public final class RetainedRuns {
         return true;
     }
 
-    /** Gives up all, and tells what keeping them cost. */
+    /** Evicts all messages, and returns the bytes that they were charged. */
     long clear() {
         long cost = 0;
         while (size > 0) {
@@ -99,8 +99,8 @@ public final class RetainedRuns {
     }
 
     /**
-     * Messages from a retained sequence on, up to a sequence or as many as are retained without a hole and go into one
-     * frame: what was published one by one is repaired in runs, which is what makes catching up cheaper than keeping up.
+     * Returns contiguous messages from a retained sequence up to {@code to}, as many as fit into one frame. Messages
+     * published one by one are thus retransmitted in batches, which makes catching up cheaper than keeping up.
      */
     public Publications repair(long from, long to) {
         int position = indexOf(from);
@@ -130,7 +130,7 @@ public final class RetainedRuns {
         return new Publications(run.origin(), run.topic(), from, List.copyOf(payloads), run.way());
     }
 
-    /** Whether the run behind this one does not follow, or would not go into the same frame. */
+    /** Returns whether the next run is not contiguous with this one, or would not fit into the same frame. */
     private boolean standsAlone(int position) {
         if (position + 1 == size) {
             return true;

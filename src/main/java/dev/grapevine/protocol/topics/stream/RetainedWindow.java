@@ -9,10 +9,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The bound over what this member retains for repair: of its own streams, or of those that it forwards. When it is passed,
- * the oldest message of all streams gives way, one by one: a queue of streams, one entry a run and in the order in which
- * they were added, says whose that is. So the oldest message of the head's stream is the oldest of all, and each message
- * is added and evicted once: O(1).
+ * A byte limit over the messages retained for repair, either of the local streams or of the forwarded ones. When it is
+ * exceeded, the oldest messages of all streams are evicted one by one. A queue with one entry per run, in insertion
+ * order, identifies the stream that has the oldest message, so adding and evicting are O(1) per message.
  */
 public final class RetainedWindow {
 
@@ -35,7 +34,7 @@ public final class RetainedWindow {
         }
     }
 
-    /** Gives up every run that was added at a time or before. */
+    /** Evicts every run that was added at or before the given time. */
     public void expire(long added) {
         while (!order.isEmpty() && order.getFirst().added - added <= 0) {
             evictOldest();
@@ -43,10 +42,9 @@ public final class RetainedWindow {
     }
 
     /**
-     * Where each stream went on since a time.
+     * Returns the first sequence added after a given time, for each stream that advanced since.
      *
-     * @param since only what was added later counts, and of that the newest {@link Limits#PULL_MESSAGES} runs
-     * @return the first sequence that was added since, for each stream that went on
+     * @param since the time, exclusive. Only the newest {@link Limits#PULL_MESSAGES} runs are examined
      */
     public Map<RetainedRuns, Long> firstAddedSince(long since) {
         Map<RetainedRuns, Long> firsts = new HashMap<>();
@@ -63,7 +61,7 @@ public final class RetainedWindow {
         return firsts;
     }
 
-    /** Gives up all that is retained of some streams, to which nothing is added any more. */
+    /** Evicts everything retained of streams that will receive no more messages. */
     public void forget(List<? extends KnownStream> streams) {
         for (KnownStream stream : streams) {
             bytes -= stream.runs().clear();

@@ -3,11 +3,11 @@ package dev.grapevine.protocol.topics.stream;
 import dev.grapevine.membership.Origin;
 
 /**
- * Which stream of another member it is.
+ * Identifies a stream within the table that holds it.
  *
- * @param origin who publishes it
- * @param topic the topic
- * @param index a small number that no other stream has that is known at the same time
- * @param number how many streams were known before it, ever
+ * @param origin the publisher
+ * @param topic the stream name
+ * @param index a small reusable number that is unique among the table's current streams
+ * @param number how many streams the table had ever held before this one
  */
 public record StreamId(Origin origin, String topic, int index, long number) {}

@@ -10,14 +10,14 @@ import java.util.Set;
 import java.util.function.BiFunction;
 
 /**
- * Who is told when how far the streams are, beyond a full mesh (Plumtree's lazy push, with one sequence in the
- * place of all IHAVEs of a stream). Each interval one lazy neighbour is told of the streams that went on, or one for each
- * {@link Limits#RUNS_PER_DIGEST} runs that were passed on meanwhile: in turn, so that all are told within as many intervals
- * as there are neighbours, and who misses messages hears of it from any of its own neighbours much sooner. Who is known to
- * have it all, since it pushed or told first, need not be told.
+ * Sends digests in partial-view mode: Plumtree's lazy push, with one sequence in place of all IHAVEs of a stream. In
+ * each interval the streams that advanced are advertised to one lazy neighbour, or to one per
+ * {@link Limits#RUNS_PER_DIGEST} forwarded runs. Neighbours are served round-robin, so all are reached within as many
+ * intervals as there are neighbours, and a member that misses messages learns of it much sooner from any of its own. A
+ * neighbour that pushed or advertised the position first is skipped.
  *
- * <p>Over an eager link a neighbour is told once a stream rests, since the last message has none behind it that would show
- * its loss; and all are told {@link Limits#IDLE_DIGEST_REPEATS} times more at long intervals, since digests can be lost too.
+ * <p>An eager neighbour gets a digest once a stream goes quiet, because no later message would reveal the loss of the
+ * last one. Digests can be lost too, so all neighbours get {@link Limits#IDLE_DIGEST_REPEATS} more at long intervals.
  */
 public final class TreeDigestSender {
 
@@ -26,30 +26,30 @@ public final class TreeDigestSender {
     private final BiFunction<KnownStream, Neighbour, StreamState> states;
     private final ArrayDeque<KnownStream> active = new ArrayDeque<>();
 
-    /** In the order in which they came to rest. */
+    /** Streams that await an idle digest, in the order in which they went quiet. */
     private final Set<KnownStream> quiet = new LinkedHashSet<>();
 
-    /** Of which anybody was told in this round. */
+    /** Streams advertised to any neighbour in this round. */
     private final Set<KnownStream> digestedThisRound = new LinkedHashSet<>();
 
-    /** Of the neighbour that was told last. */
+    /** The slot of the lazy neighbour served last. */
     private int turn = -1;
 
-    /** Since the last digests. */
+    /** Runs forwarded since the last round. */
     private int runs;
 
-    /** Bytes of this round. */
+    /** Bytes sent in this round. */
     private long sent;
 
     private long due;
     private long idleDue;
 
     /**
-     * Tells of nothing yet.
+     * Creates a sender with no pending digests.
      *
-     * @param pacer when to tell, and how much
-     * @param neighbours whom to tell
-     * @param states what a neighbour is told of a stream
+     * @param pacer the intervals and the byte budget
+     * @param neighbours the recipients
+     * @param states returns the state of a stream as it is advertised to a neighbour
      */
     public TreeDigestSender(
             Pacer pacer, Neighbours neighbours, BiFunction<KnownStream, Neighbour, StreamState> states) {
@@ -58,7 +58,9 @@ public final class TreeDigestSender {
         this.states = states;
     }
 
-    /** A stream went on, as the neighbour in a slot knows who pushed it; -1 if none does. */
+    /**
+     * Schedules digests for a stream that advanced, except to the slot of the neighbour that pushed it (-1 for none).
+     */
     public void changed(KnownStream stream, int slot, long now) {
         stream.awaitingDigest.or(neighbours.slots());
         if (slot >= 0) {
@@ -82,12 +84,12 @@ public final class TreeDigestSender {
         }
     }
 
-    /** A neighbour was told of all streams, or is gone. */
+    /** Cancels the pending digests for a neighbour that has received all positions, or is gone. */
     public void forget(int slot) {
         active.forEach(stream -> stream.awaitingDigest.clear(slot));
     }
 
-    /** Whether nobody is to be told of anything. */
+    /** Returns whether no digest is pending. */
     public boolean isIdle() {
         return active.isEmpty();
     }
@@ -124,7 +126,7 @@ public final class TreeDigestSender {
         }
     }
 
-    /** Whether it was told of anything as a lazy neighbour, if it has its turn as such. */
+    /** Sends a neighbour the positions that are due, and returns whether any was for a lazy link. */
     private boolean sendDigest(Neighbour neighbour, boolean mayUseLazyLink, long now, Effects out) {
         int slot = neighbour.slot();
         boolean sentAsLazy = false;
@@ -148,7 +150,7 @@ public final class TreeDigestSender {
         return now - stream.changedAt >= pacer.digestInterval();
     }
 
-    /** Those that were told of now come behind the others: within a budget each has its turn. */
+    /** Moves the streams advertised in this round to the end of the queue, so that all get a share of the budget. */
     private void settle(long now) {
         List<KnownStream> before = new ArrayList<>(active);
         active.clear();
@@ -175,11 +177,11 @@ public final class TreeDigestSender {
         }
     }
 
-    /** There is a full mesh, which has another way. */
+    /** Discards all pending digests when the mode changes. */
     public void clear() {
         active.forEach(stream -> {
             stream.isDigestPending = false;
-            stream.awaitingDigest.clear(); // of whoever goes meanwhile nobody would clear it
+            stream.awaitingDigest.clear(); // else the bits of neighbours that leave meanwhile would stay set
         });
         active.clear();
         quiet.clear();

@@ -5,8 +5,8 @@ import java.util.Arrays;
 import java.util.BitSet;
 
 /**
- * This member's links in the broadcast tree of one publisher: over which its messages are pushed (eager), over which they
- * are only told of (lazy), and from where they come. All links are eager until they turn out to be superfluous.
+ * This member's links in one publisher's broadcast tree: the eager links, which carry messages, the lazy links, which
+ * carry only digests, and the parent. All links are eager until they prove redundant.
  */
 public final class TreeEdges {
 
@@ -18,7 +18,7 @@ public final class TreeEdges {
     private int parent = NONE;
     private Way way = Way.NONE;
 
-    /** How far each neighbour says that it is from the publisher, by its slot, and one more; 0 if it did not say. */
+    /** Each neighbour's advertised distance from the publisher plus one, by slot; 0 if unknown. */
     private long[] distance = {};
 
     private long askedAt;
@@ -37,12 +37,12 @@ public final class TreeEdges {
         lazy.clear(slot);
     }
 
-    /** A neighbour was asked to push no more; what still comes from it was on its way. */
+    /** Records that a neighbour was asked to stop pushing. Anything that still arrives from it was in flight. */
     void pruned(int slot) {
         pruned.set(slot);
     }
 
-    /** A neighbour was asked to push. */
+    /** Records that a neighbour was asked to push. */
     void grafted(int slot) {
         pruned.clear(slot);
     }
@@ -51,12 +51,12 @@ public final class TreeEdges {
         return pruned.get(slot);
     }
 
-    /** Slot of the neighbour that was the first with the newest message; -1 if there is none. */
+    /** Returns the slot of the neighbour that delivered the newest message first, or -1. */
     public int parent() {
         return parent;
     }
 
-    /** How the messages come here. */
+    /** Returns the path by which messages reach this member. */
     public Way way() {
         return way;
     }
@@ -66,7 +66,7 @@ public final class TreeEdges {
         way = parentWay;
     }
 
-    /** A neighbour says, or shows, how long its own way is. */
+    /** Records the length of a neighbour's path, as advertised or observed. */
     void distance(int slot, long length) {
         if (slot >= distance.length) {
             distance = Arrays.copyOf(distance, slot + 4);
@@ -74,12 +74,12 @@ public final class TreeEdges {
         distance[slot] = length + 1;
     }
 
-    /** How long a neighbour's way is; {@link Long#MAX_VALUE} if it did not say. */
+    /** Returns the length of a neighbour's path, or {@link Long#MAX_VALUE} if unknown. */
     long distance(int slot) {
         return slot < distance.length && distance[slot] > 0 ? distance[slot] - 1 : Long.MAX_VALUE;
     }
 
-    /** Nobody pushes any more; what the parent said of its way does not hold. The parent's slot; -1 if there was none. */
+    /** Clears the parent and its distance, and returns its slot, or -1 if there was none. */
     int orphaned() {
         int lost = parent;
         parent = NONE;
@@ -89,7 +89,7 @@ public final class TreeEdges {
         return lost;
     }
 
-    /** A repair was asked for over a link: what comes there twice says nothing about the tree, for a while. */
+    /** Records a repair request over a link. For a while, duplicates on that link do not affect the tree. */
     public void asked(int slot, long now) {
         if (now - askedAt > Limits.REPAIR_NANOS) {
             asked.clear();
@@ -102,7 +102,7 @@ public final class TreeEdges {
         return asked.get(slot) && now - askedAt <= Limits.REPAIR_NANOS;
     }
 
-    /** Whether a link may be exchanged for a better one already; if so it is, now. */
+    /** Returns whether enough time has passed to swap the parent, and if so records a swap. */
     boolean swap(long now) {
         if (swapped && now - swappedAt < Limits.SWAP_NANOS) {
             return false;
@@ -112,7 +112,7 @@ public final class TreeEdges {
         return true;
     }
 
-    /** The link in a slot is gone, or a new one: what was known of it does not hold. */
+    /** Resets the state of a slot whose link was closed or replaced. */
     public void forget(int slot) {
         lazy.clear(slot);
         pruned.clear(slot);
