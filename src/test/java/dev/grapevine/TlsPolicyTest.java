@@ -141,7 +141,7 @@ class TlsPolicyTest extends SecureNodes {
         Grapevine dialler = start(orders(), address(seed));
         await("retries", () -> seed.currentTls().orElseThrow().refused().getOrDefault(Distrust.RULE, 0L) >= 6);
         assertThat(warnings("IllegalStateException: no stage")).hasSize(1);
-        assertThat(warnings("none of its seeds")).isEmpty();
+        assertThat(warnings("no seed is reachable")).isEmpty();
         assertThat(dialler.currentFilling().isReady()).isFalse();
     }
 

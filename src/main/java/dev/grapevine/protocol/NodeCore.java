@@ -40,17 +40,16 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A whole member as one pure state machine: an input with its time goes in, effects come out. It composes the cores of
- * membership, overlay, topics and stores, which do not see each other; what one of them says that another must know
- * passes through here.
+ * The protocol of one member as a pure state machine: it takes an input with its time and returns effects. It composes
+ * the cores for membership, overlay, topics and stores, which do not depend on each other, and passes events between
+ * them.
  *
- * <p>Not thread-safe: whoever drives it calls it from one thread at a time. The same inputs at the same times with the
- * same source of chance give the same effects.
+ * <p>Not thread-safe. The same inputs at the same times with the same random generator produce the same effects.
  */
 public final class NodeCore {
 
-    /** What happens every now and then and is no tick's own business is late by as much at most. */
-    private static final long REST_NANOS = 1_000_000_000;
+    /** The maximum interval between ticks, which bounds the delay of periodic work without a deadline of its own. */
+    private static final long MAX_IDLE_NANOS = 1_000_000_000;
 
     private final Origin self;
     private final long tickNanos;
@@ -58,12 +57,12 @@ public final class NodeCore {
     private final OverlayCore overlay;
     private final DisseminationCore topics;
     private final AntiEntropyCore stores;
-    private final RelayRouter detours;
+    private final RelayRouter relays;
     private final StoreRumors rumors;
     private final LeaveCoordinator departure;
-    private final GossipTuner paces;
-    private final PeerMonitor conduct = new PeerMonitor();
-    private final TailLossDetector silences;
+    private final GossipTuner tuner;
+    private final PeerMonitor monitor = new PeerMonitor();
+    private final TailLossDetector tailLoss;
     private final TreeSet<Origin> linked = new TreeSet<>();
 
     private final PeerCapabilities capabilities = new PeerCapabilities();
@@ -74,19 +73,16 @@ public final class NodeCore {
     private Time latest;
     private long lastTick;
 
-    /** What the cores do. */
+    /** Receives the effects of the cores. */
     private final Effects out;
 
-    /** What users are to see of the cluster now. */
+    /** Receives the membership changes that are released to users. */
     private final Effects shown;
 
     /**
-     * A member that has not joined.
+     * Creates the core of a member that has not joined.
      *
-     * @param self the member as it describes itself
-     * @param settings the settings of the cores
-     * @param random the source of chance, used by this core alone
-     * @param now the time of the start
+     * @param random the source of randomness, used only by this core
      */
     public NodeCore(Member self, NodeSettings settings, RandomGenerator random, Time now) {
         this.self = self.origin();
@@ -94,7 +90,7 @@ public final class NodeCore {
         this.tickNanos = settings.tickInterval().toNanos();
         this.lastTick = now.nanos();
         this.joins = new JoinBatch(settings.joinQuiet());
-        this.step = new StepEffects(joins, conduct, health, this::route);
+        this.step = new StepEffects(joins, monitor, health, this::route);
         this.out = step::add;
         this.shown = step::show;
         this.swim = new SwimCore(self, settings.membership(), random, now);
@@ -106,8 +102,8 @@ public final class NodeCore {
                 origin -> swim.present().containsKey(origin),
                 capabilities,
                 () -> latest.nanos() - now.nanos());
-        this.silences = new TailLossDetector(topics, joins, out, capabilities);
-        this.detours = new RelayRouter(self, linked, topics, capabilities);
+        this.tailLoss = new TailLossDetector(topics, joins, out, capabilities);
+        this.relays = new RelayRouter(self, linked, topics, capabilities);
         this.stores = new AntiEntropyCore(self.origin(), settings.antiEntropy(), random, now, capabilities);
         this.rumors =
                 new StoreRumors(settings.rumors(), stores, () -> swim.present().size(), random, now);
@@ -116,16 +112,15 @@ public final class NodeCore {
                 peer -> swim.present().containsKey(peer),
                 settings.antiEntropy().handOverTimeout(),
                 topics::owesEarlyMessages,
-                this::announceDeparture);
-        this.paces = new GossipTuner(settings, swim, rumors, topics, now);
+                this::announceLeave);
+        this.tuner = new GossipTuner(settings, swim, rumors, topics, now);
     }
 
     /**
-     * Takes one input.
+     * Processes one input.
      *
-     * @param input what happened
-     * @param now when; never earlier than that of the input before
-     * @return what is to be done, in order; the caller owns the list
+     * @param now the time of the input; never earlier than that of the previous one
+     * @return the effects in order; the caller owns the list
      */
     public List<Effect> step(Input input, Time now) {
         step.begin(now);
@@ -146,7 +141,7 @@ public final class NodeCore {
         }
         overlay.settle(now, out);
         topics.partial(overlay.isPartial(), now, out);
-        tellNeighbours(now);
+        notifyNeighbours(now);
         topics.settle(overlay::isSeeking, now, out);
         if (departure.waitsFor(input)) {
             departure.look(overlay.isSeeking(), linked.stream().anyMatch(swim.present()::containsKey), now, out);
@@ -181,7 +176,7 @@ public final class NodeCore {
         } else if (input instanceof Input.OfReplay replay) {
             topics.replay(replay, now, out);
         } else if (input instanceof Input.EndPublishing) {
-            silences.finish(linked);
+            tailLoss.finish(linked);
         } else {
             throw unhandled(input);
         }
@@ -237,17 +232,17 @@ public final class NodeCore {
 
     private void receive(Input.Received received, Time now) {
         Origin peer = received.peer();
-        if (!linked.contains(peer) || conduct.isBanned(peer.id(), now)) {
-            return; // what was still under way when its link was replaced or closed; every protocol repairs a loss
+        if (!linked.contains(peer) || monitor.isBanned(peer.id(), now)) {
+            return; // in flight when the link was replaced or closed; every protocol repairs the loss
         }
         for (Frame frame : received.frames()) {
-            conduct.begins(peer, frame, now);
+            monitor.begins(peer, frame, now);
             receive(peer, frame, now);
-            String offence = conduct.ends(now);
+            String offence = monitor.ends(now);
             if (offence != null) {
                 step.tell(new Effect.Rejected(RejectReason.MISBEHAVED, peer, offence));
                 step.tell(new Effect.Close(peer));
-                return; // what else it sent until it is gone is not looked at
+                return; // the peer's remaining frames are ignored
             }
         }
     }
@@ -255,7 +250,7 @@ public final class NodeCore {
     private void receive(Origin peer, Frame frame, Time now) {
         if (frame instanceof DisseminationFrame publication) {
             topics.receive(peer, publication, now, out);
-            silences.heard(peer, publication);
+            tailLoss.heard(peer, publication);
         } else if (frame instanceof MembershipFrame membership) {
             swim.receive(peer, membership, now, fromSwim(now));
         } else if (frame instanceof AntiEntropyFrame.Applied answer) {
@@ -269,9 +264,9 @@ public final class NodeCore {
         } else if (frame instanceof StoreList list) {
             stores.receive(peer, list);
             capabilities.infer(peer, false);
-            detours.updateZone(peer);
+            relays.updateZone(peer);
         } else if (frame instanceof Relayed relayed) {
-            detours.receive(peer, relayed, swim.present(), now, out);
+            relays.receive(peer, relayed, swim.present(), now, out);
         } else if (frame instanceof EpidemicFrame rumor) {
             rumors.receive(peer, rumor, now, out);
         } else if (frame instanceof OverlayFrame link) {
@@ -280,28 +275,27 @@ public final class NodeCore {
     }
 
     private Effect route(Effect effect) {
-        return detours.route(effect);
+        return relays.route(effect);
     }
 
     private void update(Input.Update update, Time now) {
         write(update.store(), update.decision().decide(stores.entries(update.store())), now);
     }
 
-    /** Tells the others that this member goes. */
-    private void announceDeparture() {
+    /** Announces to the other members that this one is leaving. */
+    private void announceLeave() {
         joins.show(shown);
-        silences.finish(linked);
+        tailLoss.finish(linked);
         overlay.leave(out);
         swim.leave(latest, fromSwim(latest));
     }
 
     /**
-     * Plans the next tick, which is to be asked for after each input: after the tick interval while anything is under way; at
-     * rest up to a second after the last, but no later than a probe, a dial or in a full mesh the digest of a publication is
-     * due. The core keeps the plan: only a tick that comes much later is taken for a pause of this member's own.
+     * Plans the next tick; to be called after each input. While work is pending, that is after the tick interval. An
+     * idle core waits for up to a second after the last tick, or until a probe, a dial or (in a full mesh) a topic
+     * digest is due. The core remembers the plan, so that only a much later tick counts as a local pause.
      *
-     * @param now the time
-     * @return how long the tick may take to come unless another input comes first, in nanoseconds, positive
+     * @return the positive time in nanoseconds until the next tick, unless another input comes first
      */
     public long planTick(Time now) {
         long wait = joins.isHolding() || departure.isUnderWay() ? tickNanos : Math.max(tickNanos, untilDue(now));
@@ -315,10 +309,10 @@ public final class NodeCore {
                 Math.min(
                         Math.min(topics.untilTick(now), stores.untilTick(now)),
                         rumors.untilTick(overlay.isPartial(), now)));
-        return Math.min(lastTick + REST_NANOS - now.nanos(), due);
+        return Math.min(lastTick + MAX_IDLE_NANOS - now.nanos(), due);
     }
 
-    /** Tells whether more may be published, as things stand. */
+    /** Returns a live view of the remaining capacity for publishing. */
     public PublishRoom publishRoom() {
         return topics;
     }
@@ -344,8 +338,8 @@ public final class NodeCore {
         overlay.tick(now, out);
         topics.tick(now, out);
         topics.rest(swim.isCalm(), now);
-        silences.look(swim.present().keySet(), linked, now.nanos());
-        health.relayed(detours.tick(overlay.isPartial() ? Map.of() : swim.present(), now, out));
+        tailLoss.look(swim.present().keySet(), linked, now.nanos());
+        health.relayed(relays.tick(overlay.isPartial() ? Map.of() : swim.present(), now, out));
         stores.tick(now, out);
         stores.lookForConfirmations(swim.present().keySet(), now, out);
         if (!overlay.isPartial()) {
@@ -358,8 +352,8 @@ public final class NodeCore {
                 .toList());
         rumors.tick(overlay.isPartial(), now, out);
         joins.tick(now.nanos(), shown);
-        checkReadiness(now); // after the batch of joins, which it waits for
-        paces.tick(linked.size(), now, out);
+        checkReadiness(now); // depends on the join batch above
+        tuner.tick(linked.size(), now, out);
     }
 
     private void checkReadiness(Time now) {
@@ -382,28 +376,28 @@ public final class NodeCore {
         Origin peer = up.peer().origin();
         linked.add(peer);
         capabilities.negotiate(peer, up.version());
-        detours.linkUp(up.peer());
-        conduct.linkUp(peer, now);
+        relays.linkUp(up.peer());
+        monitor.linkUp(peer, now);
         overlay.linkUp(up.peer(), up.dialled(), now, out);
         swim.linkUp(up.peer(), up.dialled() != null, now, fromSwim(now));
-        tellNeighbours(now);
+        notifyNeighbours(now);
         stores.greet(peer, now, out);
         stores.linkUp(peer, now, out);
         departure.linkUp();
         rumors.linkUp(peer);
-        if (conduct.isBanned(peer.id(), now)) {
-            step.tell(new Effect.Close(peer)); // it was let in just before it was banned on another link
+        if (monitor.isBanned(peer.id(), now)) {
+            step.tell(new Effect.Close(peer)); // admitted just before it was banned on another link
         }
     }
 
     private void linkDown(Input.LinkDown down, Time now) {
         Origin peer = down.peer();
         linked.remove(peer);
-        detours.linkDown(peer, now, out);
-        if (!overlay.isPartial()) { // beyond a full mesh links come and go, and others repair
-            silences.linkDown(peer, now.nanos());
+        relays.linkDown(peer, now, out);
+        if (!overlay.isPartial()) { // in partial-view mode links come and go, and other neighbours repair losses
+            tailLoss.linkDown(peer, now.nanos());
         }
-        conduct.linkDown(peer);
+        monitor.linkDown(peer);
         LinkLoss cause = overlay.isReleased(peer) ? LinkLoss.LOCAL : down.cause(); // whichever side closed it first
         Member member = swim.present().get(peer);
         if (member != null) {
@@ -412,22 +406,22 @@ public final class NodeCore {
         stores.linkDown(peer, now, out);
         rumors.linkDown(peer);
         overlay.linkDown(peer, cause, now, out);
-        tellNeighbours(now);
+        notifyNeighbours(now);
         swim.linkDown(peer, cause, now, fromSwim(now));
         if (!swim.present().containsKey(peer)) {
             topics.memberGone(peer, now, out);
-            silences.closed(peer, member == null && swim.status(peer) == MemberStatus.DEAD, overlay.isPartial());
+            tailLoss.closed(peer, member == null && swim.status(peer) == MemberStatus.DEAD, overlay.isPartial());
         }
         capabilities.remove(peer);
     }
 
-    /** Topics travel between neighbours; after what membership says over a new link. */
-    private void tellNeighbours(Time now) {
+    /** Passes neighbour changes to the topics. Deferred so that membership frames go first on a new link. */
+    private void notifyNeighbours(Time now) {
         for (Effect next = step.nextNeighbour(); next != null; next = step.nextNeighbour()) {
             if (next instanceof Effect.NeighbourUp up) {
                 topics.linkUp(up.peer(), now, out);
                 if (overlay.isPartial()) {
-                    swim.probeSoon(up.peer(), now); // how long the link is decides what travels over it
+                    swim.probeSoon(up.peer(), now); // the round-trip time decides what is sent over the link
                 }
             } else if (next instanceof Effect.NeighbourDown down) {
                 topics.linkDown(down.peer(), now, out);
@@ -435,7 +429,7 @@ public final class NodeCore {
         }
     }
 
-    /** Membership decides who is there; the other cores are told in the step in which it decides. */
+    /** Returns the sink for the effects of SWIM, which passes its decisions to the other cores within the same step. */
     private Effects fromSwim(Time now) {
         return effect -> {
             if (effect instanceof Effect.LinkWanted wanted) {
@@ -457,14 +451,14 @@ public final class NodeCore {
     }
 
     private void measure(Effect effect) {
-        conduct.seen(effect, latest);
+        monitor.seen(effect, latest);
         if (effect instanceof Effect.Noted noted) {
-            paces.noted(noted.event(), noted.count(), latest);
+            tuner.noted(noted.event(), noted.count(), latest);
             if (noted.event() == ProtocolEvent.REFUTED) {
-                silences.refuted(latest.nanos());
+                tailLoss.refuted(latest.nanos());
             }
         } else if (effect instanceof Effect.RoundTrip roundTrip) {
-            paces.roundTrip(roundTrip.nanos());
+            tuner.roundTrip(roundTrip.nanos());
             topics.roundTrip(roundTrip.peer(), roundTrip.nanos());
         }
     }
@@ -473,40 +467,40 @@ public final class NodeCore {
         Origin origin = changed.member().origin();
         boolean over = !changed.status().isPresent() && !linked.contains(origin);
         if (over) {
-            detours.memberGone(origin, now, out);
-            topics.memberGone(origin, now, out); // what is still delivered of it comes before its end
+            relays.memberGone(origin, now, out);
+            topics.memberGone(origin, now, out); // its last messages precede its removal
         } else if (changed.status().isPresent()) {
             topics.memberPresent(origin, now, out);
-            silences.changed(origin, changed.status());
+            tailLoss.changed(origin, changed.status());
         }
         joins.changed(changed, overlay.sees(origin), now.nanos(), shown);
         if (over) {
-            silences.removed(origin, changed.status(), overlay.isPartial(), now.nanos());
+            tailLoss.removed(origin, changed.status(), overlay.isPartial(), now.nanos());
         }
         health.memberChanged(changed.member(), changed.status(), now);
         overlay.memberChanged(changed.member(), changed.status(), now);
         stores.memberChanged(origin, changed.status(), now);
     }
 
-    /** Why a peer that shows itself may not have a link, by what is known of its id and address; null if it may. */
+    /** Returns the reason to refuse a link to a peer, based on its id and address, or null to admit it. */
     public @Nullable DialFailure judge(Member peer) {
-        return conduct.isBanned(peer.id(), latest) ? DialFailure.NOT_READY : swim.judge(peer);
+        return monitor.isBanned(peer.id(), latest) ? DialFailure.NOT_READY : swim.judge(peer);
     }
 
     /**
-     * The members that are present, this one included once it has joined; those too that are not shown yet. A view in the order of
-     * the origins, valid until the next step.
+     * Returns the present members in the order of their origins, including this one once it has joined and those not
+     * yet shown to users. The view is valid until the next step.
      */
     public Map<Origin, Member> present() {
         return swim.present();
     }
 
-    /** What a store shows, as a version that does not change; empty if there is no such store. */
+    /** Returns an immutable snapshot of a store's visible entries; empty if the store does not exist. */
     public SortedTree<Siblings> entries(String store) {
         return stores.entries(store);
     }
 
-    /** Visits each key of a store with its visible value, in the order of the keys. */
+    /** Visits each key of a store with its visible value, in key order. */
     public void forEachEntry(String store, BiConsumer<Bytes, Bytes> visitor) {
         stores.forEachEntry(store, visitor);
     }

@@ -16,63 +16,65 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.scheduler.Scheduler;
 
-/** The members in the view, as users see them. Changed on the node's thread, read and watched from any. */
+/** The membership as users see it. Updated on the event loop; read and subscribed to from any thread. */
 public final class MembershipView {
 
-    /** A member and how it stands. */
-    private record Standing(Member member, MemberStatus status) {}
+    /** A member with its status. */
+    private record MemberState(Member member, MemberStatus status) {}
 
-    private final ConflatedState<MemberId, Standing> members = new ConflatedState<>();
+    private final ConflatedState<MemberId, MemberState> members = new ConflatedState<>();
 
-    /** The present members in the order of their origins: one list a step, so that nobody sees a step by halves. */
+    /**
+     * The present members in the order of their origins, replaced once per step so that no reader sees half of a step.
+     */
     private final LatestValue<List<Member>> view = new LatestValue<>(List.of());
 
-    /** What a step changes, in order; returns it as somebody sees it who misses nothing. */
+    /** Applies the changes of one step and returns the events that a subscriber without conflation would see. */
     public List<MembershipEvent> changed(List<Effect.MemberChanged> changes) {
         List<MembershipEvent> events = new ArrayList<>(changes.size());
-        List<Change<MemberId, Standing>> made = new ArrayList<>(changes.size());
-        Map<MemberId, @Nullable Standing> within = new HashMap<>();
+        List<Change<MemberId, MemberState>> made = new ArrayList<>(changes.size());
+        Map<MemberId, @Nullable MemberState> within = new HashMap<>();
         boolean looksDifferent = false;
         for (Effect.MemberChanged changed : changes) {
             MemberId id = changed.member().id();
-            Standing now = new Standing(changed.member(), changed.status());
-            Standing before = within.getOrDefault(id, members.get(id));
+            MemberState now = new MemberState(changed.member(), changed.status());
+            MemberState before = within.getOrDefault(id, members.get(id));
             boolean gone = !now.status().isPresent();
-            // An earlier life that is declared dead late says nothing of the present one.
-            if (!gone || isSameLife(before, now)) {
+            // The late death of an earlier epoch says nothing about the current one.
+            if (!gone || isSameEpoch(before, now)) {
                 within.put(id, gone ? null : now);
                 made.add(new Change<>(id, now, gone));
                 add(type(before, now, gone), now, events);
                 looksDifferent |= gone || before == null || !before.member().equals(now.member());
             }
         }
-        // Before any event is told, so that whoever is told of it finds it in the view.
-        members.changeAll(made, looksDifferent ? this::look : () -> {});
+        // The list is updated before any event is emitted, so that a subscriber finds the event reflected in it.
+        members.changeAll(made, looksDifferent ? this::publishList : () -> {});
         return events;
     }
 
-    private static void add(MembershipEvent.@Nullable Type type, Standing now, List<MembershipEvent> events) {
+    private static void add(MembershipEvent.@Nullable Type type, MemberState now, List<MembershipEvent> events) {
         if (type != null) {
             events.add(new MembershipEvent(type, now.member()));
         }
     }
 
-    private static boolean isSameLife(@Nullable Standing before, Standing now) {
+    private static boolean isSameEpoch(@Nullable MemberState before, MemberState now) {
         return before != null && before.member().origin().equals(now.member().origin());
     }
 
-    private void look() {
-        view.set(members.states().values().stream().map(Standing::member).toList());
+    private void publishList() {
+        view.set(members.states().values().stream().map(MemberState::member).toList());
     }
 
     public List<Member> members() {
         return view.get();
     }
 
-    /** How many members are present and not suspected. */
+    /** Returns the number of members that are present and not suspected. */
     public int answering() {
         return (int) members.states().values().stream()
-                .filter(standing -> standing.status() == MemberStatus.ALIVE)
+                .filter(state -> state.status() == MemberStatus.ALIVE)
                 .count();
     }
 
@@ -82,10 +84,10 @@ public final class MembershipView {
 
     public Flux<MembershipEvent> events(Scheduler delivery) {
         return Flux.defer(() -> {
-            Map<MemberId, Standing> seen = new HashMap<>();
+            Map<MemberId, MemberState> seen = new HashMap<>();
             return members.changes(delivery).handle((change, sink) -> {
-                Standing now = change.state();
-                Standing before = change.gone() ? seen.remove(change.key()) : seen.put(change.key(), now);
+                MemberState now = change.state();
+                MemberState before = change.gone() ? seen.remove(change.key()) : seen.put(change.key(), now);
                 MembershipEvent.Type type = type(before, now, change.gone());
                 if (type != null) {
                     sink.next(new MembershipEvent(type, now.member()));
@@ -94,10 +96,10 @@ public final class MembershipView {
         });
     }
 
-    /** What happened between what a subscriber saw last and what is now; null if it has no difference to see. */
-    private static MembershipEvent.@Nullable Type type(@Nullable Standing before, Standing now, boolean gone) {
+    /** Returns the event between the state that a subscriber saw last and the current one, or null if there is none. */
+    private static MembershipEvent.@Nullable Type type(@Nullable MemberState before, MemberState now, boolean gone) {
         if (gone) {
-            // It came and went while the subscriber was busy, or went before it looked.
+            // The member joined and left while the subscriber was busy, or left before it subscribed.
             return before == null
                     ? null
                     : now.status() == MemberStatus.LEFT ? MembershipEvent.Type.LEFT : MembershipEvent.Type.DIED;
@@ -105,14 +107,14 @@ public final class MembershipView {
         if (before == null) {
             return MembershipEvent.Type.JOINED;
         }
-        if (isSameLife(before, now) && before.status() != now.status()) {
-            return standing(now);
+        if (isSameEpoch(before, now) && before.status() != now.status()) {
+            return statusEvent(now);
         }
         return before.equals(now) ? null : MembershipEvent.Type.UPDATED;
     }
 
-    /** How it stands goes before how it is labelled: the event shows the labels too. */
-    private static MembershipEvent.Type standing(Standing now) {
+    /** A status change takes precedence over a metadata change, because its event carries the metadata too. */
+    private static MembershipEvent.Type statusEvent(MemberState now) {
         return now.status() == MemberStatus.SUSPECT ? MembershipEvent.Type.SUSPECTED : MembershipEvent.Type.RECOVERED;
     }
 

@@ -7,7 +7,7 @@ import java.util.function.LongSupplier;
 import reactor.core.publisher.Flux;
 import reactor.core.scheduler.Scheduler;
 
-/** Whether a majority of the expected members is present. Changed on the node's thread, read from any. */
+/** Tracks whether a majority of the expected members is present. Updated on the event loop; read from any thread. */
 public final class QuorumView {
 
     private final int expected;
@@ -15,10 +15,9 @@ public final class QuorumView {
     private final LatestValue<Quorum> state;
 
     /**
-     * Nobody is present.
+     * Creates a view without members.
      *
-     * @param expected how many members there are to be, 0 if that is not known
-     * @param wallMillis the wall clock
+     * @param expected the expected size of the cluster, or 0 if it is not configured
      */
     public QuorumView(int expected, LongSupplier wallMillis) {
         this.expected = expected;
@@ -30,7 +29,7 @@ public final class QuorumView {
         return Instant.ofEpochMilli(wallMillis.getAsLong());
     }
 
-    /** So many members are present, this one included. */
+    /** Updates the number of present members, including this one. */
     public void present(int members) {
         Quorum before = state.get();
         if (members != before.present()) {
@@ -40,13 +39,13 @@ public final class QuorumView {
         }
     }
 
-    /** How things stand; fails if nobody knows how many there are to be. */
+    /** Returns the current quorum; fails if the expected size is not configured. */
     public Quorum current() {
         checkExpected();
         return state.get();
     }
 
-    /** How things stand, then each change. */
+    /** Emits the current quorum and then each change. */
     public Flux<Quorum> changes(Scheduler delivery) {
         checkExpected();
         return state.changes(delivery);

@@ -6,15 +6,14 @@ import dev.grapevine.transport.Transport;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * What a node has from binding to stopping.
+ * The resources that a node holds from bind to stop.
  *
- * @param transport owns the node's thread
+ * @param transport owns the event loop
  * @param endpoint holds the port
- * @param links its links
  */
 record BoundResources(Transport transport, Endpoint endpoint, PeerLinks links) {
 
-    /** The node's thread. */
+    /** Returns the event loop. */
     Scheduler scheduler() {
         return transport.scheduler();
     }

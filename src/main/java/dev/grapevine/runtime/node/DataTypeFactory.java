@@ -29,73 +29,41 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Opens the replicated data types of a node, see the methods of the same names of {@code dev.grapevine.Grapevine}. */
+/** Opens the replicated data types of a node. See the methods of the same names in {@code Grapevine}. */
 public final class DataTypeFactory {
 
     private static final Logger log = LoggerFactory.getLogger(DataTypeFactory.class);
 
-    private final NodeComponents parts;
+    private final NodeComponents node;
     private final NodeStatus status;
     private final LocalMember self;
     private final AtomicLong counterParts = new AtomicLong();
 
-    public DataTypeFactory(NodeComponents parts) {
-        this.parts = parts;
-        this.status = parts.status();
-        this.self = parts.self();
+    public DataTypeFactory(NodeComponents node) {
+        this.node = node;
+        this.status = node.status();
+        this.self = node.self();
     }
 
-    /**
-     * Opens a map.
-     *
-     * @param name its name
-     * @param keys how keys become bytes
-     * @param values how values become bytes
-     * @param options how it is used here
-     * @param <K> type of the keys
-     * @param <V> type of the values
-     * @return the map
-     */
     public <K, V> ReplicatedMap<K, V> map(String name, Codec<K> keys, Codec<V> values, MapOptions<V> options) {
         StoreType type = options.timeToLive() == null ? StoreType.MAP : StoreType.EXPIRING_MAP;
         return open(type, name, keys, values, options);
     }
 
-    /**
-     * Opens a set.
-     *
-     * @param name its name
-     * @param elements how elements become bytes
-     * @param <E> type of the elements
-     * @return the set
-     */
     public <E> ReplicatedSet<E> set(String name, Codec<E> elements) {
         return new SetView<>(open(StoreType.SET, name, elements, Codecs.bytes(), MapOptions.defaults()));
     }
 
-    /**
-     * Opens a flag.
-     *
-     * @param name its name
-     * @return the flag
-     */
     public ReplicatedFlag flag(String name) {
         return new FlagView(open(StoreType.FLAG, name, Codecs.bytes(), Codecs.bytes(), MapOptions.defaults()));
     }
 
-    /**
-     * Opens a counter.
-     *
-     * @param name its name
-     * @return the counter
-     */
     public ReplicatedCounter counter(String name) {
         MapView<Bytes, CounterTotals> totals =
                 open(StoreType.COUNTER, name, Codecs.bytes(), CounterTotals.CODEC, CounterView.OPTIONS);
         return new CounterView(totals, () -> self.member().origin(), counterParts);
     }
 
-    /** Opens keyed counters that expire. */
     public <K> KeyedCounters<K> counters(String name, Codec<K> keys, Duration timeToLive) {
         MapOptions<KeyedCountersView.Part> options =
                 KeyedCountersView.OPTIONS.withTimeToLive(Objects.requireNonNull(timeToLive, "timeToLive"));
@@ -106,41 +74,23 @@ public final class DataTypeFactory {
                 () -> self.member().origin());
     }
 
-    /**
-     * Opens a register.
-     *
-     * @param name its name
-     * @param values how the value becomes bytes
-     * @param <V> type of the value
-     * @return the register
-     */
     public <V> ReplicatedRegister<V> register(String name, Codec<V> values) {
         return new RegisterView<>(open(StoreType.REGISTER, name, Codecs.bytes(), values, MapOptions.defaults()));
     }
 
-    /**
-     * Opens a presence.
-     *
-     * @param name its name
-     * @param keys how keys become bytes
-     * @param values how values become bytes
-     * @param <K> type of the keys
-     * @param <V> type of the values
-     * @return the presence
-     */
     public <K, V> Presence<K, V> presence(String name, Codec<K> keys, Codec<V> values) {
         return new PresenceView<>(
                 open(StoreType.PRESENCE, name, new PresenceView.PlaceCodec<>(keys), values, MapOptions.defaults()),
-                parts.config().id(),
-                parts.views().stores().tracker());
+                node.config().id(),
+                node.views().stores().tracker());
     }
 
     private <K, V> MapView<K, V> open(
             StoreType type, String name, Codec<K> keys, Codec<V> values, MapOptions<V> options) {
         HandleRegistry.checkName(name);
-        boolean isOpen = parts.views().stores().isOpened(type.store(name));
-        MapView<K, V> map = parts.handles().open(type, name, keys, values, options);
-        StoreView view = parts.views().stores().of(type.store(name));
+        boolean isOpen = node.views().stores().isOpened(type.store(name));
+        MapView<K, V> map = node.handles().open(type, name, keys, values, options);
+        StoreView view = node.views().stores().of(type.store(name));
         Duration timeToLive = type == StoreType.EXPIRING_MAP ? options.timeToLive() : null;
         if ((timeToLive != null
                         && view.expireAfter(
@@ -154,12 +104,12 @@ public final class DataTypeFactory {
     private void openStore(String store, StoreView view) {
         BoundResources bound = status.bound();
         if (bound == null) {
-            return; // binding opens the stores of all maps
+            return; // the bind opens the stores of all maps
         }
         try {
-            bound.scheduler().schedule(() -> parts.commands().accept(new Input.OpenStore(store, view.expiry())));
+            bound.scheduler().schedule(() -> node.commands().accept(new Input.OpenStore(store, view.expiry())));
         } catch (RejectedExecutionException e) {
-            log.debug("'{}' was opened after the node had stopped", store);
+            log.debug("Store '{}' was opened after the node stopped", store);
         }
     }
 }

@@ -27,7 +27,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.scheduler.Scheduler;
 
-/** The topics and maps that this node uses, one a name. Used from any thread. */
+/** Keeps one handle per name for the topics and maps of a node, and rejects conflicting uses of a name. Thread-safe. */
 public final class HandleRegistry {
 
     private final NodeViews views;
@@ -57,12 +57,12 @@ public final class HandleRegistry {
         this.wallMillis = environment.wallMillis();
     }
 
-    /** Names of the maps that are in use. */
+    /** Returns the store names of the open maps. */
     Set<String> maps() {
         return views.stores().opened();
     }
 
-    @SuppressWarnings("unchecked") // the codecs' names are the same, which says that they are interchangeable
+    @SuppressWarnings("unchecked") // codecs with the same name are interchangeable
     public <T> Topic<T> topic(String name, Codec<T> codec, boolean isCausal) {
         checkTopic(name);
         TopicChannel<?> channel = views.topics()
@@ -81,18 +81,18 @@ public final class HandleRegistry {
                                 backlog));
         checkFormat("Topic", name, channel.codec().name(), codec.name());
         if (channel.isCausal() != isCausal) {
-            throw new IllegalArgumentException("Topic '" + name + "' is open with order " + channel.order()
-                    + ", and cannot be opened with another");
+            throw new IllegalArgumentException("Topic '" + name + "' is already open with order " + channel.order()
+                    + "; use the same order or another name");
         }
         return (Topic<T>) channel;
     }
 
     /**
-     * Opens a store as a type.
+     * Opens a store as the given data type.
      *
-     * @throws IllegalArgumentException if the name is used otherwise
+     * @throws IllegalArgumentException if the name is in use with another type or codec
      */
-    @SuppressWarnings("unchecked") // the codecs' names are the same, which says that they are interchangeable
+    @SuppressWarnings("unchecked") // codecs with the same name are interchangeable
     <K, V> MapView<K, V> open(StoreType type, String name, Codec<K> keys, Codec<V> values, MapOptions<V> options) {
         StoreView view = views.stores().of(type.store(name));
         checkType(name, type, views.stores().type(name));
@@ -144,26 +144,28 @@ public final class HandleRegistry {
         checkName(name);
         if (!StreamName.isTopic(name)) {
             throw new IllegalArgumentException(
-                    "The name of a topic does not begin with U+0001 or U+0002: '" + name + "'");
+                    "The name of a topic must not begin with U+0001 or U+0002: '" + name + "'");
         }
     }
 
-    /** Fails if this is no name of a topic or map. */
+    /** Validates the name of a topic or map. */
     static void checkName(String name) {
-        if (Objects.requireNonNull(name, "The name of a topic or map is null").isBlank()
+        if (Objects.requireNonNull(name, "The name of a topic or map must not be null")
+                        .isBlank()
                 || name.length() > StreamName.MAX_TOPIC_LENGTH) {
-            throw new IllegalArgumentException("The name of a topic or map has 1 to " + StreamName.MAX_TOPIC_LENGTH
-                    + " characters: '" + name + "'");
+            throw new IllegalArgumentException("The name of a topic or map must have 1 to "
+                    + StreamName.MAX_TOPIC_LENGTH + " characters and not be blank: '" + name + "'");
         }
         if (!StandardCharsets.UTF_8.newEncoder().canEncode(name)) {
             throw new IllegalArgumentException(
-                    "The name of a topic or map was cut in the middle of a character: '" + name + "'");
+                    "The name of a topic or map must not contain an unpaired surrogate: '" + name + "'");
         }
     }
 
     private static void checkFormat(String kind, String name, String open, String wanted) {
         if (!open.equals(wanted)) {
-            throw new IllegalArgumentException(kind + " '" + name + "' is open with codec " + open + ", not " + wanted);
+            throw new IllegalArgumentException(kind + " '" + name + "' is already open with codec " + open
+                    + " and cannot be opened with " + wanted);
         }
     }
 }

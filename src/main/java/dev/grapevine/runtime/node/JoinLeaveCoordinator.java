@@ -10,21 +10,21 @@ import java.util.TreeMap;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** A bound node's part in its cluster: it joins, says what it is called, and leaves. */
+/** Joins and leaves the cluster, and updates the local member's metadata, by sending commands to the core. */
 public final class JoinLeaveCoordinator {
 
-    private final NodeComponents parts;
+    private final NodeComponents node;
     private final NodeStatus status;
     private final LocalMember self;
 
-    public JoinLeaveCoordinator(NodeComponents parts) {
-        this.parts = parts;
-        this.status = parts.status();
-        this.self = parts.self();
+    public JoinLeaveCoordinator(NodeComponents node) {
+        this.node = node;
+        this.status = node.status();
+        this.self = node.self();
     }
 
     public Mono<Void> join() {
-        return status.onNodeThread(bound -> joinNow());
+        return status.onEventLoop(bound -> joinNow());
     }
 
     private Mono<Void> joinNow() {
@@ -33,75 +33,76 @@ public final class JoinLeaveCoordinator {
         }
         switch (status.state()) {
             case BOUND -> {
-                if (!parts.commands()
+                if (!node.commands()
                         .accept(new Input.Join(
-                                List.of(), parts.hasSeeds(), parts.config().expectedMembers()))) {
+                                List.of(), node.hasSeeds(), node.config().expectedMembers()))) {
                     return Mono.error(StoppedErrors.create());
                 }
                 status.becomeJoined();
-                parts.handshake().setOpen(true);
+                node.handshake().setOpen(true);
                 return Mono.empty();
             }
             case JOINED -> {
                 return Mono.empty();
             }
             default -> {
-                return Mono.error(new IllegalStateException("The node has left its cluster"));
+                return Mono.error(
+                        new IllegalStateException("Cannot join: the node has left its cluster. Build a new node"));
             }
         }
     }
 
     public Mono<Void> leave() {
-        return Mono.defer(() -> status.bound() == null ? Mono.<Void>empty() : status.onNodeThread(bound -> leaveNow()))
+        return Mono.defer(() -> status.bound() == null ? Mono.<Void>empty() : status.onEventLoop(bound -> leaveNow()))
                 .onErrorComplete(error -> status.state() == NodeState.STOPPED);
     }
 
-    /** On the node's thread: announces that it goes; completes when that is confirmed or waiting for it has ended. */
+    /** Announces the leave; completes when it is confirmed or has timed out. Runs on the event loop. */
     Mono<Void> leaveNow() {
         if (status.state() == NodeState.JOINED) {
             status.becomeLeft();
-            parts.commands().accept(new Input.Leave()); // if the pipeline has ended, so has the wait below
+            node.commands().accept(new Input.Leave()); // if the loop has ended, the Mono below has completed
         }
-        return status.state() == NodeState.LEFT ? parts.views().left() : Mono.empty();
+        return status.state() == NodeState.LEFT ? node.views().left() : Mono.empty();
     }
 
     /**
-     * On the node's thread, when the node has left and stops: hands over what was written since, and refuses further writes,
-     * of which nobody would hear. Completes when that is over; the pipeline answers always, or ends.
+     * Refuses further writes, which no peer would receive, and hands over those made since the leave. Always completes,
+     * because the core either answers or ends. Runs on the event loop during stop.
      */
     Mono<Void> handOver() {
         if (status.state() != NodeState.LEFT) {
             return Mono.empty();
         }
-        parts.ingress().endWrites();
-        Mono<Long> begin = Mono.fromRunnable(() -> parts.commands().accept(new Input.HandOver()));
-        return Flux.merge(parts.views().handedOver().take(1), begin) // in this order: the answer may come at once
-                .doOnNext(parts.log()::leftBehind)
+        node.ingress().endWrites();
+        Mono<Long> begin = Mono.fromRunnable(() -> node.commands().accept(new Input.HandOver()));
+        return Flux.merge(node.views().handedOver().take(1), begin) // subscribe first: the answer may be synchronous
+                .doOnNext(node.log()::leftBehind)
                 .then();
     }
 
     /** Refuses further messages and repeats the final digest, without which peers would report a gap. On the event loop. */
     void endPublishing() {
-        parts.ingress().endPublishing();
+        node.ingress().endPublishing();
         if (status.state() == NodeState.LEFT) {
-            parts.commands().accept(new Input.EndPublishing());
+            node.commands().accept(new Input.EndPublishing());
         }
     }
 
-    public Mono<Void> updateMetadata(Map<String, String> labels) {
-        Member.checkMetadata(labels);
-        TreeMap<String, String> copy = new TreeMap<>(labels);
-        return Mono.defer(() -> status.beforeBound(() -> self.firstLabels(copy))
+    public Mono<Void> updateMetadata(Map<String, String> metadata) {
+        Member.checkMetadata(metadata);
+        TreeMap<String, String> copy = new TreeMap<>(metadata);
+        return Mono.defer(() -> status.beforeBound(() -> self.initialMetadata(copy))
                 ? Mono.empty()
-                : status.onNodeThread(bound -> relabel(copy)));
+                : status.onEventLoop(bound -> updateMetadataNow(copy)));
     }
 
-    private Mono<Void> relabel(Map<String, String> labels) {
+    private Mono<Void> updateMetadataNow(Map<String, String> metadata) {
         if (status.state() == NodeState.LEFT || status.isStopRequested()) {
-            return Mono.error(new IllegalStateException("The node has left its cluster"));
+            return Mono.error(new IllegalStateException("Cannot update the metadata: the node has left its cluster"));
         }
-        parts.handshake().describe(self.relabel(labels));
-        parts.commands().accept(new Input.UpdateMetadata(labels));
+        node.handshake().describe(self.updateMetadata(metadata));
+        node.commands().accept(new Input.UpdateMetadata(metadata));
         return Mono.empty();
     }
 }

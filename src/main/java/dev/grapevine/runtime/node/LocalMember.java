@@ -7,24 +7,27 @@ import dev.grapevine.runtime.link.LocalAddresses;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What a node says of itself: known from binding on, since the address belongs to it. Read from any thread. */
+/**
+ * Holds the node's own {@link Member}, which exists only after the bind because it contains the address. Read from any
+ * thread.
+ */
 public final class LocalMember {
 
     private final NodeConfig config;
-    private Map<String, String> firstLabels;
+    private Map<String, String> initialMetadata;
     private volatile @Nullable Member self;
 
     LocalMember(NodeConfig config) {
         this.config = config;
-        this.firstLabels = config.metadata();
+        this.initialMetadata = config.metadata();
     }
 
-    /** Labels with which binding describes this member; under the lock of the node's status. */
-    void firstLabels(Map<String, String> labels) {
-        firstLabels = labels;
+    /** Sets the metadata that the bind will use. The caller holds the lock of {@link NodeStatus}. */
+    void initialMetadata(Map<String, String> metadata) {
+        initialMetadata = metadata;
     }
 
-    /** The address is known; under the lock of the node's status. */
+    /** Creates the member from the bound address. The caller holds the lock of {@link NodeStatus}. */
     void describe(Address bound) {
         Address address = LocalAddresses.reachable(bound, config.advertise());
         Long epoch = config.epoch();
@@ -32,20 +35,20 @@ public final class LocalMember {
                 config.id(),
                 epoch != null ? epoch : config.environment().wallMillis().getAsLong());
         String name = config.name();
-        self = new Member(origin, name != null ? name : address.toString(), address, config.zone(), firstLabels);
+        self = new Member(origin, name != null ? name : address.toString(), address, config.zone(), initialMetadata);
     }
 
-    /** Other labels from now on; on the node's thread. */
-    Member relabel(Map<String, String> labels) {
-        Member relabelled = member().withMetadata(labels);
-        self = relabelled;
-        return relabelled;
+    /** Replaces the metadata. Runs on the event loop. */
+    Member updateMetadata(Map<String, String> metadata) {
+        Member updated = member().withMetadata(metadata);
+        self = updated;
+        return updated;
     }
 
     public Member member() {
         Member described = self;
         if (described == null) {
-            throw new IllegalStateException("The node is not bound: its address is not known yet");
+            throw new IllegalStateException("The node is not bound: its address is known only after start() or bind()");
         }
         return described;
     }

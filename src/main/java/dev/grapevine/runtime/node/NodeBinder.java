@@ -13,20 +13,20 @@ import java.util.concurrent.RejectedExecutionException;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** Holds the port and starts the node's pipeline. */
+/** Binds the node's port and starts its {@link NodeLoop}. */
 public final class NodeBinder {
 
-    private final NodeComponents parts;
+    private final NodeComponents node;
     private final NodeConfig config;
     private final NodeStatus status;
     private final LocalMember self;
     private final NodeShutdown shutdown;
 
-    public NodeBinder(NodeComponents parts, NodeShutdown shutdown) {
-        this.parts = parts;
-        this.config = parts.config();
-        this.status = parts.status();
-        this.self = parts.self();
+    public NodeBinder(NodeComponents node, NodeShutdown shutdown) {
+        this.node = node;
+        this.config = node.config();
+        this.status = node.status();
+        this.self = node.self();
         this.shutdown = shutdown;
     }
 
@@ -40,7 +40,7 @@ public final class NodeBinder {
     private Mono<BoundResources> bindNow() {
         Transport transport = config.transport().get();
         return transport
-                .bind(config.bind(), parts.handshake())
+                .bind(config.bind(), node.handshake())
                 .publishOn(transport.scheduler())
                 .flatMap(endpoint -> checkTls(endpoint)
                         .then(Mono.fromCallable(() -> begin(transport, endpoint)))
@@ -52,10 +52,9 @@ public final class NodeBinder {
         return config.requiresTls()
                 ? endpoint.tls()
                         .next()
-                        .switchIfEmpty(
-                                Mono.error(
-                                        () -> new IllegalArgumentException(
-                                                "TLS is configured, but the node's custom transport has none. Pass it to RSocketTransport.create")))
+                        .switchIfEmpty(Mono.error(() -> new IllegalArgumentException(
+                                "TLS is configured, but the node's custom transport has none."
+                                        + " Pass the Tls to RSocketTransport.create")))
                 : Mono.empty();
     }
 
@@ -65,49 +64,49 @@ public final class NodeBinder {
                 transport.limits(),
                 transport.scheduler(),
                 config.environment().nanos(),
-                parts.observer());
+                node.observer());
         AdmissionController admission = new AdmissionController(links, transport.scheduler());
         links.onDrained(admission::resume);
-        BoundResources begun = new BoundResources(transport, endpoint, links);
-        status.becomeBound(begun, () -> self.describe(endpoint.address()));
+        BoundResources resources = new BoundResources(transport, endpoint, links);
+        status.becomeBound(resources, () -> self.describe(endpoint.address()));
         Member described = self.member();
-        parts.log().named(config.cluster(), described);
-        parts.handshake().identify(described, links);
-        parts.handles().maps().forEach(map -> parts.commands()
-                .accept(new Input.OpenStore(map, parts.views().stores().of(map).expiry())));
-        parts.replays().open(transport.scheduler());
-        parts.backlog().warnings().node(parts.log().node());
-        parts.backlog().open(described.origin(), transport.scheduler());
-        Mono.defer(() -> new NodeLoop(parts, begun, admission).run(seeds(transport)))
+        node.log().named(config.cluster(), described);
+        node.handshake().identify(described, links);
+        node.handles().maps().forEach(map -> node.commands()
+                .accept(new Input.OpenStore(map, node.views().stores().of(map).expiry())));
+        node.replays().open(transport.scheduler());
+        node.backlog().warnings().node(node.log().node());
+        node.backlog().open(described.origin(), transport.scheduler());
+        Mono.defer(() -> new NodeLoop(node, resources, admission).run(seeds(transport)))
                 .takeUntilOther(status.stopping())
                 .subscribe(null, error -> shutdown.failed(error).subscribe());
         endpoint.tls().subscribe(this::tlsChanged);
-        parts.ingress().open(admission);
-        parts.views().stores().tracker().run().subscribe();
-        return begun;
+        node.ingress().open(admission);
+        node.views().stores().tracker().run().subscribe();
+        return resources;
     }
 
     private void tlsChanged(TlsStatus status) {
-        parts.views().tlsChanged(status);
-        parts.observer().tlsChanged(status);
+        node.views().tlsChanged(status);
+        node.observer().tlsChanged(status);
     }
 
-    /** From joining on, what the seeds are, and whenever that changes. */
+    /** Emits the resolved seed addresses from the join on, and again whenever they change. */
     private Flux<Input> seeds(Transport transport) {
-        if (!parts.hasSeeds()) {
+        if (!node.hasSeeds()) {
             return Flux.empty();
         }
         SeedResolver watch = new SeedResolver(
-                parts.log().node(),
+                node.log().node(),
                 config.seeds(),
                 config.seedProvider(),
                 config.defaultPort(),
                 transport,
                 config.environment().random(),
-                () -> parts.views().currentFilling().isReady());
+                () -> node.views().currentFilling().isReady());
         return status.joined()
                 .thenMany(Flux.defer(watch::changes))
-                .doOnNext(seeds -> parts.log().seedsChanged(seeds.seeds()))
+                .doOnNext(seeds -> node.log().seedsChanged(seeds.seeds()))
                 .cast(Input.class);
     }
 }

@@ -13,27 +13,21 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything a node is built from.
+ * The validated configuration of a node.
  *
- * @param cluster the cluster's name
- * @param name the member's name for people, or null to take its address
- * @param bind what to listen on
- * @param advertise where peers dial it, or null to take the bound address; port 0 means the bound port
- * @param seeds what to seek, in the form of {@code Seed.parse}
- * @param seedProvider names further seeds, or null
- * @param defaultPort port of a seed that names none
- * @param expectedMembers how many members the cluster is to have, or 0 if that is not known
- * @param zone failure domain, empty if unknown
- * @param metadata labels
- * @param id the member's id
- * @param epoch the epoch of this start, or null for the wall clock
- * @param settings settings of the cores
- * @param backlogBytes budget of the subscriber backlog
- * @param transport makes the transport, when the node binds
+ * @param name the display name of the member, or null to use its address
+ * @param advertise the address that peers dial, or null to use the bound address; port 0 means the bound port
+ * @param seeds the seeds in the format of {@code Seed.parse}
+ * @param seedProvider supplies further seeds, or null
+ * @param defaultPort the port of a seed that names none
+ * @param expectedMembers the expected size of the cluster, or 0 if it is unknown
+ * @param zone the failure domain, or empty if it is unknown
+ * @param epoch the epoch of this start, or null to use the wall clock
+ * @param backlogBytes the budget of the subscriber backlog
+ * @param transport creates the transport when the node binds
  * @param requiresTls whether the bind fails if the transport has no TLS
- * @param environment time, chance and the threads on which users' code runs
- * @param ownsThreads whether stopping the node disposes the threads of its environment
- * @param observer is told what happens
+ * @param environment the clocks, the randomness and the threads that run user code
+ * @param ownsThreads whether stopping the node disposes the schedulers of its environment
  */
 public record NodeConfig(
         String cluster,

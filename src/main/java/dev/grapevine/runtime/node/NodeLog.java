@@ -20,16 +20,18 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What people read in the log of how a node fares in its cluster. Confined to the node's thread once it is bound. */
+/** Logs changes of a node's membership, health and readiness. Confined to the event loop once the node is bound. */
 final class NodeLog {
 
     private static final Logger log = LoggerFactory.getLogger(NodeLog.class);
 
-    /** So long nobody may be found before that is worth a warning: those that start together miss each other at first. */
-    static final Duration SEEK_PATIENCE = Duration.ofSeconds(2);
+    /**
+     * The delay before warning that no seed is reachable, because members that start together miss each other at first.
+     */
+    static final Duration SEED_WARNING_DELAY = Duration.ofSeconds(2);
 
     private final LongSupplier nanos;
-    private final MembershipLog news;
+    private final MembershipLog membership;
     private final RefusalLog refusals;
     private List<?> seeds;
     private String node;
@@ -40,96 +42,93 @@ final class NodeLog {
     private boolean refused;
 
     /**
-     * The log of a node.
+     * Creates the log of an unbound node.
      *
-     * @param cluster the cluster's name, which is all that is known of the node before it is bound
-     * @param seeds what it seeks at first
-     * @param nanos monotonic time in nanoseconds
-     * @param size how many members are in the view
+     * @param cluster the cluster name, used as the prefix until the node is bound
+     * @param nanos the monotonic clock
+     * @param size returns the number of members in the view
      */
     NodeLog(String cluster, List<String> seeds, LongSupplier nanos, IntSupplier size) {
         this.node = cluster;
         this.seeds = seeds;
         this.nanos = nanos;
-        this.news = new MembershipLog(nanos, size, line -> log.info("{}: {}", node, LogSanitizer.sanitize(line)));
+        this.membership = new MembershipLog(nanos, size, line -> log.info("{}: {}", node, LogSanitizer.sanitize(line)));
         this.refusals = new RefusalLog(nanos, line -> log.warn("{}: {}", node, LogSanitizer.sanitize(line)));
     }
 
-    /** The node knows who it is. */
+    /** Adds the member's name to the prefix. */
     void named(String cluster, Member self) {
         node = cluster + "/" + self.name();
     }
 
-    /** Node and cluster, for people. */
+    /** Returns the prefix of the node's log lines. */
     String node() {
         return node;
     }
 
-    /** What a step has changed in the view. */
     void membersChanged(List<MembershipEvent> events, Origin self) {
         for (MembershipEvent event : events) {
             log.debug("{}: {} {}", node, event.type(), event.member());
             if (!event.member().origin().equals(self)) {
-                news.happened(event);
+                membership.happened(event);
             }
         }
     }
 
-    /** Nothing more will come: says what was gathered. */
+    /** Flushes the batched membership lines. */
     void end() {
-        news.tell();
+        membership.tell();
     }
 
     RefusalLog refusals() {
         return refusals;
     }
 
-    /** What is sought from now on. */
     void seedsChanged(List<Address> addresses) {
         seeds = addresses;
     }
 
-    /** Told on changes only, so each is logged once. */
     void joinChanged(Effect.JoinChanged change) {
         JoinState state = change.state();
         seekingSince = state == JoinState.SEEKING ? nanos.getAsLong() : null;
         alone = state == JoinState.ALONE || (alone && state == JoinState.LEFT);
         switch (state) {
-            case SEEKING -> {} // once it has lasted
+            case SEEKING -> {} // logged by tick() if it lasts
             case SUPERSEDED ->
                 log.error(
-                        "{} is refused by its cluster: another process with its id started later, or another member has"
-                                + " its address. It takes no part until that one is forgotten",
+                        "{}: refused by the cluster because a newer process has the same member id, or another member has"
+                                + " the same address. The node stays out until that member is removed; use unique ids and"
+                                + " addresses",
                         node);
             case ISOLATED -> {
                 if (change.othersLeft()) {
-                    log.info("{} is the last member: all others have left", node);
+                    log.info("{}: all other members have left", node);
                 } else {
-                    log.warn("{} has lost sight of every other member; it keeps trying to find them", node);
+                    log.warn("{}: isolated from all other members; trying to reconnect", node);
                 }
             }
-            case JOINED -> log.info("{} has found its cluster", node);
+            case JOINED -> log.info("{}: joined the cluster", node);
             default -> log.info("{}: {}", node, state);
         }
     }
 
-    /** Who flaps and which maps differ is logged when that changes; isolation is told by the join state. */
+    /** Logs what differs from the previous health. Isolation is logged with the join state. */
     void healthChanged(NodeHealth changed) {
         if (!ids(changed).equals(ids(health))) {
             log.info(
-                    "{}: members that flap: {}",
+                    "{}: flapping members: {}",
                     node,
                     changed.flapping().stream().map(MembershipLog::described).toList());
         }
         if (!changed.relayed().equals(health.relayed())) {
             log.info(
-                    "{}: members without a link, reached by way of others: {}",
+                    "{}: members without a direct link, reached through a relay: {}",
                     node,
                     changed.relayed().stream().map(MembershipLog::described).toList());
         }
         if (!health.clocksAhead().containsAll(changed.clocksAhead())) {
             log.warn(
-                    "{}: members whose clocks are more than a minute ahead of this one's: {}",
+                    "{}: clocks of {} are more than a minute ahead of the local clock; check time synchronization",
                     node,
                     changed.clocksAhead().stream().map(MembershipLog::described).toList());
         }
@@ -141,11 +140,11 @@ final class NodeLog {
         List<String> added = now.stream().filter(map -> !before.contains(map)).toList();
         if (!added.isEmpty()) {
             log.warn(
-                    "{}: maps {} hold other entries here than at a peer, although both have applied the same writes",
+                    "{}: maps {} have diverged from a peer's replica although both applied the same writes",
                     node,
                     LogSanitizer.sanitize(added.toString()));
         } else if (now.isEmpty() && !before.isEmpty()) {
-            log.info("{}: all maps hold the same entries as at the peers again", node);
+            log.info("{}: all maps have converged again", node);
         }
     }
 
@@ -157,14 +156,15 @@ final class NodeLog {
         }
         if (changed.stage() == Filling.Stage.TIMED_OUT) {
             log.warn(
-                    "{} has not been filled with what its cluster holds in time and counts as ready all the same: {}"
-                            + " missing, {} of {} entries have come",
+                    "{}: initial sync timed out; reporting ready with incomplete data (" + "{}"
+                            + " missing, {} of {} entries received). Consider raising readyTimeout"
+                            + " (grapevine.maps.ready-timeout)",
                     node,
                     LogSanitizer.sanitize(changed.missing().toString()),
                     changed.entries(),
                     changed.expected() == 0 ? "an unknown number of" : changed.expected());
         } else if (filling == Filling.Stage.TIMED_OUT && changed.stage() == Filling.Stage.FILLED) {
-            log.info("{} has been filled with what its cluster holds after all", node);
+            log.info("{}: initial sync completed after its timeout", node);
         }
         filling = changed.stage();
     }
@@ -172,7 +172,7 @@ final class NodeLog {
     private void refusalsChanged(List<String> reasons) {
         if (!refused && !reasons.isEmpty()) {
             log.warn(
-                    "{} stays unready until its cluster accepts it: {}. To start without the cluster's data, set"
+                    "{}: not ready because the cluster refuses this node: {}. To start without the cluster's data, set"
                             + " readyWhenRefused (grapevine.maps.ready-when-refused)",
                     node,
                     LogSanitizer.sanitize(reasons.toString()));
@@ -182,23 +182,28 @@ final class NodeLog {
         refused = !reasons.isEmpty();
     }
 
-    /** The others had forgotten this member, and would take nothing of what it wrote meanwhile. */
+    /**
+     * Logs that writes were reissued, because peers that had pruned this member would not have accepted the originals.
+     */
     void writesReissued(long operations) {
         log.warn(
-                "{} was away for so long that its cluster had forgotten it: {} writes and removals in replicated maps that only"
-                        + " it had were made anew",
+                "{}: the cluster pruned this member during a long partition; reissued {} map writes and"
+                        + " removals that only this member held",
                 node,
                 operations);
     }
 
-    /** The node stops and its last hand-over is over. To end alone is no mishap, so that it is no warning. */
+    /**
+     * Logs the writes that the final hand-over left behind. That is expected of a node that was alone, so it gets no
+     * warning.
+     */
     void leftBehind(long operations) {
         if (operations > 0 && alone) {
-            log.info("{} was alone: {} writes and removals in replicated maps end with it", node, operations);
+            log.info("{}: stopping as the only member; {} map writes and removals are discarded", node, operations);
         } else if (operations > 0) {
             log.warn(
-                    "{} stops before any member that stays is known to have its last {} writes and removals in replicated"
-                            + " maps: unless they have arrived all the same, they are lost",
+                    "{}: stopping before any remaining member confirmed the last {} map writes and removals;"
+                            + " they may be lost",
                     node,
                     operations);
         }
@@ -208,18 +213,17 @@ final class NodeLog {
         return health.flapping().stream().map(Member::id).toList();
     }
 
-    /** Whether something is to be said when time has passed. */
+    /** Returns whether a line is waiting for a tick. */
     boolean isTimed() {
-        return seekingSince != null || news.isGathering();
+        return seekingSince != null || membership.isGathering();
     }
 
-    /** Time has passed. */
     void tick() {
-        news.tick();
-        if (seekingSince != null && nanos.getAsLong() - seekingSince >= SEEK_PATIENCE.toNanos()) {
+        membership.tick();
+        if (seekingSince != null && nanos.getAsLong() - seekingSince >= SEED_WARNING_DELAY.toNanos()) {
             seekingSince = null;
             if (!refused && !refusals.wasRefused()) {
-                log.warn("{} has reached none of its seeds {} so far; it keeps trying", node, seeds);
+                log.warn("{}: no seed is reachable yet, retrying: {}", node, seeds);
             }
         }
     }

@@ -14,7 +14,7 @@ import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 
-/** Gives back everything that a node has, whether it was stopped or has failed. */
+/** Drains a node and releases its resources, after a stop or a failure. */
 public final class NodeShutdown {
 
     private static final Logger log = LoggerFactory.getLogger(NodeShutdown.class);
@@ -22,59 +22,63 @@ public final class NodeShutdown {
     private static final Duration DRAIN_CHECK = Duration.ofMillis(10);
     private static final Duration DRAIN_LIMIT = Duration.ofSeconds(1);
 
-    /** Peers that do not go on fetching are not waited for, see {@link dev.grapevine.protocol.step.PublishRoom#isLargeFetched}. */
+    /**
+     * The limit for peers to fetch large messages. Stalled peers are not awaited; see
+     * {@link dev.grapevine.protocol.step.PublishRoom#isLargeFetched}.
+     */
     private static final Duration FETCH_LIMIT = Duration.ofSeconds(10);
 
-    private final NodeComponents parts;
+    private final NodeComponents node;
     private final NodeStatus status;
     private final JoinLeaveCoordinator joinLeave;
     private final Mono<Void> stopped = Mono.defer(this::stopNow).cache();
     private final Mono<Void> closed = Mono.defer(this::closeNow).cache();
     private final Sinks.Empty<Void> linksClosed = Sinks.empty();
 
-    public NodeShutdown(NodeComponents parts, JoinLeaveCoordinator joinLeave) {
-        this.parts = parts;
-        this.status = parts.status();
+    public NodeShutdown(NodeComponents node, JoinLeaveCoordinator joinLeave) {
+        this.node = node;
+        this.status = node.status();
         this.joinLeave = joinLeave;
     }
 
     /**
-     * Leaves if need be and gives everything back, once however often it is asked for. Who asks on a thread that the node has for its
-     * users may wait there, so he is told before these threads are gone.
+     * Leaves the cluster if necessary and releases all resources; idempotent. A caller on one of the node's user
+     * threads may block there, so its result completes before those threads are disposed.
      */
     public Mono<Void> stop() {
-        return Mono.defer(() -> isOnUsersThread() ? stoppedButForThreads() : stopped);
+        return Mono.defer(() -> isOnUsersThread() ? stopWithoutAwaitingThreads() : stopped);
     }
 
     private boolean isOnUsersThread() {
-        Environment threads = parts.config().environment();
-        return parts.config().ownsThreads()
+        Environment threads = node.config().environment();
+        return node.config().ownsThreads()
                 && Stream.of(threads.delivery(), threads.answers(), threads.lifecycle())
                         .anyMatch(scheduler -> scheduler instanceof UserThreads users && users.isCurrent());
     }
 
-    private Mono<Void> stoppedButForThreads() {
-        return onThreadOfItsOwn(
+    private Mono<Void> stopWithoutAwaitingThreads() {
+        return onDedicatedThread(
                 thread -> Mono.firstWithSignal(stopped, linksClosed.asMono()).publishOn(thread));
     }
 
-    /** Says that the pipeline failed; gives everything back on subscription. */
+    /** Logs a failure of the node's loop and returns a Mono that releases all resources. */
     Mono<Void> failed(Throwable error) {
-        parts.ingress().ending();
-        log.error("{} failed and stops; this is a defect of Grapevine", cluster(), error);
+        node.ingress().ending();
+        log.error(
+                "{}: stopping after an internal error. This is a bug in Grapevine; please report it", cluster(), error);
         return closed;
     }
 
     private Mono<Void> stopNow() {
         BoundResources bound = status.requestStop();
-        parts.ingress().ending();
+        node.ingress().ending();
         if (bound == null) {
-            logged("Ending the calls", parts.ingress()::close);
-            logged("Completing the streams", parts.views()::complete);
-            // A bind that is under way finds out by itself and gives its port back.
-            return status.bindingUnderWay().then().onErrorComplete().then(threadsGivenBack(Mono.empty()));
+            logged("end pending calls", node.ingress()::close);
+            logged("complete the streams", node.views()::complete);
+            // A bind in flight notices the stop and releases its port.
+            return status.bindInFlight().then().onErrorComplete().then(releaseThreads(Mono.empty()));
         }
-        // Not by way of a delivery thread: a subscriber may hold it.
+        // Polled on the event loop, because a subscriber may be holding the delivery threads.
         Mono<Void> drained =
                 awaited(bound.scheduler(), DRAIN_LIMIT, () -> bound.links().isDrained());
         Mono<Void> gone = awaited(
@@ -102,29 +106,29 @@ public final class NodeShutdown {
             return Mono.error(new IllegalStateException("The node is not bound"));
         }
         return Mono.fromRunnable(() -> {
-                    parts.handshake().setOpen(false);
+                    node.handshake().setOpen(false);
                     status.becomeStopped();
-                    logged("Ending the calls", parts.ingress()::close);
-                    logged("Completing the streams", parts.views()::complete);
-                    logged("Giving up what was to be given again", parts.acknowledgements()::tick);
-                    logged("Reporting lost messages", parts.backlog()::close);
-                    logged("Ending the log", parts.log()::end);
+                    logged("end pending calls", node.ingress()::close);
+                    logged("complete the streams", node.views()::complete);
+                    logged("give up pending redeliveries", node.acknowledgements()::tick);
+                    logged("report lost messages", node.backlog()::close);
+                    logged("flush the log", node.log()::end);
                 })
                 .subscribeOn(bound.scheduler())
-                .then(logged("Closing the links", bound.endpoint().close()))
-                .then(threadsGivenBack(
-                        logged("Giving back the threads", bound.transport().dispose())));
+                .then(logged("close the links", bound.endpoint().close()))
+                .then(releaseThreads(
+                        logged("dispose the transport", bound.transport().dispose())));
     }
 
     private void logged(String what, Runnable end) {
         try {
             end.run();
-        } catch (Throwable error) { // a scheduler of the user's may throw anything
+        } catch (Throwable error) { // a user's scheduler may throw anything
             warn(what, error);
         }
     }
 
-    /** One part that cannot be given back does not keep the others. */
+    /** Logs a failure, so that the remaining resources are still released. */
     private Mono<Void> logged(String what, Mono<Void> end) {
         return end.onErrorResume(error -> {
             warn(what, error);
@@ -133,18 +137,19 @@ public final class NodeShutdown {
     }
 
     private void warn(String what, Throwable error) {
-        log.warn("{} of {} failed", what, cluster(), error);
+        log.warn("{}: failed to {} during shutdown", cluster(), what, error);
     }
 
     /**
-     * Those of users, if they are the node's, and then the transport's. On a thread of its own, which may block: to shut down a pool
-     * takes locks that its threads hold, for which the node's must not wait. Whoever is told goes on there, and may block too.
+     * Disposes the user threads, if the node owns them, and then the transport. Runs on a dedicated thread, because
+     * shutting down a pool takes locks for which the event loop must not wait. The subscriber continues on that thread
+     * and may block it.
      */
-    private Mono<Void> threadsGivenBack(Mono<Void> transport) {
-        if (!parts.config().ownsThreads()) {
+    private Mono<Void> releaseThreads(Mono<Void> transport) {
+        if (!node.config().ownsThreads()) {
             return transport;
         }
-        return onThreadOfItsOwn(timer -> Mono.fromRunnable(linksClosed::tryEmitEmpty)
+        return onDedicatedThread(timer -> Mono.fromRunnable(linksClosed::tryEmitEmpty)
                 .then(Mono.defer(this::usersFinished))
                 .subscribeOn(timer)
                 .timeout(USERS_GRACE, usersInterrupted(), timer)
@@ -159,31 +164,31 @@ public final class NodeShutdown {
         return awaited(
                 timer,
                 USERS_GRACE,
-                () -> parts.backlog().messages() == 0
-                        && !parts.acknowledgements().isHandling());
+                () -> node.backlog().messages() == 0 && !node.acknowledgements().isHandling());
     }
 
     private void warnOfBacklog() {
-        long messages = parts.backlog().messages();
+        long messages = node.backlog().messages();
         if (messages > 0) {
             log.warn(
-                    "{} stopped with up to {} messages that subscribers have not taken; they are lost if the process exits now",
-                    parts.log().node(),
+                    "{}: stopped with up to {} messages not yet consumed by subscribers; they are lost if the process"
+                            + " exits now",
+                    node.log().node(),
                     messages);
-        } else if (parts.acknowledgements().isHandling()) {
+        } else if (node.acknowledgements().isHandling()) {
             log.warn(
-                    "{} stopped with unfinished handlers; their messages are lost if the process exits now",
-                    parts.log().node());
+                    "{}: stopped with unfinished handlers; their messages are lost if the process exits now",
+                    node.log().node());
         }
     }
 
-    private static Mono<Void> onThreadOfItsOwn(Function<Scheduler, Mono<Void>> end) {
-        // Not eager: whoever is told would be interrupted.
+    private static Mono<Void> onDedicatedThread(Function<Scheduler, Mono<Void>> end) {
+        // Not eager, which would interrupt the subscriber.
         return Mono.using(() -> Schedulers.newSingle(NodeShutdown::thread), end, Scheduler::dispose, false);
     }
 
     private Mono<Void> usersFinished() {
-        Environment threads = parts.config().environment();
+        Environment threads = node.config().environment();
         return Mono.when(
                 threads.delivery().disposeGracefully(),
                 threads.answers().disposeGracefully(),
@@ -198,8 +203,11 @@ public final class NodeShutdown {
 
     private Mono<Void> usersInterrupted() {
         return Mono.fromRunnable(() -> {
-            log.warn("A subscriber of {} still holds its thread; it is interrupted", cluster());
-            Environment threads = parts.config().environment();
+            log.warn(
+                    "{}: a subscriber is still running {} s after the stop; interrupting it",
+                    cluster(),
+                    USERS_GRACE.toSeconds());
+            Environment threads = node.config().environment();
             threads.delivery().dispose();
             threads.answers().dispose();
             threads.lifecycle().dispose();
@@ -207,6 +215,6 @@ public final class NodeShutdown {
     }
 
     private String cluster() {
-        return parts.config().cluster();
+        return node.config().cluster();
     }
 }

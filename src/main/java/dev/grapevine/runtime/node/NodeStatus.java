@@ -11,8 +11,8 @@ import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * Where a node stands. Its lock is held where binding and stopping meet; everything later is decided on the node's
- * thread. Read from any thread.
+ * The lifecycle state of a node. Its lock orders bind against stop; later transitions happen on the event loop. Read
+ * from any thread.
  */
 public final class NodeStatus {
 
@@ -24,7 +24,7 @@ public final class NodeStatus {
     private volatile NodeState state = NodeState.NEW;
     private volatile @Nullable BoundResources bound;
 
-    /** The status of a new node, whose calls complete on the given threads. */
+    /** Creates the status of a new node whose lifecycle calls complete on the given scheduler. */
     NodeStatus(Scheduler lifecycle) {
         this.lifecycle = lifecycle;
     }
@@ -33,7 +33,7 @@ public final class NodeStatus {
         return state;
     }
 
-    /** What it has, or null before it is bound. */
+    /** Returns the bound resources, or null before the bind. */
     @Nullable BoundResources bound() {
         return bound;
     }
@@ -42,55 +42,57 @@ public final class NodeStatus {
         return stopRequested;
     }
 
-    /** Completes when the node begins to take part. */
+    /** Completes when the node starts to join. */
     Mono<Void> joined() {
         return joined.asMono();
     }
 
-    /** Completes when the node's pipeline has to end. */
+    /** Completes when the node's loop must end. */
     Mono<Void> stopping() {
         return stopping.asMono();
     }
 
-    /** One bind for all who ask, whether or not they wait for it. A failed one is not kept: the port may be free later. */
+    /**
+     * Shares one bind among all callers, even if they cancel. A failure is not cached, because the port may be free
+     * later.
+     */
     synchronized Mono<BoundResources> binding(Supplier<Mono<BoundResources>> bind) {
         if (stopRequested || state == NodeState.STOPPED) {
             return Mono.error(StoppedErrors.create());
         }
         Mono<BoundResources> current = binding;
         if (current == null) {
-            current = Mono.defer(bind).doOnError(error -> forgetBinding()).cache();
+            current = Mono.defer(bind).doOnError(error -> clearBinding()).cache();
             binding = current;
         }
         return current;
     }
 
-    private synchronized void forgetBinding() {
+    private synchronized void clearBinding() {
         binding = null;
     }
 
-    /** The bind that is under way or done, if there is one. */
-    synchronized Mono<?> bindingUnderWay() {
+    /** Returns the bind that is in flight or done, or an empty Mono. */
+    synchronized Mono<?> bindInFlight() {
         return binding == null ? Mono.empty() : binding;
     }
 
     /**
-     * The port is held.
+     * Marks the node as bound.
      *
-     * @param parts what the node has from now on
-     * @param first done at the same moment for everybody who asks
-     * @throws IllegalStateException if the node was stopped meanwhile
+     * @param first runs atomically with the transition
+     * @throws IllegalStateException if the node was stopped during the bind
      */
-    synchronized void becomeBound(BoundResources parts, Runnable first) {
+    synchronized void becomeBound(BoundResources resources, Runnable first) {
         if (stopRequested) {
             throw StoppedErrors.create();
         }
         first.run();
-        bound = parts;
+        bound = resources;
         state = NodeState.BOUND;
     }
 
-    /** Does something that only a node allows that is not bound yet; false if it is too late. */
+    /** Runs an action if the node is neither bound nor stopping, and returns whether it ran. */
     synchronized boolean beforeBound(Runnable action) {
         boolean before = bound == null && !stopRequested;
         if (before) {
@@ -108,7 +110,10 @@ public final class NodeStatus {
         state = NodeState.LEFT;
     }
 
-    /** Nothing begins from now on. What the node has, or null if it was never bound and so is stopped. */
+    /**
+     * Refuses further lifecycle calls. Returns the bound resources, or null if the node was never bound and is now
+     * stopped.
+     */
     synchronized @Nullable BoundResources requestStop() {
         stopRequested = true;
         if (bound == null) {
@@ -122,18 +127,18 @@ public final class NodeStatus {
         stopping.tryEmitEmpty();
     }
 
-    /** A call that is decided on the node's thread and answered on another. */
-    Mono<Void> onNodeThread(Function<BoundResources, Mono<Void>> action) {
+    /** Runs an action on the event loop and signals its result on a lifecycle thread. */
+    Mono<Void> onEventLoop(Function<BoundResources, Mono<Void>> action) {
         return Mono.defer(() -> {
-            BoundResources parts = bound;
+            BoundResources resources = bound;
             if (state == NodeState.STOPPED) {
                 return Mono.error(StoppedErrors.create());
             }
-            if (parts == null) {
-                return Mono.error(new IllegalStateException("The node is not bound"));
+            if (resources == null) {
+                return Mono.error(new IllegalStateException("The node is not bound: call start() or bind() first"));
             }
-            return Mono.defer(() -> action.apply(parts))
-                    .subscribeOn(parts.scheduler())
+            return Mono.defer(() -> action.apply(resources))
+                    .subscribeOn(resources.scheduler())
                     .publishOn(lifecycle)
                     .onErrorMap(RejectedExecutionException.class, rejected -> StoppedErrors.create());
         });

@@ -56,23 +56,22 @@ class NodeLogTest {
     @Test
     void seedsThatCannotBeReachedAreWarnedOfOnceAndOnlyAfterTwoSeconds() {
         log.joinChanged(new Effect.JoinChanged(JoinState.SEEKING));
-        nanos += NodeLog.SEEK_PATIENCE.toNanos() - 1;
+        nanos += NodeLog.SEED_WARNING_DELAY.toNanos() - 1;
         log.tick();
         assertThat(lines()).isEmpty();
         nanos++;
         log.tick();
         log.tick();
-        assertThat(lines())
-                .containsExactly("WARN shop/till-1 has reached none of its seeds [seed:7946] so far; it keeps trying");
+        assertThat(lines()).containsExactly("WARN shop/till-1: no seed is reachable yet, retrying: [seed:7946]");
     }
 
     @Test
     void whoFindsItsClusterWithinTwoSecondsWarnsOfNothing() {
         log.joinChanged(new Effect.JoinChanged(JoinState.SEEKING));
         log.joinChanged(new Effect.JoinChanged(JoinState.JOINED));
-        nanos += NodeLog.SEEK_PATIENCE.toNanos();
+        nanos += NodeLog.SEED_WARNING_DELAY.toNanos();
         log.tick();
-        assertThat(lines()).containsExactly("INFO shop/till-1 has found its cluster");
+        assertThat(lines()).containsExactly("INFO shop/till-1: joined the cluster");
     }
 
     @Test
@@ -81,8 +80,8 @@ class NodeLogTest {
         log.joinChanged(new Effect.JoinChanged(JoinState.ISOLATED, true));
         assertThat(lines())
                 .containsExactly(
-                        "WARN shop/till-1 has lost sight of every other member; it keeps trying to find them",
-                        "INFO shop/till-1 is the last member: all others have left");
+                        "WARN shop/till-1: isolated from all other members; trying to reconnect",
+                        "INFO shop/till-1: all other members have left");
     }
 
     @Test
@@ -93,9 +92,8 @@ class NodeLogTest {
         log.healthChanged(NodeHealth.GOOD);
         assertThat(lines())
                 .containsExactly(
-                        "WARN shop/till-1: maps [flags, x?y] hold other entries here than at a peer, although both have"
-                                + " applied the same writes",
-                        "INFO shop/till-1: all maps hold the same entries as at the peers again");
+                        "WARN shop/till-1: maps [flags, x?y] have diverged from a peer's replica although both applied the same writes",
+                        "INFO shop/till-1: all maps have converged again");
     }
 
     @Test
@@ -106,9 +104,10 @@ class NodeLogTest {
         log.fillingChanged(Filling.FILLED);
         assertThat(lines())
                 .containsExactly(
-                        "WARN shop/till-1 has not been filled with what its cluster holds in time and counts as ready all"
-                                + " the same: [carts] missing, 7 of 9 entries have come",
-                        "INFO shop/till-1 has been filled with what its cluster holds after all");
+                        "WARN shop/till-1: initial sync timed out; reporting ready with incomplete data ("
+                                + "[carts] missing, 7 of 9 entries received). Consider raising readyTimeout"
+                                + " (grapevine.maps.ready-timeout)",
+                        "INFO shop/till-1: initial sync completed after its timeout");
     }
 
     @Test
@@ -118,7 +117,7 @@ class NodeLogTest {
         log.fillingChanged(Filling.FILLED);
         assertThat(lines())
                 .containsExactly(
-                        "WARN shop/till-1 stays unready until its cluster accepts it: [a: expired]. To start without the"
+                        "WARN shop/till-1: not ready because the cluster refuses this node: [a: expired]. To start without the"
                                 + " cluster's data, set readyWhenRefused (grapevine.maps.ready-when-refused)",
                         "INFO shop/till-1: refusals no longer delay readiness");
     }
@@ -136,16 +135,17 @@ class NodeLogTest {
         log.leftBehind(3);
         assertThat(lines())
                 .containsExactly(
-                        "WARN shop/till-1 stops before any member that stays is known to have its last 3 writes"
-                                + " and removals in replicated maps: unless they have arrived all the same, they are lost");
+                        "WARN shop/till-1: stopping before any remaining member confirmed the last 3 map writes and removals;"
+                                + " they may be lost");
     }
 
     @Test
     void aNodeThatWasForgottenSaysHowMuchItMadeAnew() {
         log.writesReissued(3);
         assertThat(lines())
-                .containsExactly("WARN shop/till-1 was away for so long that its cluster had forgotten it: 3 writes and"
-                        + " removals in replicated maps that only it had were made anew");
+                .containsExactly(
+                        "WARN shop/till-1: the cluster pruned this member during a long partition; reissued 3 map writes and"
+                                + " removals that only this member held");
     }
 
     @Test
@@ -155,7 +155,7 @@ class NodeLogTest {
         log.leftBehind(3);
         assertThat(lines())
                 .last()
-                .isEqualTo("INFO shop/till-1 was alone: 3 writes and removals in replicated maps end with it");
+                .isEqualTo("INFO shop/till-1: stopping as the only member; 3 map writes and removals are discarded");
     }
 
     @Test
