@@ -26,7 +26,7 @@ import reactor.core.scheduler.Scheduler;
 
 /**
  * What users of this node publish and write. Called from their threads, carried out on the node's, and answered at once where
- * there is room for a single message, see {@link Handover}, and else on threads apart from those of subscribers, so that nothing
+ * there is room for a single message, see {@link PublishQueue}, and else on threads apart from those of subscribers, so that nothing
  * of a user's ever runs on the node's thread and no subscriber holds up a call. What comes before the node is bound waits for
  * that; writes and messages are then carried out, each in the order in which they came. The call of such a write is over at
  * once: its caller may be the one that starts the node next.
@@ -40,8 +40,8 @@ public final class Ingress implements PublishIngress, WriteIngress {
     private final InFlightCalls critical;
     private final InFlightCalls throttled;
     private final InFlightCalls writing;
-    private final Handover handover;
-    private final WriteBatcher writes = new WriteBatcher(this::write);
+    private final PublishQueue handover;
+    private final WriteQueue writes = new WriteQueue(this::write);
 
     /** Calls that wait for the node to be bound. Guarded by itself, and so is leaving that state. */
     private final Set<MonoSink<AdmissionController>> waiting = new LinkedHashSet<>();
@@ -72,7 +72,7 @@ public final class Ingress implements PublishIngress, WriteIngress {
         this.critical = new InFlightCalls("critical publish calls", maxCalls, maxBytes);
         this.throttled = new InFlightCalls("publish calls held by backpressure", maxCalls, maxBytes);
         this.writing = new InFlightCalls("writes", maxCalls, maxBytes);
-        this.handover = new Handover(commands, environment.answers());
+        this.handover = new PublishQueue(commands, environment.answers());
         this.commands = commands;
         this.settings = settings;
         this.environment = environment;

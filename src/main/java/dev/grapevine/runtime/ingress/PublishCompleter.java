@@ -12,9 +12,9 @@ import reactor.core.scheduler.Scheduler;
  * Tells callers how their calls have ended. Many end together, and one thread tells them one after the other. Whoever is told may
  * hold that thread, so it first calls another one for those that are left.
  */
-final class PublishAnswers {
+final class PublishCompleter {
 
-    private static final Logger log = LoggerFactory.getLogger(PublishAnswers.class);
+    private static final Logger log = LoggerFactory.getLogger(PublishCompleter.class);
 
     private final Scheduler threads;
     private final Queue<PublishCall> ended = new ConcurrentLinkedQueue<>();
@@ -24,7 +24,7 @@ final class PublishAnswers {
      *
      * @param threads where callers are told
      */
-    PublishAnswers(Scheduler threads) {
+    PublishCompleter(Scheduler threads) {
         this.threads = threads;
     }
 

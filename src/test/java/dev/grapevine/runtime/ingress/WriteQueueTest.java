@@ -13,12 +13,12 @@ import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 import reactor.test.StepVerifier;
 
-class WriteBatcherTest {
+class WriteQueueTest {
 
     private final ArrayDeque<Runnable> node = new ArrayDeque<>();
     private final Scheduler scheduler = Schedulers.fromExecutor(node::add);
     private final List<Input> steps = new ArrayList<>();
-    private final WriteBatcher writes = new WriteBatcher(steps::add);
+    private final WriteQueue writes = new WriteQueue(steps::add);
 
     private static Input.Write write(String store, String key) {
         return new Input.Write(store, Bytes.utf8(key), Bytes.EMPTY);
@@ -70,7 +70,7 @@ class WriteBatcherTest {
 
     @Test
     void whatTheCoreDoesNotTakeFails() {
-        WriteBatcher ended = new WriteBatcher(input -> false);
+        WriteQueue ended = new WriteQueue(input -> false);
         StepVerifier.create(ended.carryOut(write("a", "1"), 1, scheduler))
                 .then(this::turn)
                 .verifyError(IllegalStateException.class);

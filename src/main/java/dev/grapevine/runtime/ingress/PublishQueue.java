@@ -33,7 +33,7 @@ import reactor.core.scheduler.Scheduler;
  * {@linkplain #end has been told to stop}. How much is under way to the node's thread is bounded, and by so much an outbox may
  * be filled beyond its mark. Only a pipeline that fails can lose it.
  */
-final class Handover {
+final class PublishQueue {
 
     /** Most messages that are taken over and under way to the node's thread. */
     static final int MAX_MESSAGES = 64;
@@ -41,10 +41,10 @@ final class Handover {
     /** Most bytes of these, which is one run. */
     static final int MAX_BYTES = DisseminationFrame.RUN_BYTES;
 
-    private static final Logger log = LoggerFactory.getLogger(Handover.class);
+    private static final Logger log = LoggerFactory.getLogger(PublishQueue.class);
 
     private final CommandQueue commands;
-    private final PublishAnswers answers;
+    private final PublishCompleter answers;
     private final InFlightCalls underWay = new InFlightCalls("messages", MAX_MESSAGES, MAX_BYTES);
     private final AtomicInteger criticalCalls = new AtomicInteger();
     private final AtomicInteger normalCalls = new AtomicInteger();
@@ -61,9 +61,9 @@ final class Handover {
      * @param commands the way to the core
      * @param answers where calls that waited are answered
      */
-    Handover(CommandQueue commands, Scheduler answers) {
+    PublishQueue(CommandQueue commands, Scheduler answers) {
         this.commands = commands;
-        this.answers = new PublishAnswers(answers);
+        this.answers = new PublishCompleter(answers);
     }
 
     /** The node is bound; on its thread, before anything is given to it. */

@@ -15,7 +15,7 @@ import reactor.core.scheduler.Scheduler;
  * The way of writes to the node's thread. Those that come before it has turned to the first of them are one step of the core, and
  * peers get them in one frame.
  */
-final class WriteBatcher {
+final class WriteQueue {
 
     /** What a step takes at most: a fraction of a millisecond's work, and a frame. */
     private static final int MOST_WRITES = 256;
@@ -32,7 +32,7 @@ final class WriteBatcher {
      *
      * @param core takes an input on the node's thread; false if nothing comes of it
      */
-    WriteBatcher(Predicate<Input> core) {
+    WriteQueue(Predicate<Input> core) {
         this.core = core;
     }
 

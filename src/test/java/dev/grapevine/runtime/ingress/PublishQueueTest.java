@@ -31,7 +31,7 @@ import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 
 /** What becomes of single messages whose calls wait together. */
-class PublishCallsTest {
+class PublishQueueTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
@@ -60,7 +60,7 @@ class PublishCallsTest {
     private final AdmissionController admission =
             onNode(() -> new AdmissionController(gate, node)).block(PATIENCE);
 
-    PublishCallsTest() {
+    PublishQueueTest() {
         commands.flux().subscribe(input -> runs.add((Input.Publish) input));
         onNode(() -> {
                     submissions.open(admission);
