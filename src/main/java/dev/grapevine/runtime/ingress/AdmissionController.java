@@ -12,47 +12,54 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * Lets publishers go on as there is room in the outboxes, in the order in which they came to wait; critical ones look for
- * room in outboxes of their own, and wait for no others; those whose next message is a large one also wait until the peers
- * have fetched enough of those before, and hold up no others. Confined to the node's thread, on which it is made, but for what
- * says otherwise.
+ * Passes waiting messages to the core as the outboxes have capacity: critical ones first, then in arrival order.
+ * Critical messages have their own outboxes and wait for no others. Large messages also wait until the peers have
+ * fetched enough of the earlier ones, without delaying small ones.
  *
- * <p>A flow that runs out of credit moves to a queue of its own, which takes turns only while it has credit, so it delays no other topic.
+ * <p>A flow that runs out of credit is <em>throttled</em>: it moves to a queue of its own, which takes turns only while
+ * it has credit, so it delays no other topic.
  *
- * <p>Nobody is let go on from within a step of the core: what a publisher then gives would wait for the step's end
- * unseen by the outboxes, and there would seem to be room for all.
+ * <p>Nothing is admitted from within a step of the core. Such messages would be queued until the step ends, invisible
+ * to the outboxes, and there would seem to be capacity for all of them.
+ *
+ * <p>Created on the event loop and confined to it, except for methods marked thread-safe.
  */
 public final class AdmissionController {
 
-    /** Bytes that publish calls may hold together; beyond it each holds one payload. */
-    static final long MAX_HELD_BYTES = 64 << 20;
+    /** The bytes that all {@code publishAll} calls may buffer together. Beyond it, each buffers one payload. */
+    static final long MAX_BUFFERED_BYTES = 64 << 20;
 
     /**
-     * So many portions are given to the core one after the other; then the node's thread looks at its sockets and clocks before the
-     * next. Where there is always room, as for a node alone, a source that keeps up would have that thread for itself.
+     * The batches admitted before the event loop returns to its sockets and timers. Otherwise a fast source would
+     * monopolize it where capacity never runs out, as on a node without peers.
      */
-    static final int PORTIONS_A_TURN = 8;
+    static final int BATCHES_PER_TURN = 8;
 
-    /** Says whether messages may go on. */
+    /** The size at which {@link #openStreams} is cleared. */
+    private static final int MAX_OPEN_STREAMS = 8192;
+
+    /** Reports the node's capacity for outgoing messages. */
     @FunctionalInterface
     public interface Room {
         /**
-         * Whether there is room.
+         * Returns whether there is capacity for a message.
          *
-         * @param priority for messages of this priority
-         * @param isLarge whether for a large one
+         * @param priority the message's priority
+         * @param isLarge whether the message is large
          */
         boolean isThere(Priority priority, boolean isLarge);
 
-        /** Whether there is, or can be, a stream of this name: a node publishes so many at most. */
+        /** Returns whether this stream exists or can be created within {@code maxStreams}. */
         default boolean isForStream(String stream) {
             return true;
         }
@@ -63,328 +70,236 @@ public final class AdmissionController {
         }
     }
 
+    /** A waiter that supplies one batch each time it is admitted: a {@code publishAll} call. */
+    abstract static class Source extends Waiter {
+
+        Source(Priority priority) {
+            super(priority);
+        }
+
+        /** Removes the next batch within this credit, in bytes. It is empty if the call has ended. */
+        abstract List<Bytes> takeBatch(long credit);
+
+        /** Continues after the batch was published, or fails with the refusal if that is not null. */
+        abstract void onBatchDone(@Nullable String refusal);
+
+        abstract void fail(Throwable error);
+    }
+
     private final Room room;
-    private final Scheduler scheduler;
+    private final Scheduler eventLoop;
     private final Thread thread = Thread.currentThread();
-    private final List<Sessions> sessions = List.of(
-            new Sessions(Priority.CRITICAL, false),
-            new Sessions(Priority.CRITICAL, true),
-            new Sessions(Priority.NORMAL, false),
-            new Sessions(Priority.NORMAL, true));
-    private final List<Waiting<?>> waiting = new ArrayList<>(sessions);
-
-    /** The queues of flows that have run out of credit, until they are empty. */
-    private final Map<PublishFlow, Waiting<?>> throttled = new ConcurrentHashMap<>();
-
-    /** Those that are not in {@link #waiting} because they have no credit now, by stream. */
-    private final Map<String, List<Waiting<?>>> parked = new LinkedHashMap<>();
-
-    private final Set<PublishSession> open = new LinkedHashSet<>();
     private final WriteBackpressure writes;
 
-    /** So many streams are remembered to have begun; then anew. */
-    private static final int MOST_BEGUN = 8192;
+    /** The queues of all flows that are not throttled. */
+    private final List<WaitQueue> shared = new ArrayList<>();
 
-    /** Streams to which this node has published lately, and which had credit left. */
-    private final Set<String> begun = ConcurrentHashMap.newKeySet();
+    /** The queues of throttled flows, each until it is empty. */
+    private final Map<PublishFlow, WaitQueue> throttled = new ConcurrentHashMap<>();
 
+    /** The queues that take turns: the shared ones, and the throttled ones that are not {@link #parked}. */
+    private final List<WaitQueue> active = new ArrayList<>();
+
+    /** The throttled queues that have no credit now, by stream. */
+    private final Map<String, List<WaitQueue>> parked = new LinkedHashMap<>();
+
+    private final Set<Source> sources = new LinkedHashSet<>();
+
+    /** The streams that this node published to recently, and that had credit left. */
+    private final Set<String> openStreams = ConcurrentHashMap.newKeySet();
+
+    private @Nullable CommandQueue commands;
+    private @Nullable PublishCompleter completer;
     private volatile boolean criticalBlocked;
     private volatile boolean normalBlocked;
-    private long turns;
+    private volatile long bufferedBytes;
+    private volatile long throttledBytes;
+    private long tickets;
     private boolean admitting;
     private boolean scheduled;
-    private boolean closed;
     private boolean ended;
-    private volatile long heldBytes;
-    private volatile long throttledBytes;
+    private boolean closed;
 
     /**
-     * Nobody waits yet.
+     * Creates a controller for {@link Ingress#open}.
      *
-     * @param room whether messages may go on
-     * @param scheduler the node's thread
+     * @param room reports the capacity
+     * @param eventLoop the node's event loop
      */
-    public AdmissionController(Room room, Scheduler scheduler) {
+    public AdmissionController(Room room, Scheduler eventLoop) {
         this.room = room;
-        this.scheduler = scheduler;
-        this.writes = new WriteBackpressure(room, scheduler);
+        this.eventLoop = eventLoop;
+        this.writes = new WriteBackpressure(() -> room.isThere(Priority.NORMAL, false), eventLoop);
+        for (boolean isBulk : List.of(true, false)) {
+            for (Priority priority : List.of(Priority.CRITICAL, Priority.NORMAL)) {
+                shared.add(new WaitQueue(isBulk, priority, false, null));
+                shared.add(new WaitQueue(isBulk, priority, true, null));
+            }
+        }
+        active.addAll(shared);
     }
 
-    /** The node's thread. */
-    Scheduler scheduler() {
-        return scheduler;
+    /** Sets where admitted messages and their calls go. Must precede the first waiter. */
+    void connect(CommandQueue commands, PublishCompleter completer) {
+        this.commands = commands;
+        this.completer = completer;
     }
 
-    /** Whether the caller is on the node's thread. */
-    boolean isHere() {
+    /** Returns the event loop. Thread-safe. */
+    Scheduler eventLoop() {
+        return eventLoop;
+    }
+
+    /** Returns whether the current thread is the event loop. Thread-safe. */
+    boolean isOnEventLoop() {
         return Thread.currentThread() == thread;
     }
 
-    /** Whether the node has stopped. */
     boolean isClosed() {
         return closed;
     }
 
-    /** Refuses further messages: peers are about to be told that they have all. */
-    void end() {
-        ended = true;
-    }
-
-    /** Others wait too. */
-    void add(Waiting<?> others) {
-        waiting.add(others);
-    }
-
-    /** A session begins: it fails when the node stops, even while it waits for its source. */
-    void enter(PublishSession session) {
-        if (closed) {
-            session.fail(StoppedErrors.create());
-        } else {
-            open.add(session);
-        }
-    }
-
-    /**
-     * A session is over.
-     *
-     * @param isWaiting whether it waits for room
-     */
-    void leave(PublishSession session, boolean isWaiting) {
-        open.remove(session);
-        if (isWaiting) {
-            sessions.forEach(queue -> queue.waiters.remove(session));
-            withdraw(session);
-        }
-    }
-
-    /** Removes a cancelled call from the queue of its flow, if it is there. */
-    void withdraw(Waiter waiter) {
-        Waiting<?> queue = throttled.get(waiter.flow());
-        if (queue != null) {
-            queue.waiters.remove(waiter);
-            dropIfEmpty(queue);
-        }
-    }
-
-    /** Whether calls of this flow wait for credit. From any thread. */
+    /** Returns whether calls of this flow wait for credit. Thread-safe. */
     boolean isThrottled(PublishFlow flow) {
         return !throttled.isEmpty() && throttled.containsKey(flow);
     }
 
-    /** Lets the parked flows of a stream try again after the present step. */
-    public void creditAvailable(String stream) {
-        List<Waiting<?>> queues = parked.remove(stream);
-        if (queues != null) {
-            waiting.addAll(queues);
-        }
-    }
-
-    /** A session holds so many bytes more than before, or fewer. */
-    @SuppressWarnings("NonAtomicVolatileUpdate") // written on the node's thread only
-    void held(long difference, boolean wasThrottled) {
-        if (wasThrottled) {
-            throttledBytes += difference;
-        } else {
-            heldBytes += difference;
-        }
-    }
-
-    /** Whether sessions hold so much together that each may hold one payload only; throttled ones do not crowd others. From any thread. */
-    boolean isCrowded(boolean wasThrottled) {
-        return heldBytes + (wasThrottled ? throttledBytes : 0) > MAX_HELD_BYTES;
-    }
-
     /**
-     * Gives a run to the core.
-     *
-     * @return why it was not taken, or null
-     */
-    @Nullable String publish(String stream, List<Bytes> run, CommandQueue commands) {
-        if (!room.isForStream(stream)) {
-            return "This node publishes to as many topics as it may (maxStreams): not to '" + StreamName.topic(stream)
-                    + "'";
-        }
-        if (ended || !commands.accept(new Input.Publish(stream, run))) {
-            return StoppedErrors.MESSAGE;
-        }
-        if (room.credit(new PublishFlow(stream, false, false)) > 0) {
-            begun(stream);
-        } else {
-            begun.remove(stream);
-        }
-        return null;
-    }
-
-    /** Something was published, so there is a stream of this name. */
-    void begun(String stream) {
-        if (!begun.contains(stream)) {
-            if (begun.size() >= MOST_BEGUN) {
-                begun.clear();
-            }
-            begun.add(stream);
-        }
-    }
-
-    /**
-     * Whether a small message need not wait: there is its stream, and when last looked, which is after each publication, there
-     * was room and nobody waited for it. From any thread.
+     * Returns whether a small message need not wait: its stream is open, and at the last check, which follows every
+     * publication, there was capacity and no waiter. Thread-safe.
      */
     boolean isClear(String stream, Priority priority) {
-        return !(priority == Priority.CRITICAL ? criticalBlocked : normalBlocked) && begun.contains(stream);
+        return !(priority == Priority.CRITICAL ? criticalBlocked : normalBlocked) && openStreams.contains(stream);
     }
 
-    /** Looks whether the next small message need not wait. */
-    void look(Priority priority) {
-        boolean blocked = !room.isThere(priority, false);
-        for (Waiting<?> queue : waiting) {
-            blocked |= queue.flow == null && queue.priority == priority && !queue.isLarge && !queue.isEmpty();
-        }
-        if (priority == Priority.CRITICAL) {
-            criticalBlocked = blocked;
+    /** Returns whether a source may buffer just one payload. Throttled ones never limit the others. Thread-safe. */
+    boolean isOverBudget(boolean wasThrottled) {
+        return bufferedBytes + (wasThrottled ? throttledBytes : 0) > MAX_BUFFERED_BYTES;
+    }
+
+    /** Records a change in the bytes that a source buffers. */
+    @SuppressWarnings("NonAtomicVolatileUpdate") // written on the event loop only
+    void addBufferedBytes(long delta, boolean wasThrottled) {
+        if (wasThrottled) {
+            throttledBytes += delta;
         } else {
-            normalBlocked = blocked;
+            bufferedBytes += delta;
         }
     }
 
-    /** Lets a session go on now, or once there is room. */
-    void await(PublishSession session) {
+    /** Registers a source, so that it fails when the node stops even if it has nothing to publish then. */
+    void register(Source source) {
+        if (closed) {
+            source.fail(StoppedErrors.create());
+        } else {
+            sources.add(source);
+        }
+    }
+
+    void unregister(Source source) {
+        sources.remove(source);
+    }
+
+    /** Admits a source's next batch now, or once there is capacity. */
+    void await(Source source) {
         if (!closed) {
-            for (Sessions queue : sessions) {
-                if (queue.priority == session.priority() && queue.isLarge == session.isLarge()) {
-                    queue.waiters.add(session);
-                    session.turn(turn());
-                }
-            }
-            if (!admitting) { // else it was let go on and came back to wait: the loop sees it, after the others
-                come();
+            add(source);
+            if (!admitting) { // otherwise the running loop reaches it after the others
+                admitArrivals();
             }
         }
     }
 
-    /** The turn of whoever comes to wait next. */
-    long turn() {
-        return ++turns;
+    /** Queues a waiter. {@link #admitArrivals} must follow. */
+    void add(Waiter waiter) {
+        waiter.ticket = ++tickets;
+        boolean isLarge = waiter.isLarge();
+        for (WaitQueue queue : shared) {
+            if (queue.isBulk == (waiter instanceof Source)
+                    && queue.priority == waiter.priority
+                    && queue.isLarge == isLarge) {
+                queue.waiters.add(waiter);
+                return;
+            }
+        }
     }
 
-    /** Somebody has come to wait: those for whom there is room go on, unless they will anyway. */
-    void come() {
+    /** Removes a waiter that has ended from its queue, if it is in one. */
+    void remove(Waiter waiter) {
+        shared.forEach(queue -> queue.waiters.remove(waiter));
+        WaitQueue own = throttled.get(waiter.flow());
+        if (own != null) {
+            own.waiters.remove(waiter);
+            dropIfEmpty(own);
+        }
+    }
+
+    /** Admits the waiters for which there is capacity, unless that is already scheduled. */
+    void admitArrivals() {
         if (!scheduled) {
             admit();
         }
-        look(Priority.CRITICAL);
-        look(Priority.NORMAL);
+        checkBlocked(Priority.CRITICAL);
+        checkBlocked(Priority.NORMAL);
     }
 
-    /**
-     * Waits until the caller of a write may go on; to be subscribed to on the node's thread once the write was carried out.
-     *
-     * @param size bytes of the entry
-     * @return see {@link WriteBackpressure#await}
-     */
-    Mono<Void> written(int size) {
+    /** Returns {@link WriteBackpressure#await} for a write. Subscribe on the event loop, once the write is applied. */
+    Mono<Void> afterWrite(int size) {
         return Mono.defer(() -> {
-            look(Priority.NORMAL); // a message need not wait only where writes have left room
+            checkBlocked(Priority.NORMAL); // writes fill the same outboxes as normal messages
             return writes.await(size);
         });
     }
 
-    /** Room may have come: those who wait are let go on after the present step. */
+    /** Reactivates the parked flows of a stream. They try again after the current step. */
+    public void creditAvailable(String stream) {
+        List<WaitQueue> queues = parked.remove(stream);
+        if (queues != null) {
+            active.addAll(queues);
+        }
+    }
+
+    /** Signals that capacity may have become available. Waiting calls proceed after the current step. */
     public void resume() {
         writes.resume();
         if (admitting || scheduled) {
-            return; // a look follows
+            return; // a check follows anyway
         }
         if (next() != null) {
             scheduled = true;
-            scheduler.schedule(this::goOn);
+            eventLoop.schedule(this::admitScheduled);
         } else {
-            lookAgain();
+            recheckBlocked();
         }
     }
 
-    private void goOn() {
+    private void admitScheduled() {
         scheduled = false;
         admit();
-        lookAgain();
-    }
-
-    private void lookAgain() {
-        if (criticalBlocked) {
-            look(Priority.CRITICAL);
-        }
-        if (normalBlocked) {
-            look(Priority.NORMAL);
-        }
+        recheckBlocked();
     }
 
     private void admit() {
         admitting = true;
         try {
-            Waiting<?> queue = next();
-            for (int portions = 0; queue != null && portions < PORTIONS_A_TURN; portions++) {
-                proceed(queue);
+            WaitQueue queue = next();
+            for (int batches = 0; queue != null && batches < BATCHES_PER_TURN; batches++) {
+                serve(queue);
                 queue = next();
             }
             if (queue != null) {
                 scheduled = true;
-                scheduler.schedule(this::goOn, 1, TimeUnit.NANOSECONDS); // by the clock: behind the sockets
+                eventLoop.schedule(this::admitScheduled, 1, TimeUnit.NANOSECONDS); // a timer runs after socket I/O
             }
         } finally {
             admitting = false;
         }
     }
 
-    private <W extends Waiter> void proceed(Waiting<W> queue) {
-        PublishFlow flow = queue.first().flow();
-        long credit = room.credit(flow);
-        if (queue.flow == null && (credit <= 0 || isThrottled(flow))) {
-            divert(queue, flow);
-        } else if (credit <= 0) {
-            waiting.remove(queue);
-            parked.computeIfAbsent(flow.stream(), stream -> new ArrayList<>()).add(queue);
-        } else {
-            queue.proceed(credit);
-            dropIfEmpty(queue);
-        }
-    }
-
-    /** Gives a flow its own queue, and moves all throttled calls at the front of a shared queue to theirs. */
-    @SuppressWarnings("unchecked") // a flow consists of one kind of waiter
-    private <W extends Waiter> void divert(Waiting<W> shared, PublishFlow flow) {
-        if (!isThrottled(flow)) {
-            Waiting<W> own = shared.sibling();
-            own.flow = flow;
-            throttled.put(flow, own);
-            waiting.add(own);
-        }
-        // Large calls move one per turn, or they would overtake earlier small ones.
-        do {
-            W first = shared.first();
-            Waiting<W> own = (Waiting<W>) throttled.get(first.flow());
-            if (own == null) {
-                return;
-            }
-            shared.waiters.remove(first);
-            own.waiters.add(first);
-            first.throttled();
-        } while (!shared.isEmpty() && !shared.isLarge);
-    }
-
-    private void dropIfEmpty(Waiting<?> queue) {
-        PublishFlow flow = queue.flow;
-        if (flow != null && queue.isEmpty() && throttled.remove(flow, queue) && !waiting.remove(queue)) {
-            parked.computeIfPresent(
-                    flow.stream(), (stream, queues) -> queues.remove(queue) && queues.isEmpty() ? null : queues);
-        }
-    }
-
-    /**
-     * Whose turn it is among those that wait and have room: the critical ones', then in the order in which they came, so that
-     * neither small messages nor large ones wait for ever while there are always some of the others.
-     */
-    private @Nullable Waiting<?> next() {
-        Waiting<?> first = null;
-        for (Waiting<?> queue : waiting) {
+    /** Returns the next queue with a waiter and capacity. In arrival order, neither small nor large messages starve. */
+    private @Nullable WaitQueue next() {
+        WaitQueue first = null;
+        for (WaitQueue queue : active) {
             if (!queue.isEmpty()
                     && (first == null || queue.isBefore(first))
                     && room.isThere(queue.priority, queue.first().isLarge())) {
@@ -394,89 +309,187 @@ public final class AdmissionController {
         return first;
     }
 
-    /** The node stops: every session, and each that comes later, fails. */
+    private void serve(WaitQueue queue) {
+        PublishFlow flow = queue.first().flow();
+        long credit = room.credit(flow);
+        if (queue.owner == null && (credit <= 0 || isThrottled(flow))) {
+            throttle(queue, flow);
+        } else if (credit <= 0) {
+            active.remove(queue);
+            parked.computeIfAbsent(flow.stream(), stream -> new ArrayList<>()).add(queue);
+        } else {
+            publishBatch(queue, flow.stream(), credit);
+            dropIfEmpty(queue);
+        }
+    }
+
+    private void publishBatch(WaitQueue queue, String stream, long credit) {
+        if (queue.first() instanceof Source source) {
+            queue.waiters.remove(source);
+            List<Bytes> payloads = source.takeBatch(credit);
+            if (!payloads.isEmpty()) {
+                source.onBatchDone(publish(stream, payloads));
+            }
+            return;
+        }
+        List<PublishCall> calls = PublishCall.takeBatch(queue.waiters, credit);
+        if (!calls.isEmpty()) {
+            Objects.requireNonNull(completer).add(calls, publish(calls));
+            afterFlush(this::completeCalls);
+        }
+    }
+
+    private void completeCalls() {
+        if (!closed) { // otherwise close() has completed them
+            Objects.requireNonNull(completer).flush();
+        }
+    }
+
+    /** Runs a completion after the current step's frames are flushed. Waking callers first would delay every peer. */
+    void afterFlush(Runnable completion) {
+        try {
+            eventLoop.schedule(completion);
+        } catch (RejectedExecutionException e) {
+            completion.run(); // the node is stopping, but the messages were published
+        }
+    }
+
+    /** Passes a non-empty batch of one stream to the core. Returns the reason if it was refused, otherwise null. */
+    @Nullable String publish(List<PublishCall> batch) {
+        return publish(
+                batch.get(0).flow().stream(),
+                batch.stream().map(call -> call.payload).toList());
+    }
+
+    private @Nullable String publish(String stream, List<Bytes> payloads) {
+        if (!room.isForStream(stream)) {
+            return "Cannot publish to '" + StreamName.topic(stream)
+                    + "': this node already publishes to the maximum number of topics. Raise maxStreams";
+        }
+        if (ended || !Objects.requireNonNull(commands).accept(new Input.Publish(stream, payloads))) {
+            return StoppedErrors.MESSAGE;
+        }
+        if (room.credit(new PublishFlow(stream, false, false)) > 0) {
+            markOpen(stream);
+        } else {
+            openStreams.remove(stream);
+        }
+        return null;
+    }
+
+    void markOpen(String stream) {
+        if (!openStreams.contains(stream)) {
+            if (openStreams.size() >= MAX_OPEN_STREAMS) {
+                openStreams.clear();
+            }
+            openStreams.add(stream);
+        }
+    }
+
+    /** Records for {@link #isClear} whether the next small message would have to wait. */
+    void checkBlocked(Priority priority) {
+        boolean blocked = !room.isThere(priority, false);
+        for (WaitQueue queue : shared) {
+            blocked |= queue.priority == priority && !queue.isLarge && !queue.isEmpty();
+        }
+        if (priority == Priority.CRITICAL) {
+            criticalBlocked = blocked;
+        } else {
+            normalBlocked = blocked;
+        }
+    }
+
+    private void recheckBlocked() {
+        if (criticalBlocked) {
+            checkBlocked(Priority.CRITICAL);
+        }
+        if (normalBlocked) {
+            checkBlocked(Priority.NORMAL);
+        }
+    }
+
+    /** Gives a flow its own queue, and moves all throttled calls at the front of a shared queue to theirs. */
+    private void throttle(WaitQueue queue, PublishFlow flow) {
+        if (!isThrottled(flow)) {
+            WaitQueue own = new WaitQueue(queue.isBulk, queue.priority, queue.isLarge, flow);
+            throttled.put(flow, own);
+            active.add(own);
+        }
+        // Large calls move one per turn, or they would overtake earlier small ones.
+        do {
+            Waiter first = queue.first();
+            WaitQueue own = throttled.get(first.flow());
+            if (own == null) {
+                return;
+            }
+            queue.waiters.remove(first);
+            own.waiters.add(first);
+            first.onThrottled();
+        } while (!queue.isEmpty() && !queue.isLarge);
+    }
+
+    private void dropIfEmpty(WaitQueue queue) {
+        PublishFlow flow = queue.owner;
+        if (flow != null && queue.isEmpty() && throttled.remove(flow, queue) && !active.remove(queue)) {
+            parked.computeIfPresent(
+                    flow.stream(), (stream, queues) -> queues.remove(queue) && queues.isEmpty() ? null : queues);
+        }
+    }
+
+    /** Refuses further messages, because the node is about to announce the end of its streams. */
+    void end() {
+        ended = true;
+    }
+
+    /** Completes the waiting writes, and fails all waiting calls and every source, including later ones. */
     void close() {
         closed = true;
         writes.close();
-        parked.values().forEach(waiting::addAll);
+        parked.values().forEach(active::addAll);
         parked.clear();
-        List.copyOf(waiting).forEach(Waiting::close);
-        List<PublishSession> ended = List.copyOf(open);
-        open.clear();
-        ended.forEach(session -> session.fail(StoppedErrors.create()));
+        List<PublishCall> calls = new ArrayList<>();
+        for (WaitQueue queue : active) {
+            for (Waiter waiter : queue.waiters) {
+                if (waiter instanceof PublishCall call && call.claim()) {
+                    calls.add(call);
+                }
+            }
+            queue.waiters.clear();
+        }
+        Objects.requireNonNull(completer).add(calls, StoppedErrors.MESSAGE);
+        completer.flush();
+        List<Source> failed = List.copyOf(sources);
+        sources.clear();
+        failed.forEach(source -> source.fail(StoppedErrors.create()));
     }
 
-    /** A publish call that waits. */
-    interface Waiter {
-        PublishFlow flow();
-
-        /** Whether its next message is a large one. */
-        boolean isLarge();
-
-        /** When it began to wait, as a number that rises. */
-        long turn();
-
-        /** It waits for credit, which may take long, so it must release what it shares with other topics. */
-        void throttled();
-    }
-
-    /** Those who wait for the same room, in the order in which they came. */
-    abstract static class Waiting<W extends Waiter> {
+    /** A FIFO queue of either sources (bulk) or single calls that wait for the same capacity. */
+    private static final class WaitQueue {
+        final boolean isBulk;
         final Priority priority;
         final boolean isLarge;
-        final Set<W> waiters = new LinkedHashSet<>();
+        final Set<Waiter> waiters = new LinkedHashSet<>();
 
-        /** The throttled flow that owns this queue; null if it is shared. */
-        private @Nullable PublishFlow flow;
+        /** The throttled flow that owns this queue, or null if it is shared. */
+        final @Nullable PublishFlow owner;
 
-        Waiting(Priority priority, boolean isLarge) {
+        WaitQueue(boolean isBulk, Priority priority, boolean isLarge, @Nullable PublishFlow owner) {
+            this.isBulk = isBulk;
             this.priority = priority;
             this.isLarge = isLarge;
+            this.owner = owner;
         }
 
-        private boolean isBefore(Waiting<?> other) {
-            return priority == other.priority ? first().turn() < other.first().turn() : priority == Priority.CRITICAL;
+        boolean isBefore(WaitQueue other) {
+            return priority == other.priority ? first().ticket < other.first().ticket : priority == Priority.CRITICAL;
         }
 
-        final boolean isEmpty() {
+        boolean isEmpty() {
             return waiters.isEmpty();
         }
 
-        final W first() {
+        Waiter first() {
             return waiters.iterator().next();
-        }
-
-        /** An empty queue of the same kind. */
-        abstract Waiting<W> sibling();
-
-        /** There is room for the first, and so many bytes of credit. */
-        abstract void proceed(long credit);
-
-        /** The node stops, and nobody waits any more. */
-        abstract void close();
-    }
-
-    private static final class Sessions extends Waiting<PublishSession> {
-
-        Sessions(Priority priority, boolean isLarge) {
-            super(priority, isLarge);
-        }
-
-        @Override
-        Sessions sibling() {
-            return new Sessions(priority, isLarge);
-        }
-
-        @Override
-        void proceed(long credit) {
-            PublishSession session = first();
-            waiters.remove(session);
-            session.proceed(credit);
-        }
-
-        @Override
-        void close() {
-            waiters.clear(); // they are failed with those that wait for their sources
         }
     }
 }

@@ -5,70 +5,68 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
-/** The calls of one kind that are under way, bounded by their number and by the bytes that were given with them. */
+/** Limits the number and the total payload size of the in-flight calls of one kind. Thread-safe. */
 final class InFlightCalls {
 
-    /** More than the bytes of all may be. */
+    /** The weight of one call in {@link #state}, which exceeds any byte total. */
     private static final long CALL = 1L << 40;
 
-    private final String tooMany;
-    private final String tooLong;
+    private final String callLimit;
+    private final String byteLimit;
     private final int maxCalls;
     private final long maxBytes;
 
-    /** The bytes of all, and for each call {@link #CALL}: one number, so that who is refused never takes a place from another. */
-    private final AtomicLong held = new AtomicLong();
+    /** Calls and bytes in one number, so that a rejected call never displaces another, even briefly. */
+    private final AtomicLong state = new AtomicLong();
 
     /**
-     * No calls yet.
+     * Creates a limiter.
      *
-     * @param what what the calls are, for people
-     * @param maxCalls how many, less than 2<sup>23</sup>
-     * @param maxBytes how many bytes, less than 2<sup>40</sup>
+     * @param kind the name of the calls in error messages
+     * @param maxCalls the maximum number of calls, less than 2<sup>23</sup>
+     * @param maxBytes the maximum total size, less than 2<sup>40</sup>
      */
-    InFlightCalls(String what, int maxCalls, long maxBytes) {
-        this.tooMany = maxCalls + " " + what;
-        this.tooLong = maxBytes + " bytes of " + what;
+    InFlightCalls(String kind, int maxCalls, long maxBytes) {
+        this.callLimit = maxCalls + " " + kind;
+        this.byteLimit = maxBytes + " bytes of " + kind;
         this.maxCalls = maxCalls;
         this.maxBytes = maxBytes;
     }
 
     /**
-     * The call, from its subscription on, or an error if there are too many. It is no longer under way when its end is told, so
-     * that who waits for that may call again at once.
+     * Counts a call from its subscription on, or fails it if it would exceed a limit. The call is released before its
+     * terminal signal, so the subscriber can call again immediately.
      */
-    Mono<Void> call(long size, Supplier<Mono<Void>> action) {
-        return Mono.using(() -> admitted(size), entered -> action.get(), this::leave, true);
+    Mono<Void> track(long size, Supplier<Mono<Void>> call) {
+        return Mono.using(() -> acquire(size), acquired -> call.get(), this::release, true);
     }
 
-    private long admitted(long size) {
-        String beyond = enter(size);
-        if (beyond != null) {
-            throw new IllegalStateException("More than " + beyond + " are under way: wait for some to complete");
+    private long acquire(long size) {
+        String exceeded = tryAcquire(size);
+        if (exceeded != null) {
+            throw new IllegalStateException(
+                    "In-flight limit of " + exceeded + " exceeded; wait for earlier calls to complete");
         }
         return size;
     }
 
-    /** One more, if there may be: then {@link #leave} has to follow. Otherwise the limit that it would exceed. */
-    @Nullable String enter(long size) {
-        long before = held.get();
-        String beyond = beyond(before, size);
-        while (beyond == null && !held.compareAndSet(before, before + CALL + size)) {
-            before = held.get();
-            beyond = beyond(before, size);
+    /** Counts a call until {@link #release} and returns null, or returns the limit that the call would exceed. */
+    @Nullable String tryAcquire(long size) {
+        while (true) {
+            long before = state.get();
+            if (before / CALL >= maxCalls) {
+                return callLimit;
+            }
+            if (before % CALL + size > maxBytes) {
+                return byteLimit;
+            }
+            if (state.compareAndSet(before, before + CALL + size)) {
+                return null;
+            }
         }
-        return beyond;
     }
 
-    private @Nullable String beyond(long before, long size) {
-        if (before / CALL >= maxCalls) {
-            return tooMany;
-        }
-        return before % CALL + size > maxBytes ? tooLong : null;
-    }
-
-    /** One that had entered is over. */
-    void leave(long size) {
-        held.addAndGet(-CALL - size);
+    void release(long size) {
+        state.addAndGet(-CALL - size);
     }
 }

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -25,174 +26,201 @@ import reactor.core.publisher.MonoSink;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * What users of this node publish and write. Called from their threads, carried out on the node's, and answered at once where
- * there is room for a single message, see {@link PublishQueue}, and else on threads apart from those of subscribers, so that nothing
- * of a user's ever runs on the node's thread and no subscriber holds up a call. What comes before the node is bound waits for
- * that; writes and messages are then carried out, each in the order in which they came. The call of such a write is over at
- * once: its caller may be the one that starts the node next.
+ * The gate for the node's publish calls and writes. It rejects calls that exceed a limit or arrive after the node has
+ * stopped, holds those that arrive before it is bound, and passes the rest to {@link PublishQueue},
+ * {@link PublishSession} or {@link WriteQueue}.
+ *
+ * <p>Calls arrive on user threads. Unless a call completes immediately, it completes on an answer thread, so user code
+ * never runs on the event loop and a slow subscriber cannot delay a call.
+ *
+ * <p>Writes and messages from before the bind are each applied in arrival order. Such a write completes immediately,
+ * because its caller may be the one that starts the node.
  */
 public final class Ingress implements PublishIngress, WriteIngress {
+
+    /** The stages behind the gate, which exist once the node is bound. */
+    private record Stages(AdmissionController admission, PublishQueue publishes, WriteQueue writes) {}
+
+    private record BufferedWrite(Input write, int length) {}
 
     private final CommandQueue commands;
     private final NodeSettings settings;
     private final Environment environment;
-    private final InFlightCalls publishing;
-    private final InFlightCalls critical;
-    private final InFlightCalls throttled;
-    private final InFlightCalls writing;
-    private final PublishQueue handover;
-    private final WriteQueue writes = new WriteQueue(this::write);
+    private final InFlightCalls normalCalls;
+    private final InFlightCalls criticalCalls;
+    private final InFlightCalls throttledCalls;
+    private final InFlightCalls writeCalls;
+    private final AtomicBoolean stopping = new AtomicBoolean();
 
-    /** Calls that wait for the node to be bound. Guarded by itself, and so is leaving that state. */
-    private final Set<MonoSink<AdmissionController>> waiting = new LinkedHashSet<>();
+    /** Guards the two pre-bind buffers, and changes of {@link #stages} and {@link #closed}. */
+    private final Object lock = new Object();
 
-    /** What was written before the node is bound. Guarded by {@link #waiting}. */
-    private final List<Early> early = new ArrayList<>();
+    /** Calls that wait for the bind. They can be cancelled, and fail if the node stops first. */
+    private final Set<MonoSink<Stages>> awaitingBind = new LinkedHashSet<>();
 
-    /** A write that came before the node is bound, and how many bytes it has. */
-    private record Early(Input write, int length) {}
+    /** Writes whose calls have completed. They are applied ahead of all {@link #awaitingBind}. */
+    private final List<BufferedWrite> bufferedWrites = new ArrayList<>();
 
-    private volatile @Nullable AdmissionController admission;
+    private volatile @Nullable Stages stages;
     private volatile boolean closed;
 
-    /** On the node's thread only. */
-    private boolean writesEnded;
-
     /**
-     * Submissions that wait for {@link #open}.
+     * Creates a gate that holds calls until {@link #open}. Normal, critical and throttled publish calls, and writes,
+     * each have their own limits; a call beyond them fails.
      *
-     * @param maxCalls most publish calls of a priority, and most writes, that may be under way; more fail
-     * @param maxBytes how many bytes may have been given with each of these; more fail
-     * @param commands the way to the core
-     * @param settings hold the limits of payloads
-     * @param environment holds the threads on which calls are answered, and those on which sources run
+     * @param maxCalls the maximum number of calls in flight
+     * @param maxBytes the maximum total payload size of the calls in flight
+     * @param commands the core's input queue
+     * @param settings the source of the payload size limits
+     * @param environment the source of the threads that complete calls and run {@code publishAll} sources
      */
     public Ingress(int maxCalls, long maxBytes, CommandQueue commands, NodeSettings settings, Environment environment) {
-        this.publishing = new InFlightCalls("publish calls", maxCalls, maxBytes);
-        this.critical = new InFlightCalls("critical publish calls", maxCalls, maxBytes);
-        this.throttled = new InFlightCalls("publish calls held by backpressure", maxCalls, maxBytes);
-        this.writing = new InFlightCalls("writes", maxCalls, maxBytes);
-        this.handover = new PublishQueue(commands, environment.answers());
+        this.normalCalls = new InFlightCalls("publish calls", maxCalls, maxBytes);
+        this.criticalCalls = new InFlightCalls("critical publish calls", maxCalls, maxBytes);
+        this.throttledCalls = new InFlightCalls("publish calls held by backpressure", maxCalls, maxBytes);
+        this.writeCalls = new InFlightCalls("writes", maxCalls, maxBytes);
         this.commands = commands;
         this.settings = settings;
         this.environment = environment;
     }
 
-    /** The node is bound; on its thread, where whatever comes meanwhile is carried out after what was written before. */
-    public void open(AdmissionController gate) {
-        List<Early> written;
-        handover.open(gate);
-        synchronized (waiting) {
-            written = takeEarly();
-            // Under the lock, and before anybody sees the gate: who comes meanwhile comes after those who waited.
-            List.copyOf(waiting).forEach(call -> call.success(gate));
-            waiting.clear();
-            admission = gate;
+    /** Opens the gate once the node is bound. Runs on the event loop, so no call can overtake the buffered writes. */
+    public void open(AdmissionController admission) {
+        PublishCompleter completer = new PublishCompleter(environment.answers());
+        admission.connect(commands, completer);
+        Stages opened = new Stages(
+                admission, new PublishQueue(admission, completer, stopping), new WriteQueue(commands, admission));
+        List<BufferedWrite> buffered;
+        synchronized (lock) {
+            buffered = takeBufferedWrites();
+            // Before the stages become visible, so that a concurrent call queues behind those that waited.
+            List.copyOf(awaitingBind).forEach(call -> call.success(opened));
+            awaitingBind.clear();
+            stages = opened;
         }
-        written.forEach(write -> commands.accept(write.write));
+        buffered.forEach(write -> commands.accept(write.write));
     }
 
-    private List<Early> takeEarly() {
-        List<Early> taken = List.copyOf(early);
-        early.clear();
-        taken.forEach(write -> writing.leave(write.length));
-        return taken;
-    }
-
-    /** The node is told to stop: from now on no call is over before the node has carried it out. From any thread. */
+    /** Signals that the node is stopping: from now on no message completes before it is applied. Thread-safe. */
     public void ending() {
-        handover.end();
+        stopping.set(true);
     }
 
-    /** What was written is handed over: further writes fail, as nobody would hear of them. On the node's thread. */
+    /** Rejects further writes, which would miss the handover to the peers. Runs on the event loop. */
     public void endWrites() {
-        writesEnded = true;
+        Stages open = stages;
+        if (open != null) {
+            open.writes.end();
+        }
     }
 
-    /** Refuses further messages. On the event loop. */
+    /** Rejects further messages. Runs on the event loop. */
     public void endPublishing() {
-        Objects.requireNonNull(admission).end();
+        Objects.requireNonNull(stages).admission.end();
     }
 
-    /** The node stops; on its thread, or on any if it was never bound. */
+    /** Ends all waiting calls and rejects new ones. Runs on the event loop, or anywhere if the node was never bound. */
     public void close() {
-        List<MonoSink<AdmissionController>> never;
-        AdmissionController gate;
-        ending(); // who fails is not told to stop before
-        synchronized (waiting) {
+        List<MonoSink<Stages>> abandoned;
+        Stages open;
+        ending(); // a node that fails closes without that signal
+        synchronized (lock) {
             closed = true;
-            gate = admission;
-            never = List.copyOf(waiting);
-            waiting.clear();
-            takeEarly();
+            open = stages;
+            abandoned = List.copyOf(awaitingBind);
+            awaitingBind.clear();
+            takeBufferedWrites();
         }
-        if (gate != null) {
-            gate.close();
+        if (open != null) {
+            open.admission.close();
         }
-        never.forEach(call -> call.error(StoppedErrors.create()));
+        abandoned.forEach(call -> call.error(StoppedErrors.create()));
     }
 
-    private void await(MonoSink<AdmissionController> call) {
-        synchronized (waiting) {
-            AdmissionController gate = admission;
-            if (closed) {
-                call.error(StoppedErrors.create());
-            } else if (gate != null) {
-                call.success(gate);
-            } else {
-                waiting.add(call);
-                call.onCancel(() -> forget(call));
-            }
-        }
+    @Override
+    public boolean isBound() {
+        return stages != null;
     }
 
-    private void forget(MonoSink<AdmissionController> call) {
-        synchronized (waiting) {
-            waiting.remove(call);
-        }
+    @Override
+    public boolean isClosed() {
+        return closed;
+    }
+
+    @Override
+    public Mono<Void> bound() {
+        return whenOpen(open -> Mono.empty());
     }
 
     @Override
     public Mono<Void> publish(String topic, Priority priority, Bytes payload, boolean feedback) {
-        AdmissionController open = admission;
-        PublishFlow flow = new PublishFlow(PublishSession.stream(topic, priority), false, feedback);
-        InFlightCalls calls = open != null && open.isThrottled(flow) ? throttled : calls(priority);
-        if (open != null && open.isHere()) {
-            // A subscriber of its own choice, which goes on elsewhere nevertheless: it may block.
-            return calls.call(
+        Stages open = stages;
+        PublishFlow flow = new PublishFlow(Waiter.stream(topic, priority), false, feedback);
+        InFlightCalls calls = open != null && open.admission.isThrottled(flow) ? throttledCalls : calls(priority);
+        if (open != null && open.admission.isOnEventLoop()) {
+            // The caller is a subscriber that chose the event loop. Its continuation may block, so it runs elsewhere.
+            return calls.track(
                     payload.length(),
-                    () -> handover.take(flow, priority, payload, open)
-                            ? answered(Mono.empty())
-                            : waiting(flow, priority, payload, open));
+                    () -> open.publishes.tryAccept(flow, priority, payload)
+                            ? onAnswerThread(Mono.empty())
+                            : submit(open, flow, priority, payload));
         }
-        return open != null && handover.take(flow, priority, payload, open)
+        return open != null && open.publishes.tryAccept(flow, priority, payload)
                 ? Mono.empty()
-                : calls.call(payload.length(), () -> waiting(flow, priority, payload, open));
+                : calls.track(payload.length(), () -> submit(open, flow, priority, payload));
     }
 
-    private Mono<Void> waiting(PublishFlow flow, Priority priority, Bytes payload, @Nullable AdmissionController open) {
-
+    private Mono<Void> submit(@Nullable Stages open, PublishFlow flow, Priority priority, Bytes payload) {
         return open != null && !closed
-                ? handover.await(flow, priority, payload, open)
-                : whenOpen(gate -> handover.await(flow, priority, payload, gate));
+                ? open.publishes.submit(flow, priority, payload)
+                : whenOpen(opened -> opened.publishes.submit(flow, priority, payload));
     }
 
     @Override
     public Mono<Void> publishAll(String topic, Priority priority, Flux<Bytes> payloads, BooleanSupplier feedback) {
-        // A source may produce, and its values are encoded, where it is asked: that must not be the node's thread. Nor
-        // may
-        // what asks for more wait for the thread on which it is subscribed to: some sources stay there until they end.
+        // A source may produce and encode on the requesting thread, which must not be the event loop. Requests bypass
+        // the subscribing worker, because some sources occupy it until they complete.
         Scheduler sources = environment.delivery();
-        Flux<Bytes> offThread = payloads.subscribeOn(sources, false);
-        return calls(priority)
-                .call(
-                        0,
-                        () -> whenOpen(gate ->
-                                new PublishMono(topic, priority, offThread, commands, gate, sources, feedback)));
+        Flux<Bytes> source = payloads.subscribeOn(sources, false);
+        Function<Stages, Mono<Void>> session =
+                open -> PublishSession.create(topic, priority, source, open.admission, sources, feedback);
+        return calls(priority).track(0, () -> whenOpen(session));
     }
 
     private InFlightCalls calls(Priority priority) {
-        return priority == Priority.CRITICAL ? critical : publishing;
+        return priority == Priority.CRITICAL ? criticalCalls : normalCalls;
+    }
+
+    @Override
+    public Mono<Void> write(
+            String store, Bytes key, @Nullable Bytes value, @Nullable Function<Input.Write, Mono<Void>> applier) {
+        Input.Write write = withinLimit(new Input.Write(store, key, value));
+        if (applier == null) {
+            return submitOrBuffer(write, length(write));
+        }
+        checkBound();
+        return writeCalls.track(length(write), () -> whenOpen(open -> open.writes.submitVia(applier, write)));
+    }
+
+    @Override
+    public Mono<Void> update(String store, int length, Input.Update.Decision decision) {
+        return submitOrBuffer(new Input.Update(store, decision), length);
+    }
+
+    @Override
+    public Mono<Void> maintain(String store, Input.Update.Decision decision) {
+        return whenOpen(open -> open.writes.submit(new Input.Update(store, decision), 0));
+    }
+
+    @Override
+    public Mono<Void> onNode(Mono<Void> action) {
+        checkBound();
+        return whenOpen(open -> open.writes.runInOrder(action));
+    }
+
+    private Mono<Void> submitOrBuffer(Input write, int length) {
+        Mono<Void> call = writeCalls.track(length, () -> whenOpen(open -> open.writes.submit(write, length)));
+        return Mono.defer(() -> stages == null && tryBuffer(write, length) ? Mono.empty() : call);
     }
 
     @Override
@@ -201,82 +229,18 @@ public final class Ingress implements PublishIngress, WriteIngress {
                 ? settings.dissemination().longestCausalMessage()
                 : settings.dissemination().longestMessage();
         if (payload.length() > limit) {
-            throw tooLong("A message on '" + StreamName.topic(topic) + "'", payload.length(), limit);
+            throw tooLarge("A message on '" + StreamName.topic(topic) + "'", payload.length(), limit);
         }
         return payload;
-    }
-
-    @Override
-    public Mono<Void> write(
-            String store, Bytes key, @Nullable Bytes value, @Nullable Function<Input.Write, Mono<Void>> way) {
-        Input.Write write = withinLimit(new Input.Write(store, key, value));
-        int length = length(write);
-        if (way != null) {
-            checkBound();
-        }
-        return way == null
-                ? write(write, length)
-                : writing.call(
-                        length,
-                        () -> whenOpen(gate -> onNode(
-                                gate,
-                                Mono.defer(
-                                        () -> writesEnded ? Mono.error(StoppedErrors.create()) : way.apply(write)))));
     }
 
     @Override
     public Input.Write withinLimit(Input.Write write) {
         int limit = settings.antiEntropy().maxEntryBytes();
         if (length(write) > limit) {
-            throw tooLong("An entry of '" + TypedValue.name(write.store()) + "'", length(write), limit);
+            throw tooLarge("An entry of '" + TypedValue.name(write.store()) + "'", length(write), limit);
         }
         return write;
-    }
-
-    private Mono<Void> write(Input write, int length) {
-        Mono<Void> call = writing.call(
-                length, () -> whenOpen(gate -> carriedOut(gate, write, length).then(gate.written(length))));
-        return Mono.defer(() -> admission == null && isKept(write, length) ? Mono.empty() : call);
-    }
-
-    @Override
-    public Mono<Void> update(String store, int length, Input.Update.Decision decision) {
-        return write(new Input.Update(store, decision), length);
-    }
-
-    @Override
-    public Mono<Void> maintain(String store, Input.Update.Decision decision) {
-        return whenOpen(
-                gate -> carriedOut(gate, new Input.Update(store, decision), 0).then(gate.written(0)));
-    }
-
-    @Override
-    public Mono<Void> bound() {
-        return whenOpen(gate -> Mono.empty());
-    }
-
-    @Override
-    public Mono<Void> onNode(Mono<Void> action) {
-        checkBound();
-        return whenOpen(gate -> onNode(gate, action));
-    }
-
-    /** Who waits for other members may be the one that is to start the node next. */
-    private void checkBound() {
-        if (admission == null && !closed) {
-            throw new IllegalStateException(
-                    "The node is not bound: no other member can be waited for, and nothing was written");
-        }
-    }
-
-    @Override
-    public boolean isBound() {
-        return admission != null;
-    }
-
-    @Override
-    public boolean isClosed() {
-        return closed;
     }
 
     @Override
@@ -289,69 +253,75 @@ public final class Ingress implements PublishIngress, WriteIngress {
         return write.key().length() + (value == null ? 0 : value.length());
     }
 
-    /** Whether the write came before the node is bound, and is carried out then. */
-    private boolean isKept(Input write, int length) {
-        synchronized (waiting) {
-            if (closed || admission != null) {
-                return false;
-            }
-            String beyond = writing.enter(length);
-            if (beyond != null) {
-                throw new IllegalStateException("More than " + beyond + " wait for the node to be started");
-            }
-            early.add(new Early(write, length));
-            return true;
+    private static IllegalArgumentException tooLarge(String subject, int length, int limit) {
+        return new IllegalArgumentException(subject + " must be at most " + limit
+                + " bytes (the node's payload limit), but was " + length + " bytes");
+    }
+
+    /** Fails a call that waits for other members before the bind: its caller may be the one that starts the node. */
+    private void checkBound() {
+        if (stages == null && !closed) {
+            throw new IllegalStateException(
+                    "The node is not bound: cannot wait for other members, and nothing was written. Start it first");
         }
     }
 
-    private Mono<Void> carriedOut(AdmissionController gate, Input input, int length) {
-        return input instanceof Input.Write write
-                ? writes.carryOut(write, length, gate.scheduler())
-                : onNode(gate, Mono.fromRunnable(() -> {
-                    if (!write(input)) {
-                        throw StoppedErrors.create();
-                    }
-                }));
-    }
-
-    private boolean write(Input input) {
-        if (input instanceof Input.Update update) {
-            Bytes key = update.decision().reads();
-            if (key != null) {
-                commands.accept(new Input.FlushKey(update.store(), key));
-            }
-        }
-        return !writesEnded && commands.accept(input);
-    }
-
-    /** On the node's thread, behind everything that its caller has written before and ahead of what it writes next. */
-    private Mono<Void> onNode(AdmissionController gate, Mono<Void> action) {
-        return Mono.defer(() -> {
-            writes.close();
-            return action.subscribeOn(gate.scheduler());
-        });
-    }
-
-    private static IllegalArgumentException tooLong(String what, int length, int limit) {
-        return new IllegalArgumentException(
-                what + " has " + length + " bytes; the limit is " + limit + " (payload limit of the node)");
-    }
-
-    private Mono<Void> whenOpen(Function<AdmissionController, Mono<Void>> action) {
+    /** Runs a call now, or once the node is bound, and completes it on an answer thread. */
+    private Mono<Void> whenOpen(Function<Stages, Mono<Void>> call) {
         if (closed) {
             return Mono.error(StoppedErrors.create());
         }
-        AdmissionController gate = admission;
-        Mono<Void> run =
-                gate != null ? action.apply(gate) : Mono.create(this::await).flatMap(action);
-        return answered(run);
+        Stages open = stages;
+        return onAnswerThread(
+                open != null ? call.apply(open) : Mono.create(this::awaitBind).flatMap(call));
     }
 
-    private Mono<Void> answered(Mono<Void> call) {
-        // A thread that is gone rejects the task: the node has stopped meanwhile.
+    private Mono<Void> onAnswerThread(Mono<Void> call) {
+        // The schedulers reject tasks once the node has stopped.
         return call.publishOn(environment.answers())
                 .onErrorMap(
                         error -> closed && error instanceof RejectedExecutionException,
                         error -> StoppedErrors.create());
+    }
+
+    private void awaitBind(MonoSink<Stages> call) {
+        synchronized (lock) {
+            Stages open = stages;
+            if (closed) {
+                call.error(StoppedErrors.create());
+            } else if (open != null) {
+                call.success(open);
+            } else {
+                awaitingBind.add(call);
+                call.onCancel(() -> {
+                    synchronized (lock) {
+                        awaitingBind.remove(call);
+                    }
+                });
+            }
+        }
+    }
+
+    /** Buffers a write until the bind. Returns false if the node is already bound or has stopped. */
+    private boolean tryBuffer(Input write, int length) {
+        synchronized (lock) {
+            if (closed || stages != null) {
+                return false;
+            }
+            String exceeded = writeCalls.tryAcquire(length);
+            if (exceeded != null) {
+                throw new IllegalStateException(
+                        "Cannot buffer more than " + exceeded + " before the node is started; start it first");
+            }
+            bufferedWrites.add(new BufferedWrite(write, length));
+            return true;
+        }
+    }
+
+    private List<BufferedWrite> takeBufferedWrites() {
+        List<BufferedWrite> taken = List.copyOf(bufferedWrites);
+        bufferedWrites.clear();
+        taken.forEach(write -> writeCalls.release(write.length));
+        return taken;
     }
 }

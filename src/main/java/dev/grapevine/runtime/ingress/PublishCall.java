@@ -1,81 +1,84 @@
 package dev.grapevine.runtime.ingress;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.step.PublishFlow;
 import dev.grapevine.topic.Priority;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.MonoSink;
 
-/** A single message on its way to the core; claimed once, by the node's thread to be published, or by who takes it back. */
-final class PublishCall implements AdmissionController.Waiter {
+/** A single message on its way to the core. It is claimed exactly once: to publish it, fail it or withdraw it. */
+final class PublishCall extends Waiter {
+
+    final Bytes payload;
+
+    /** The waiting caller, or null if the message was accepted on the fast path and its call has completed. */
+    final @Nullable MonoSink<Void> caller;
+
+    /** The reason why the message was not published, or null. Set before the call is queued for completion. */
+    @Nullable String refusal;
 
     private final PublishFlow flow;
-    private final Priority priority;
-    private final Bytes payload;
-    private final @Nullable MonoSink<Void> caller;
     private final AtomicBoolean claimed = new AtomicBoolean();
-    private final AtomicReference<@Nullable AtomicInteger> counter = new AtomicReference<>();
-    private long turn;
-    private @Nullable String refusal;
+    private final AtomicReference<@Nullable AtomicInteger> blockers = new AtomicReference<>();
 
-    /**
-     * A message that nobody has claimed.
-     *
-     * @param flow has the stream on which it is published
-     * @param priority of that stream
-     * @param caller waits for it; null if the node has taken the message over, so that its call is over
-     */
     PublishCall(PublishFlow flow, Priority priority, Bytes payload, @Nullable MonoSink<Void> caller) {
+        super(priority);
         this.flow = flow;
-        this.priority = priority;
         this.payload = payload;
         this.caller = caller;
     }
 
-    String stream() {
-        return flow.stream();
+    /**
+     * Removes and claims the first call and the following ones of its flow, up to a batch or the credit. The scan is
+     * bounded, so that finding the calls does not take longer than publishing them.
+     *
+     * @param queue holds at least one call, and no other kind of waiter
+     * @return the batch, which is empty if all its calls were withdrawn
+     */
+    static List<PublishCall> takeBatch(Collection<? extends Waiter> queue, long credit) {
+        Waiter first = queue.iterator().next();
+        long creditLeft = credit;
+        List<PublishCall> batch = new ArrayList<>();
+        long bytes = 0;
+        Iterator<? extends Waiter> calls = queue.iterator();
+        for (int scanned = 0; calls.hasNext() && creditLeft > 0 && scanned < BATCH_MESSAGES; scanned++) {
+            PublishCall next = (PublishCall) calls.next();
+            if (!next.flow.equals(first.flow())) {
+                continue;
+            }
+            if (next.isLarge() != first.isLarge()
+                    || (!batch.isEmpty() && bytes + next.payload.length() > BATCH_BYTES)) {
+                break;
+            }
+            calls.remove();
+            if (next.claim()) {
+                batch.add(next);
+                bytes += next.payload.length();
+                creditLeft -= Demand.cost(next.payload);
+            }
+        }
+        return batch;
     }
 
     @Override
-    public PublishFlow flow() {
+    PublishFlow flow() {
         return flow;
     }
 
-    /** Counts the call among those that no later message may overtake, until {@link #uncount()}. */
-    void countIn(AtomicInteger waitingCalls) {
-        waitingCalls.incrementAndGet();
-        counter.set(waitingCalls);
-    }
-
-    void uncount() {
-        AtomicInteger waitingCalls = counter.getAndSet(null);
-        if (waitingCalls != null) {
-            waitingCalls.decrementAndGet();
-        }
-    }
-
     @Override
-    public void throttled() {
-        uncount();
+    boolean isLarge() {
+        return isLarge(payload);
     }
 
-    Priority priority() {
-        return priority;
-    }
-
-    Bytes payload() {
-        return payload;
-    }
-
-    @Override
-    public boolean isLarge() {
-        return PublishSession.isLarge(payload);
-    }
-
-    boolean isTakenOver() {
+    boolean isAccepted() {
         return caller == null;
     }
 
@@ -87,25 +90,21 @@ final class PublishCall implements AdmissionController.Waiter {
         return claimed.get();
     }
 
-    @Override
-    public long turn() {
-        return turn;
+    /** Counts this call among those that no later message may overtake, until {@link #unblockFastPath()}. */
+    void blockFastPath(AtomicInteger counter) {
+        counter.incrementAndGet();
+        blockers.set(counter);
     }
 
-    void turn(long number) {
-        turn = number;
-    }
-
-    /** It has ended, which {@link #tell} tells: why it was not published, or null if it was. */
-    void end(@Nullable String reason) {
-        refusal = reason;
-    }
-
-    void tell() {
-        if (caller != null && refusal != null) {
-            caller.error(new IllegalStateException(refusal));
-        } else if (caller != null) {
-            caller.success();
+    void unblockFastPath() {
+        AtomicInteger counter = blockers.getAndSet(null);
+        if (counter != null) {
+            counter.decrementAndGet();
         }
+    }
+
+    @Override
+    void onThrottled() {
+        unblockFastPath();
     }
 }

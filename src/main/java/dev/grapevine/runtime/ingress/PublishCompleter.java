@@ -4,62 +4,66 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.RejectedExecutionException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * Tells callers how their calls have ended. Many end together, and one thread tells them one after the other. Whoever is told may
- * hold that thread, so it first calls another one for those that are left.
+ * Completes waiting publish calls on the answer threads. One thread completes a whole batch. A caller may block that
+ * thread, so it first schedules another one for the remaining calls. Thread-safe.
  */
 final class PublishCompleter {
 
     private static final Logger log = LoggerFactory.getLogger(PublishCompleter.class);
 
-    private final Scheduler threads;
-    private final Queue<PublishCall> ended = new ConcurrentLinkedQueue<>();
+    private final Scheduler answers;
+    private final Queue<PublishCall> finished = new ConcurrentLinkedQueue<>();
 
-    /**
-     * Nobody is to be told anything.
-     *
-     * @param threads where callers are told
-     */
-    PublishCompleter(Scheduler threads) {
-        this.threads = threads;
+    PublishCompleter(Scheduler answers) {
+        this.answers = answers;
     }
 
-    /** Calls have ended; {@link #tell} has to follow. */
-    void add(List<PublishCall> calls) {
-        ended.addAll(calls);
+    /** Queues claimed calls for the next {@link #flush}. They fail with the refusal, or succeed if it is null. */
+    void add(List<PublishCall> calls, @Nullable String refusal) {
+        for (PublishCall call : calls) {
+            call.refusal = refusal;
+            call.unblockFastPath(); // before completion, so that the caller's next message can take the fast path
+        }
+        finished.addAll(calls);
     }
 
-    void tell() {
+    void flush() {
         try {
-            threads.schedule(this::tellAll);
+            answers.schedule(this::drain);
         } catch (RejectedExecutionException e) { // the node has stopped
-            tellAll();
+            drain();
         }
     }
 
-    private void tellAll() {
-        PublishCall call = ended.poll();
-        callAnother();
+    private void drain() {
+        PublishCall call = finished.poll();
+        scheduleAnotherDrain();
         try {
-            for (; call != null; call = ended.poll()) {
-                call.tell();
+            for (; call != null; call = finished.poll()) {
+                if (call.caller != null && call.refusal != null) {
+                    call.caller.error(new IllegalStateException(call.refusal));
+                } else if (call.caller != null) {
+                    call.caller.success();
+                }
             }
         } finally {
-            callAnother(); // if a subscriber has thrown
+            scheduleAnotherDrain(); // in case a subscriber has thrown
         }
     }
 
-    private void callAnother() {
+    private void scheduleAnotherDrain() {
         try {
-            if (!ended.isEmpty()) {
-                threads.schedule(this::tellAll);
+            if (!finished.isEmpty()) {
+                answers.schedule(this::drain);
             }
         } catch (RejectedExecutionException e) {
-            log.trace("The node has stopped, and this thread tells all that are left", e);
+            log.trace("The node has stopped; completing the remaining publish calls on this thread", e);
         }
     }
 }

@@ -1,261 +1,177 @@
 package dev.grapevine.runtime.ingress;
 
 import dev.grapevine.bytes.Bytes;
-import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.PublishFlow;
-import dev.grapevine.runtime.support.CommandQueue;
 import dev.grapevine.runtime.support.StoppedErrors;
 import dev.grapevine.topic.Priority;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Queue;
-import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Scheduler;
 
 /**
- * The way of single messages to the node's thread, all in one queue: what has come together is published together.
+ * Carries single messages from user threads to the event loop, in one queue. Messages that arrive together are
+ * published as a batch.
  *
- * <p>While there is room the node takes messages over, so that their calls are over at once, on the callers' own threads: an
- * answer from the node's thread would wake another thread for each, beside those that the message itself wakes.
+ * <p>While there is capacity, a message is <em>accepted</em> on the fast path: its call completes on the caller's
+ * thread, which saves waking an answer thread per message. Any other message waits in the {@link AdmissionController}.
  *
- * <p>What is taken over is certain to be carried out: it is queued on the node's thread, before whatever anybody asks of the
- * node afterwards, and nothing is taken over that may have to wait, or would pass a call that does, or once the node
- * {@linkplain #end has been told to stop}. How much is under way to the node's thread is bounded, and by so much an outbox may
- * be filled beyond its mark. Only a pipeline that fails can lose it.
+ * <p>An accepted message is lost only if the node's pipeline fails. It is queued on the event loop ahead of any later
+ * request, and no message is accepted that might have to wait, would overtake a waiting call, or arrives once the node
+ * is stopping. Accepted messages are bounded, and an outbox can exceed its high-water mark by that bound.
  */
 final class PublishQueue {
 
-    /** Most messages that are taken over and under way to the node's thread. */
-    static final int MAX_MESSAGES = 64;
-
-    /** Most bytes of these, which is one run. */
-    static final int MAX_BYTES = DisseminationFrame.RUN_BYTES;
+    /** The maximum number of accepted messages that have not reached the core. Together they fit one batch. */
+    private static final int MAX_ACCEPTED = 64;
 
     private static final Logger log = LoggerFactory.getLogger(PublishQueue.class);
 
-    private final CommandQueue commands;
-    private final PublishCompleter answers;
-    private final InFlightCalls underWay = new InFlightCalls("messages", MAX_MESSAGES, MAX_BYTES);
-    private final AtomicInteger criticalCalls = new AtomicInteger();
-    private final AtomicInteger normalCalls = new AtomicInteger();
-    private final Queue<PublishCall> arriving = new ConcurrentLinkedQueue<>();
-    private final AtomicBoolean scheduled = new AtomicBoolean();
-    private volatile boolean ended;
+    private final AdmissionController admission;
+    private final PublishCompleter completer;
+    private final AtomicBoolean stopping;
+    private final InFlightCalls accepted = new InFlightCalls("messages", MAX_ACCEPTED, Waiter.BATCH_BYTES);
+    private final AtomicInteger criticalBlockers = new AtomicInteger();
+    private final AtomicInteger normalBlockers = new AtomicInteger();
+    private final Queue<PublishCall> queue = new ConcurrentLinkedQueue<>();
+    private final AtomicBoolean drainScheduled = new AtomicBoolean();
 
-    /** On the node's thread only, by priority and whether they are large. */
-    private final List<PublishCalls> waiting = new ArrayList<>();
-
-    /**
-     * Nothing is under way.
-     *
-     * @param commands the way to the core
-     * @param answers where calls that waited are answered
-     */
-    PublishQueue(CommandQueue commands, Scheduler answers) {
-        this.commands = commands;
-        this.answers = new PublishCompleter(answers);
+    /** Creates a queue whose fast path closes once {@code stopping} is set. It sets the flag if the pipeline fails. */
+    PublishQueue(AdmissionController admission, PublishCompleter completer, AtomicBoolean stopping) {
+        this.admission = admission;
+        this.completer = completer;
+        this.stopping = stopping;
     }
 
-    /** The node is bound; on its thread, before anything is given to it. */
-    void open(AdmissionController admission) {
-        for (Priority priority : Priority.values()) {
-            for (boolean isLarge : new boolean[] {false, true}) {
-                PublishCalls calls =
-                        new PublishCalls(priority, isLarge, admission, run -> publish(run, admission), this::refuse);
-                waiting.add(calls);
-                admission.add(calls);
-            }
-        }
-    }
-
-    private PublishCalls waiting(PublishCall call) {
-        for (PublishCalls calls : waiting) {
-            if (calls.priority == call.priority() && calls.isLarge == call.isLarge()) {
-                return calls;
-            }
-        }
-        throw new IllegalStateException("The node is not bound");
-    }
-
-    /**
-     * Takes a message over, or leaves it to a call that waits; on the caller's thread.
-     *
-     * @param flow has the stream's name: the topic's, or that of its critical messages
-     * @return whether it will be published
-     */
-    boolean take(PublishFlow flow, Priority priority, Bytes payload, AdmissionController admission) {
-        PublishCall call = new PublishCall(flow, priority, payload, null);
-        if (ended
-                || call.isLarge()
-                || waitingCalls(priority).get() > 0
+    /** Tries the fast path. Returns true if the message will be published, false if it must be {@link #submit}ted. */
+    boolean tryAccept(PublishFlow flow, Priority priority, Bytes payload) {
+        if (stopping.get()
+                || Waiter.isLarge(payload)
+                || blockers(priority).get() > 0
                 || !admission.isClear(flow.stream(), priority)
                 || admission.isThrottled(flow)
-                || underWay.enter(payload.length()) != null) {
+                || accepted.tryAcquire(payload.length()) != null) {
             return false;
         }
-        boolean isSent = send(call, admission);
-        // Who sees here that it has not ended was queued before what the end brings. Who sees that it has may be too
-        // late, and takes the message back, unless it is published already.
-        return !((ended || !isSent) && takeBack(call));
-    }
-
-    private AtomicInteger waitingCalls(Priority priority) {
-        return priority == Priority.CRITICAL ? criticalCalls : normalCalls;
+        PublishCall call = new PublishCall(flow, priority, payload, null);
+        boolean isQueued = enqueue(call);
+        // If the flag is still clear, the message is ahead of the shutdown. Otherwise it may be too late, and is
+        // withdrawn unless it has been published already.
+        return !((stopping.get() || !isQueued) && withdraw(call));
     }
 
     /**
-     * A call that waits for the node. Until it is over no message of its priority is taken over: of two calls of one thread the
-     * second would pass it. Small messages may pass large ones.
-     *
-     * @param flow has the stream's name: the topic's, or that of its critical messages
-     * @return completes, or fails, on an answer thread
+     * Publishes a message once there is capacity, and completes on an answer thread. Meanwhile the fast path is closed
+     * for its priority, or the same thread's next message could overtake it. Small messages may overtake large ones.
      */
-    Mono<Void> await(PublishFlow flow, Priority priority, Bytes payload, AdmissionController admission) {
+    Mono<Void> submit(PublishFlow flow, Priority priority, Bytes payload) {
         return Mono.create(caller -> {
             PublishCall call = new PublishCall(flow, priority, payload, caller);
             if (!call.isLarge()) {
-                call.countIn(waitingCalls(priority));
+                call.blockFastPath(blockers(priority));
             }
-            caller.onCancel(() -> cancel(call, admission));
-            send(call, admission);
+            caller.onCancel(() -> cancel(call));
+            enqueue(call);
         });
     }
 
-    private void cancel(PublishCall call, AdmissionController admission) {
-        if (takeBack(call)) {
+    private AtomicInteger blockers(Priority priority) {
+        return priority == Priority.CRITICAL ? criticalBlockers : normalBlockers;
+    }
+
+    private void cancel(PublishCall call) {
+        if (withdraw(call)) {
             try {
-                admission.scheduler().schedule(() -> waiting(call).remove(call));
+                admission.eventLoop().schedule(() -> admission.remove(call));
             } catch (RejectedExecutionException e) {
-                log.trace("The node has stopped, and nobody waits any more", e);
+                log.trace("The node has stopped; the cancelled publish call is not waiting any more", e);
             }
         }
     }
 
-    private boolean takeBack(PublishCall call) {
-        boolean isBack = call.claim();
-        if (isBack) {
-            leave(call);
+    /** Claims a call so that it is never published. Returns false if it was claimed before. */
+    private boolean withdraw(PublishCall call) {
+        if (!call.claim()) {
+            return false;
         }
-        return isBack;
-    }
-
-    /** A message that was claimed is published, or will never be. */
-    private void leave(PublishCall call) {
-        if (call.isTakenOver()) {
-            underWay.leave(call.payload().length());
+        if (call.isAccepted()) {
+            accepted.release(call.payload.length());
         } else {
-            call.uncount();
+            call.unblockFastPath();
         }
+        return true;
     }
 
-    /** Returns false if the node's thread is gone, and with it the node. */
-    private boolean send(PublishCall call, AdmissionController admission) {
-        arriving.add(call);
-        if (!scheduled.compareAndSet(false, true)) {
-            return true; // the node's thread has yet to look
+    /** Returns false if the event loop has terminated. */
+    private boolean enqueue(PublishCall call) {
+        queue.add(call);
+        if (!drainScheduled.compareAndSet(false, true)) {
+            return true;
         }
         try {
-            admission.scheduler().schedule(() -> receive(admission));
+            admission.eventLoop().schedule(this::drain);
             return true;
         } catch (RejectedExecutionException e) {
-            scheduled.set(false);
-            refuse(stranded());
+            drainScheduled.set(false);
+            failWaitingCalls();
             return false;
         } catch (RuntimeException | Error e) {
-            scheduled.set(false);
-            arriving.remove(call);
-            takeBack(call);
+            drainScheduled.set(false);
+            queue.remove(call);
+            withdraw(call);
             throw e;
         }
     }
 
-    private void receive(AdmissionController admission) {
-        scheduled.set(false); // first: who comes from here on has the node's thread look again
+    /** Publishes the accepted messages and passes the others to admission control. Runs on the event loop. */
+    private void drain() {
+        drainScheduled.set(false); // first, so that a call that arrives from here on schedules another drain
         if (admission.isClosed()) {
-            refuse(stranded());
+            failWaitingCalls();
             return;
         }
-        Set<PublishCall> takenOver = new LinkedHashSet<>();
-        for (PublishCall call = arriving.poll(); call != null; call = arriving.poll()) {
-            if (call.isTakenOver()) {
-                takenOver.add(call);
+        Queue<PublishCall> ready = new ArrayDeque<>();
+        for (PublishCall call = queue.poll(); call != null; call = queue.poll()) {
+            if (call.isAccepted()) {
+                ready.add(call);
             } else if (!call.isClaimed()) {
-                waiting(call).add(call);
+                admission.add(call);
             }
         }
-        while (!takenOver.isEmpty()) {
-            publish(PublishCalls.run(takenOver, Long.MAX_VALUE), admission);
+        while (!ready.isEmpty()) {
+            publishAccepted(PublishCall.takeBatch(ready, Long.MAX_VALUE));
         }
-        admission.come();
+        admission.admitArrivals();
     }
 
-    /** Those that wait for a node that has stopped. Who was taken over meanwhile is about to see that it has ended. */
-    private List<PublishCall> stranded() {
-        List<PublishCall> calls = new ArrayList<>();
-        arriving.removeIf(call -> call.isClaimed() || (!call.isTakenOver() && call.claim() && calls.add(call)));
-        return calls;
-    }
-
-    private void publish(List<PublishCall> run, AdmissionController admission) {
-        if (run.isEmpty()) {
-            return; // all were taken back
-        }
-        String stream = run.get(0).stream();
-        List<Bytes> payloads = run.stream().map(PublishCall::payload).toList();
-        String refusal = admission.publish(stream, payloads, commands);
-        if (!run.get(0).isTakenOver()) {
-            end(run, refusal);
-            tellBehindFlush(admission);
+    private void publishAccepted(List<PublishCall> batch) {
+        if (batch.isEmpty()) {
             return;
         }
-        run.forEach(this::leave);
+        String refusal = admission.publish(batch);
+        batch.forEach(call -> accepted.release(call.payload.length()));
         if (refusal != null) {
-            end();
+            stopping.set(true);
             log.warn(
-                    "{} messages to '{}' are lost: the node failed after their calls were over",
-                    run.size(),
-                    StreamName.topic(stream));
+                    "Lost {} messages to '{}': the node failed after their publish calls had completed",
+                    batch.size(),
+                    StreamName.topic(batch.get(0).flow().stream()));
         }
     }
 
-    /** Waking the callers' threads before what the step has just written is flushed would make every peer wait. */
-    private void tellBehindFlush(AdmissionController admission) {
-        try {
-            admission.scheduler().schedule(() -> {
-                if (!admission.isClosed()) { // else all have been told
-                    answers.tell();
-                }
-            });
-        } catch (RejectedExecutionException e) {
-            answers.tell(); // the node stops, and what was published is published
-        }
-    }
-
-    private void refuse(List<PublishCall> calls) {
-        end(calls, StoppedErrors.MESSAGE);
-        answers.tell();
-    }
-
-    private void end(List<PublishCall> calls, @Nullable String refusal) {
-        for (PublishCall call : calls) {
-            call.end(refusal);
-            leave(call); // before its end is told: who waits for that and calls again passes nobody
-        }
-        answers.add(calls);
-    }
-
-    /** The node is told to stop, or has failed: from now on every call is answered by the node. From any thread. */
-    void end() {
-        ended = true;
+    /** Fails the queued calls of a stopped node. Accepted messages are withdrawn by {@link #tryAccept} itself. */
+    private void failWaitingCalls() {
+        List<PublishCall> calls = new ArrayList<>();
+        queue.removeIf(call -> call.isClaimed() || (!call.isAccepted() && call.claim() && calls.add(call)));
+        completer.add(calls, StoppedErrors.MESSAGE);
+        completer.flush();
     }
 }

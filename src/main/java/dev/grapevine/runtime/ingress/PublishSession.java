@@ -2,10 +2,8 @@ package dev.grapevine.runtime.ingress;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.protocol.frame.Demand;
-import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.PublishFlow;
-import dev.grapevine.runtime.support.CommandQueue;
 import dev.grapevine.runtime.support.StoppedErrors;
 import dev.grapevine.topic.Priority;
 import java.lang.invoke.VarHandle;
@@ -21,30 +19,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import reactor.core.CoreSubscriber;
 import reactor.core.Exceptions;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
 import reactor.core.publisher.Operators;
 import reactor.core.scheduler.Scheduler;
 import reactor.util.concurrent.Queues;
 import reactor.util.context.Context;
 
 /**
- * One publish call: keeps a window of payloads asked for at its source and gives what has arrived to the core as there is
- * room, a portion at a time, so that no outbox is filled much beyond the mark however long the payloads are.
+ * One {@code publishAll} call. It prefetches from its source and waits for admission once per batch, so no outbox
+ * exceeds its high-water mark by much, whatever the size of the payloads.
  *
- * <p>The source signals on its own thread, into a queue that never holds more than was asked for, see
- * {@link SourceWindow}, and is never called on the node's thread. Everything else happens there, but for subscription and
- * cancellation.
+ * <p>The source signals on its own thread, into a buffer that the {@link SourceWindow} bounds, and is never called on
+ * the event loop. Everything else runs there, except subscription and cancellation.
  */
-final class PublishSession implements CoreSubscriber<Bytes>, Subscription, AdmissionController.Waiter {
-
-    /**
-     * Bytes given to the core at a time, unless a single payload is longer: one run, which is one batch. Of several batches
-     * each peer's link would write all before the next link writes the first, and so each be encoded for every peer and have
-     * left the processor's cache by then.
-     */
-    static final int PORTION_BYTES = DisseminationFrame.RUN_BYTES;
-
-    /** However short they are: what holds runs in bounded room, such as the tail of a subscription that catches up, holds whole ones. */
-    static final int PORTION_PAYLOADS = 2048;
+final class PublishSession extends AdmissionController.Source implements CoreSubscriber<Bytes>, Subscription {
 
     private static final Logger log = LoggerFactory.getLogger(PublishSession.class);
 
@@ -52,81 +41,75 @@ final class PublishSession implements CoreSubscriber<Bytes>, Subscription, Admis
             AtomicIntegerFieldUpdater.newUpdater(PublishSession.class, "scheduled");
 
     private final String stream;
-    private final Priority priority;
     private final CoreSubscriber<? super Void> actual;
-    private final CommandQueue commands;
     private final AdmissionController admission;
     private final Scheduler sources;
     private final BooleanSupplier feedback;
     private final SourceWindow window;
-    private final Queue<Bytes> arrived =
-            Queues.<Bytes>unbounded(SourceWindow.MAX_AHEAD).get();
+    private final Queue<Bytes> buffer =
+            Queues.<Bytes>unbounded(SourceWindow.MAX_OUTSTANDING).get();
     private volatile int scheduled;
-    private long counted;
+    private long reportedBytes;
     private volatile boolean wasThrottled;
     private boolean waiting;
-    private long turn;
     private @Nullable Throwable failure;
-    private volatile boolean done;
-    private volatile boolean over;
+    private volatile boolean sourceDone;
+    private volatile boolean terminated;
     private volatile boolean cancelled;
     private @Nullable Subscription upstream;
 
-    PublishSession(
+    private PublishSession(
             String topic,
             Priority priority,
             CoreSubscriber<? super Void> actual,
-            CommandQueue commands,
             AdmissionController admission,
             Scheduler sources,
             BooleanSupplier feedback) {
+        super(priority);
         this.stream = stream(topic, priority);
-        this.priority = priority;
         this.actual = actual;
-        this.commands = commands;
         this.admission = admission;
         this.sources = sources;
         this.feedback = feedback;
-        this.window = new SourceWindow(() -> admission.isCrowded(wasThrottled), this::requestUpstream);
+        this.window = new SourceWindow(() -> admission.isOverBudget(wasThrottled), this::requestUpstream);
     }
 
-    /** The stream on which messages of a topic, or of a causal topic's stream, are published. */
-    static String stream(String topic, Priority priority) {
-        return priority == Priority.CRITICAL ? StreamName.critical(topic) : topic;
-    }
-
-    Priority priority() {
-        return priority;
+    /**
+     * Returns a call that runs a session for each subscriber.
+     *
+     * @param sources runs the requests and cancellations that originate on the event loop
+     * @param feedback see {@link PublishIngress#publishAll}
+     */
+    static Mono<Void> create(
+            String topic,
+            Priority priority,
+            Flux<Bytes> payloads,
+            AdmissionController admission,
+            Scheduler sources,
+            BooleanSupplier feedback) {
+        return new Mono<>() {
+            @Override
+            public void subscribe(CoreSubscriber<? super Void> actual) {
+                payloads.subscribe(new PublishSession(topic, priority, actual, admission, sources, feedback));
+            }
+        };
     }
 
     @Override
-    public PublishFlow flow() {
+    PublishFlow flow() {
         return new PublishFlow(stream, true, feedback.getAsBoolean());
     }
 
     @Override
-    public void throttled() {
-        count(0);
+    boolean isLarge() {
+        return isLarge(buffer.peek());
+    }
+
+    @Override
+    void onThrottled() {
+        reportBuffered(0);
         wasThrottled = true;
-        count(window.heldBytes());
-    }
-
-    @Override
-    public long turn() {
-        return turn;
-    }
-
-    void turn(long number) {
-        turn = number;
-    }
-
-    @Override
-    public boolean isLarge() {
-        return isLarge(arrived.peek());
-    }
-
-    static boolean isLarge(@Nullable Bytes payload) {
-        return payload != null && payload.length() > DisseminationFrame.MAX_CHUNK_BYTES;
+        reportBuffered(window.bufferedBytes());
     }
 
     @Override
@@ -139,51 +122,49 @@ final class PublishSession implements CoreSubscriber<Bytes>, Subscription, Admis
         if (Operators.validate(upstream, subscription)) {
             upstream = subscription;
             actual.onSubscribe(this);
-            schedule(this::begin);
+            onEventLoop(this::start);
         }
     }
 
-    private void begin() {
+    private void start() {
         if (!cancelled) {
-            admission.enter(this);
-            ask();
-            ready();
+            admission.register(this);
+            replenish();
+            advance();
         }
     }
 
-    private void ask() {
-        scheduled = 1; // a source that answers at once is seen by the caller's next look, without another task
-        if (window.wantsMore()) {
+    private void replenish() {
+        scheduled = 1; // the advance() that follows sees a source that emits immediately, without another task
+        if (window.needsMore()) {
             try {
-                sources.schedule(window::ask);
-            } catch (
-                    RejectedExecutionException
-                            e) { // no thread can be had: without more of its payloads the call never ends
-                leave();
+                sources.schedule(window::replenish);
+            } catch (RejectedExecutionException e) {
+                // No thread is available, and without more payloads the call would never end.
+                detach();
                 fail(e);
             }
         }
         scheduled = 0;
     }
 
-    private void requestUpstream(int more) {
-        if (!over && !cancelled && upstream != null) {
-            upstream.request(more);
+    private void requestUpstream(int count) {
+        if (!terminated && !cancelled && upstream != null) {
+            upstream.request(count);
         }
     }
 
     @Override
     public void onNext(Bytes payload) {
-        window.arrived(payload.length());
-        arrived.offer(payload);
-        // Between the lazy writes before and the looks behind: without it the node's thread could have looked too
-        // early, and
-        // this one see a task that has looked already.
+        window.onReceived(payload.length());
+        buffer.offer(payload);
+        // Orders the lazy writes above before the reads below. Otherwise the event loop could miss the payload while
+        // this thread still sees its task as scheduled.
         VarHandle.fullFence();
         if (window.isLow()) {
-            window.ask();
+            window.replenish();
         }
-        somethingCame();
+        scheduleAdvance();
     }
 
     @Override
@@ -194,101 +175,94 @@ final class PublishSession implements CoreSubscriber<Bytes>, Subscription, Admis
 
     @Override
     public void onComplete() {
-        done = true;
-        somethingCame();
+        sourceDone = true;
+        scheduleAdvance();
     }
 
-    private void somethingCame() {
+    private void scheduleAdvance() {
         if (scheduled == 0 && SCHEDULED.compareAndSet(this, 0, 1)) {
-            // Runs after whatever else is ready now has arrived too: natural batching.
-            schedule(() -> {
+            // Payloads that arrive before the task runs join the same batch.
+            onEventLoop(() -> {
                 scheduled = 0;
-                ready();
+                advance();
             });
         }
     }
 
-    private void ready() {
-        if (over || cancelled) {
+    /** Waits for admission if a payload is buffered, or finishes if the source is done. */
+    private void advance() {
+        if (terminated || cancelled) {
             return;
         }
-        count(window.heldBytes());
+        reportBuffered(window.bufferedBytes());
         if (waiting) {
             return;
         }
-        boolean last = done; // before the look into the queue: what came before the end is in it
-        // Not isEmpty(): while a payload is being put in, the queue is not empty and yet has nothing to give.
-        if (arrived.peek() != null) {
+        boolean done = sourceDone; // read first: the buffer then holds everything emitted before the terminal signal
+        // Not isEmpty(): during an offer, the buffer is not empty but has nothing to poll yet.
+        if (buffer.peek() != null) {
             waiting = true;
             admission.await(this);
-        } else if (last) {
-            finish();
+        } else if (done) {
+            terminated = true;
+            detach();
+            admission.afterFlush(this::signalTermination);
         }
     }
 
-    /** There is room: gives a portion to the core. */
-    void proceed(long credit) {
+    @Override
+    List<Bytes> takeBatch(long credit) {
         waiting = false;
-        if (over || cancelled) {
-            return;
+        List<Bytes> batch = new ArrayList<>();
+        if (terminated || cancelled) {
+            return batch;
         }
-        String refusal = admission.publish(stream, portion(credit), commands);
+        long creditLeft = credit;
+        long bytes = 0;
+        boolean isLarge = isLarge();
+        Bytes next = buffer.peek();
+        while (next != null
+                && creditLeft > 0
+                && isLarge(next) == isLarge
+                && batch.size() < BATCH_MESSAGES
+                && (batch.isEmpty() || bytes + next.length() <= BATCH_BYTES)) {
+            buffer.poll();
+            bytes += next.length();
+            creditLeft -= Demand.cost(next);
+            batch.add(next);
+            next = buffer.peek();
+        }
+        window.onTaken(batch.size(), bytes);
+        reportBuffered(window.bufferedBytes());
+        return batch;
+    }
+
+    @Override
+    void onBatchDone(@Nullable String refusal) {
         if (refusal == null) {
-            ask();
-            ready();
+            replenish();
+            advance();
         } else {
-            leave();
+            detach();
             fail(new IllegalStateException(refusal));
         }
     }
 
-    /** A large message and a small one wait for different room, so they never go together. */
-    private List<Bytes> portion(long credit) {
-        long left = credit;
-        List<Bytes> portion = new ArrayList<>();
-        long bytes = 0;
-        boolean isLarge = isLarge();
-        Bytes next = arrived.peek();
-        while (next != null
-                && left > 0
-                && isLarge(next) == isLarge
-                && portion.size() < PORTION_PAYLOADS
-                && (portion.isEmpty() || bytes + next.length() <= PORTION_BYTES)) {
-            arrived.poll();
-            bytes += next.length();
-            left -= Demand.cost(next);
-            portion.add(next);
-            next = arrived.peek();
-        }
-        window.taken(portion.size(), bytes);
-        count(window.heldBytes());
-        return portion;
+    /** Updates this call's share of the budget of all {@code publishAll} calls. */
+    private void reportBuffered(long bytes) {
+        admission.addBufferedBytes(bytes - reportedBytes, wasThrottled);
+        reportedBytes = bytes;
     }
 
-    /** Tells all calls of the node how much this one holds. */
-    private void count(long held) {
-        admission.held(held - counted, wasThrottled);
-        counted = held;
-    }
-
-    private void leave() {
-        count(0);
-        admission.leave(this, waiting);
-    }
-
-    private void finish() {
-        over = true;
-        leave();
-        // Behind the flush of what the step has just written: waking the caller's thread first would make every peer
-        // wait.
-        try {
-            admission.scheduler().schedule(this::answer);
-        } catch (RejectedExecutionException e) {
-            answer(); // the node stops, and what was published is published
+    private void detach() {
+        reportBuffered(0);
+        admission.unregister(this);
+        if (waiting) {
+            admission.remove(this);
         }
     }
 
-    private void answer() {
+    private void signalTermination() {
         if (failure != null) {
             actual.onError(failure);
         } else {
@@ -296,10 +270,11 @@ final class PublishSession implements CoreSubscriber<Bytes>, Subscription, Admis
         }
     }
 
-    /** The node has stopped: ends the call and its source. */
+    /** Cancels the source and fails the call. */
+    @Override
     void fail(Throwable error) {
-        if (!cancelled && !over) {
-            over = true;
+        if (!cancelled && !terminated) {
+            terminated = true;
             try {
                 cancelUpstream();
             } finally {
@@ -308,27 +283,27 @@ final class PublishSession implements CoreSubscriber<Bytes>, Subscription, Admis
         }
     }
 
-    /** What a source does then may take its time, or fail: on the node's thread that would be everybody's. */
+    /** Cancels off the event loop, because the source's cleanup may be slow or may throw. */
     private void cancelUpstream() {
         Subscription source = upstream;
         if (source == null) {
             return;
         }
-        if (!admission.isHere()) {
+        if (!admission.isOnEventLoop()) {
             source.cancel();
             return;
         }
         try {
             sources.schedule(source::cancel);
         } catch (RejectedExecutionException e) {
-            log.warn("A source for '{}' could not be told that it is no longer wanted", StreamName.topic(stream), e);
+            log.warn("Failed to cancel the source of a publishAll call to '{}'", StreamName.topic(stream), e);
         }
     }
 
-    /** Runs a task on the node's thread; where that is gone, the node has stopped. */
-    private void schedule(Runnable task) {
+    /** Runs a task on the event loop, or fails the call if the node has stopped. */
+    private void onEventLoop(Runnable task) {
         try {
-            admission.scheduler().schedule(task);
+            admission.eventLoop().schedule(task);
         } catch (RejectedExecutionException e) {
             fail(StoppedErrors.create());
         }
@@ -336,26 +311,26 @@ final class PublishSession implements CoreSubscriber<Bytes>, Subscription, Admis
 
     @Override
     public void request(long n) {
-        if (n <= 0) {
-            schedule(() -> {
-                leave();
+        if (n <= 0) { // valid demand needs no action: a Mono<Void> emits nothing
+            onEventLoop(() -> {
+                detach();
                 fail(Exceptions.nullOrNegativeRequestException(n));
             });
-        } // else there is nothing to do: a Mono<Void> has nothing to give
+        }
     }
 
     @Override
     public void cancel() {
-        if (over || cancelled) {
+        if (terminated || cancelled) {
             return;
         }
         cancelled = true;
         if (upstream != null) {
-            upstream.cancel(); // where whoever cancels the call chose to
+            upstream.cancel(); // on the thread that the caller chose for cancelling
         }
-        schedule(() -> {
-            arrived.clear();
-            leave();
+        onEventLoop(() -> {
+            buffer.clear();
+            detach();
         });
     }
 }

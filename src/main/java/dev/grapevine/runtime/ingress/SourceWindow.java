@@ -6,121 +6,118 @@ import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 
 /**
- * How far a publish call asks its source ahead of what the core has taken. Nobody knows how long the payloads are that
- * were asked for and have not come, so there are few of those; what has come is bounded by its bytes, and asked for again
- * as it comes, on the source's thread, so that a fast source need not pause.
- *
- * <p>Arrivals are told on the source's thread, everything else on the node's, or both.
+ * The prefetch window of a {@code publishAll} call. Outstanding demand is kept small, because the size of those
+ * payloads is unknown, while received payloads are bounded by their bytes. Demand is replenished on the source's thread
+ * as payloads arrive, so a fast source need not pause.
  */
 final class SourceWindow {
 
-    /** Most payloads asked for that have not come: so many times the longest payload may come at once. */
-    static final int MAX_AHEAD = 64;
+    /** The maximum outstanding demand. This many payloads of the maximum size can arrive in a burst. */
+    static final int MAX_OUTSTANDING = 64;
 
-    /** Payloads asked for before any has come and said how long they are. */
-    static final int FIRST_AHEAD = 8;
+    /** The demand before the first payload has shown their size. */
+    static final int INITIAL_DEMAND = 8;
 
-    /** Most payloads that have come, or may yet come, and were not taken. */
+    /** The maximum number of payloads that are buffered or outstanding. */
     static final int MAX_PAYLOADS = 8192;
 
-    /** How many bytes that were not taken may have come, or may come by the size of late, before no more is asked for. */
+    /** The bytes, buffered or expected from recent payload sizes, at which no more is requested. */
     static final long MAX_BYTES = 1 << 20;
 
-    private static final AtomicLongFieldUpdater<SourceWindow> ARRIVED =
-            AtomicLongFieldUpdater.newUpdater(SourceWindow.class, "arrived");
-    private static final AtomicLongFieldUpdater<SourceWindow> ARRIVED_BYTES =
-            AtomicLongFieldUpdater.newUpdater(SourceWindow.class, "arrivedBytes");
+    private static final AtomicLongFieldUpdater<SourceWindow> RECEIVED =
+            AtomicLongFieldUpdater.newUpdater(SourceWindow.class, "received");
+    private static final AtomicLongFieldUpdater<SourceWindow> RECEIVED_BYTES =
+            AtomicLongFieldUpdater.newUpdater(SourceWindow.class, "receivedBytes");
 
-    private final BooleanSupplier crowded;
+    private final BooleanSupplier isOverBudget;
     private final IntConsumer request;
-    private final AtomicInteger asking = new AtomicInteger();
-    private volatile long asked;
-    private volatile long arrived; // these two without a fence, see arrived(int)
-    private volatile long arrivedBytes;
+    private final AtomicInteger wip = new AtomicInteger();
+    private volatile long requested;
+    private volatile long received; // this and the next are written without a fence, see onReceived
+    private volatile long receivedBytes;
     private volatile long taken;
     private volatile long takenBytes;
     private volatile int typicalBytes = 1;
 
     /**
-     * A window of which nothing is asked yet.
+     * Creates a window without demand.
      *
-     * @param crowded whether all calls of the node together hold so much that each may hold one payload only
-     * @param request asks the source
+     * @param isOverBudget whether the node's calls together buffer so much that each may hold only one payload
+     * @param request signals demand to the source
      */
-    SourceWindow(BooleanSupplier crowded, IntConsumer request) {
-        this.crowded = crowded;
+    SourceWindow(BooleanSupplier isOverBudget, IntConsumer request) {
+        this.isOverBudget = isOverBudget;
         this.request = request;
     }
 
     /**
-     * A payload has come; on the source's thread, one at a time. Other threads may see it late, until the caller's next
-     * fence or {@link #ask()}.
+     * Records a payload. Called serially on the source's thread. Other threads may not see it before the caller's next
+     * fence or {@link #replenish()}.
      */
-    void arrived(int length) {
-        // Falls slowly and rises at once: the window is sized for the larger payloads of late.
+    void onReceived(int length) {
+        // Rises immediately and decays slowly, so the window is sized for the larger recent payloads.
         int typical = Math.max(length, typicalBytes - (typicalBytes >> 6));
         if (typical != typicalBytes) {
             typicalBytes = typical;
         }
-        ARRIVED_BYTES.lazySet(this, arrivedBytes + length);
-        ARRIVED.lazySet(this, arrived + 1);
+        RECEIVED_BYTES.lazySet(this, receivedBytes + length);
+        RECEIVED.lazySet(this, received + 1);
     }
 
-    /** Whether so much has come of what was asked for that {@link #ask()} may find something to do; on the source's thread. */
+    /** Returns whether outstanding demand is low enough to try {@link #replenish()}. Called on the source's thread. */
     boolean isLow() {
-        return asked - arrived <= MAX_AHEAD / 2;
+        return requested - received <= MAX_OUTSTANDING / 2;
     }
 
-    /** The core has taken payloads; on the node's thread. */
+    /** Records payloads that were taken for the core. Called on the event loop. */
     @SuppressWarnings("NonAtomicVolatileUpdate") // written by one thread
-    void taken(int payloads, long bytes) {
+    void onTaken(int payloads, long bytes) {
         takenBytes += bytes;
         taken += payloads;
     }
 
-    /** Bytes that have come and were not taken. */
-    long heldBytes() {
-        return arrivedBytes - takenBytes;
+    long bufferedBytes() {
+        return receivedBytes - takenBytes;
     }
 
-    /** Whether {@link #ask()} would find something to do, unless it is at it already. From any thread. */
-    boolean wantsMore() {
-        return more() > 0;
+    /** Returns whether {@link #replenish()} would request more, unless it is already doing so. Thread-safe. */
+    boolean needsMore() {
+        return nextDemand() > 0;
     }
 
-    /** Asks for more if there is room. From any thread; calls that meet are made one after the other. */
+    /** Requests more if the window allows it. Thread-safe: concurrent calls are serialized. */
     @SuppressWarnings("NonAtomicVolatileUpdate") // written by one thread at a time
-    void ask() {
-        if (asking.getAndIncrement() != 0) {
+    void replenish() {
+        if (wip.getAndIncrement() != 0) {
             return;
         }
         int missed = 1;
         while (missed != 0) {
-            int more = more();
-            if (more > 0) {
-                asked += more;
-                request.accept(more);
+            int demand = nextDemand();
+            if (demand > 0) {
+                requested += demand;
+                request.accept(demand);
             }
-            missed = asking.addAndGet(-missed);
+            missed = wip.addAndGet(-missed);
         }
     }
 
-    private int more() {
-        long ahead = asked - arrived;
-        long waiting = asked - taken;
-        if (waiting <= 0) {
-            return crowded.getAsBoolean() ? 1 : first();
+    private int nextDemand() {
+        long outstanding = requested - received;
+        long pending = requested - taken;
+        if (pending <= 0) {
+            return isOverBudget.getAsBoolean() ? 1 : demandWhenEmpty();
         }
-        if (ahead > MAX_AHEAD / 2 || crowded.getAsBoolean()) {
+        if (outstanding > MAX_OUTSTANDING / 2 || isOverBudget.getAsBoolean()) {
             return 0;
         }
-        long roomByBytes = (MAX_BYTES - heldBytes()) / typicalBytes - ahead;
-        return (int) Math.max(0, Math.min(Math.min(MAX_AHEAD - ahead, MAX_PAYLOADS - waiting), roomByBytes));
+        long byBytes = (MAX_BYTES - bufferedBytes()) / typicalBytes - outstanding;
+        return (int) Math.max(0, Math.min(Math.min(MAX_OUTSTANDING - outstanding, MAX_PAYLOADS - pending), byBytes));
     }
 
-    /** Nothing is under way: one payload may be asked for however long it is. */
-    private int first() {
-        int most = arrived == 0 ? FIRST_AHEAD : MAX_AHEAD;
-        return (int) Math.max(1, Math.min(most, MAX_BYTES / typicalBytes));
+    /** Returns at least 1, however large the payloads are. */
+    private int demandWhenEmpty() {
+        int max = received == 0 ? INITIAL_DEMAND : MAX_OUTSTANDING;
+        return (int) Math.max(1, Math.min(max, MAX_BYTES / typicalBytes));
     }
 }

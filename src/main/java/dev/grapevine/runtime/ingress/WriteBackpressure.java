@@ -1,12 +1,12 @@
 package dev.grapevine.runtime.ingress;
 
-import dev.grapevine.topic.Priority;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import reactor.core.publisher.Mono;
@@ -14,94 +14,80 @@ import reactor.core.publisher.MonoSink;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * Holds the calls of writes that were carried out until the outboxes have room, in the order in which they came. A write itself
- * never waits: what is held back is the next one of its caller.
+ * Delays the completion of applied writes until the outboxes have capacity, in arrival order. The write itself never
+ * waits; the delay holds back the caller's next one.
  *
- * <p>A call that is over often brings another one of the same size at once. So only as many go on at a time as a batch holds,
- * and the next ones when the node's thread has had its turn and the outboxes show what came of it.
+ * <p>A completed call is often followed immediately by another of the same size. So calls are released one batch at a
+ * time, and the next batch only after the event loop has had a turn and the outboxes show the effect.
  *
- * <p>Confined to the node's thread, but for cancellation.
+ * <p>Confined to the event loop, except for cancellation.
  */
 final class WriteBackpressure {
 
-    /** The longest that a call waits after its write was carried out. */
-    static final Duration LIMIT = Duration.ofSeconds(1);
+    /** The maximum time that a call waits after its write was applied. */
+    static final Duration MAX_DELAY = Duration.ofSeconds(1);
 
-    /** Bytes of the calls that go on in one turn, unless a single one has more. */
-    static final int BYTES_A_TURN = 256 << 10;
+    /** The maximum bytes of the calls released in one turn, unless a single call is larger. */
+    static final int BYTES_PER_TURN = 256 << 10;
 
     private static final Logger log = LoggerFactory.getLogger(WriteBackpressure.class);
 
-    private final AdmissionController.Room room;
-    private final Scheduler scheduler;
+    private final BooleanSupplier hasCapacity;
+    private final Scheduler eventLoop;
 
-    /** The calls with the sizes of their entries. */
+    /** The waiting calls, with the sizes of their entries. */
     private final Map<MonoSink<Void>, Integer> waiting = new LinkedHashMap<>();
 
     private boolean scheduled;
     private boolean closed;
 
-    /**
-     * Nobody waits yet.
-     *
-     * @param room whether there is room
-     * @param scheduler the node's thread
-     */
-    WriteBackpressure(AdmissionController.Room room, Scheduler scheduler) {
-        this.room = room;
-        this.scheduler = scheduler;
+    WriteBackpressure(BooleanSupplier hasCapacity, Scheduler eventLoop) {
+        this.hasCapacity = hasCapacity;
+        this.eventLoop = eventLoop;
     }
 
     /**
-     * Waits for room, to be subscribed to on the node's thread once the write was carried out.
+     * Waits for capacity. Subscribe on the event loop, once the write is applied.
      *
-     * @param size bytes of the entry
-     * @return completes when the caller may go on: after {@link #LIMIT} at the latest, and when the node stops
+     * @param size the size of the entry in bytes
+     * @return completes when there is capacity, after {@link #MAX_DELAY}, or when the node stops
      */
     Mono<Void> await(int size) {
-        return Mono.defer(() -> isFree()
+        return Mono.defer(() -> closed || (waiting.isEmpty() && hasCapacity.getAsBoolean())
                 ? Mono.empty()
-                : Mono.<Void>create(call -> enter(call, size)).timeout(LIMIT, Mono.empty(), scheduler));
+                : Mono.<Void>create(call -> add(call, size)).timeout(MAX_DELAY, Mono.empty(), eventLoop));
     }
 
-    private boolean isFree() {
-        return closed || (waiting.isEmpty() && isThere());
-    }
-
-    private boolean isThere() {
-        return room.isThere(Priority.NORMAL, false);
-    }
-
-    private void enter(MonoSink<Void> call, int size) {
+    private void add(MonoSink<Void> call, int size) {
         waiting.put(call, size);
-        call.onCancel(() -> leave(call));
+        call.onCancel(() -> cancel(call));
     }
 
-    private void leave(MonoSink<Void> call) {
+    private void cancel(MonoSink<Void> call) {
         try {
-            scheduler.schedule(() -> waiting.remove(call));
+            eventLoop.schedule(() -> waiting.remove(call));
         } catch (RejectedExecutionException e) {
-            log.trace("The node has stopped, and nobody waits any more", e);
+            log.trace("The node has stopped; the cancelled write is not waiting any more", e);
         }
     }
 
-    /** Room may have come: calls go on after the present step. */
+    /** Signals that capacity may have become available. Calls are released after the current step. */
     void resume() {
-        if (!scheduled && !waiting.isEmpty() && isThere()) {
+        if (!scheduled && !waiting.isEmpty() && hasCapacity.getAsBoolean()) {
             scheduled = true;
-            scheduler.schedule(this::goOn);
+            eventLoop.schedule(this::release);
         }
     }
 
-    private void goOn() {
+    private void release() {
         scheduled = false;
         long bytes = 0;
-        while (!waiting.isEmpty() && isThere()) {
+        while (!waiting.isEmpty() && hasCapacity.getAsBoolean()) {
             Map.Entry<MonoSink<Void>, Integer> first =
                     waiting.entrySet().iterator().next();
-            if (bytes > 0 && bytes + first.getValue() > BYTES_A_TURN) {
+            if (bytes > 0 && bytes + first.getValue() > BYTES_PER_TURN) {
                 scheduled = true;
-                scheduler.schedule(this::goOn, 1, TimeUnit.MILLISECONDS);
+                eventLoop.schedule(this::release, 1, TimeUnit.MILLISECONDS);
                 return;
             }
             bytes += first.getValue();
@@ -110,7 +96,7 @@ final class WriteBackpressure {
         }
     }
 
-    /** The node stops: every call is over, since its write was carried out. */
+    /** Completes all calls successfully when the node stops, since their writes were applied. */
     void close() {
         closed = true;
         List<MonoSink<Void>> calls = List.copyOf(waiting.keySet());

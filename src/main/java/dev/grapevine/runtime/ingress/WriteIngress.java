@@ -6,7 +6,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
-/** The way in for what is written to stores on this node. */
+/** The entry point for writes to this node's stores. */
 public interface WriteIngress {
 
     /**
@@ -14,77 +14,81 @@ public interface WriteIngress {
      *
      * @param store the store
      * @param key the key
-     * @param value the value, or null to remove
-     * @return completes when the write is visible here and the peers take more, see {@link WriteBackpressure}
+     * @param value the value, or null to remove the key
+     * @return completes when the write is visible locally and {@link WriteBackpressure} releases the call
      */
     default Mono<Void> write(String store, Bytes key, @Nullable Bytes value) {
         return write(store, key, value, null);
     }
 
     /**
-     * Writes or removes a key.
+     * Writes or removes a key, optionally with a custom completion condition.
      *
      * @param store the store
      * @param key the key
-     * @param value the value, or null to remove
-     * @param way hands the write to the core, subscribed to on the node's thread; null to wait until the peers take more
-     * @return completes as that does
+     * @param value the value, or null to remove the key
+     * @param applier passes the write to the core, and is subscribed to on the event loop; null for a plain write
+     * @return completes as the applier's result does, or as a plain write
      */
-    Mono<Void> write(String store, Bytes key, @Nullable Bytes value, @Nullable Function<Input.Write, Mono<Void>> way);
+    Mono<Void> write(
+            String store, Bytes key, @Nullable Bytes value, @Nullable Function<Input.Write, Mono<Void>> applier);
 
     /**
-     * Writes or removes a key as follows from what the store holds, so that no other write of this member comes between.
+     * Writes or removes a key based on the store's content, atomically with respect to this member's other writes.
      *
      * @param store the store
-     * @param length about how many bytes are written
-     * @param decision is asked on the node's thread
-     * @return completes as {@link #write(String, Bytes, Bytes)}
+     * @param length the approximate number of bytes written
+     * @param decision is evaluated on the event loop
+     * @return completes as {@link #write(String, Bytes, Bytes)} does
      */
     Mono<Void> update(String store, int length, Input.Update.Decision decision);
 
     /**
      * Waits until the node is bound.
      *
-     * @return completes on a thread for answers
+     * @return completes on an answer thread
      */
     Mono<Void> bound();
 
     /**
-     * A write of which only now is known how long it is.
+     * Checks a write against the size limit, for callers that learn its size late.
      *
      * @param write the write
-     * @return the same
-     * @throws IllegalArgumentException if it is longer than an entry may be
+     * @return the write
+     * @throws IllegalArgumentException if it exceeds the maximum entry size
      */
     default Input.Write withinLimit(Input.Write write) {
         return write;
     }
 
-    /** Like {@link #update}, for a caller that has one call in flight at most. It waits for the bind, and fails only if the node stops. */
+    /**
+     * Applies an {@link #update} for a caller that has at most one call in flight. It waits for the bind, and fails
+     * only if the node stops.
+     */
     default Mono<Void> maintain(String store, Input.Update.Decision decision) {
         return update(store, 0, decision);
     }
 
-    /** Whether writes are applied rather than kept until the node is bound. */
+    /** Returns whether the node is bound, so that writes are applied rather than buffered. */
     default boolean isBound() {
         return true;
     }
 
-    /** Whether the node has stopped, so that every write fails. */
+    /** Returns whether the node has stopped, so that every write fails. */
     default boolean isClosed() {
         return false;
     }
 
-    /** How many stores may hold something: peers refuse more. */
+    /** Returns the maximum number of non-empty stores. Peers refuse more. */
     default int mostStores() {
         return Integer.MAX_VALUE;
     }
 
     /**
-     * Does something on the node's thread.
+     * Runs an action on the event loop, in order with the caller's writes.
      *
-     * @param action subscribed to there
-     * @return completes as that does, on a thread for answers
+     * @param action is subscribed to on the event loop
+     * @return completes as the action does, on an answer thread
      * @throws IllegalStateException if the node is not bound
      */
     Mono<Void> onNode(Mono<Void> action);

@@ -1,130 +1,155 @@
 package dev.grapevine.runtime.ingress;
 
+import dev.grapevine.bytes.Bytes;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.runtime.support.CommandQueue;
 import dev.grapevine.runtime.support.StoppedErrors;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.function.Predicate;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.MonoSink;
-import reactor.core.scheduler.Scheduler;
 
 /**
- * The way of writes to the node's thread. Those that come before it has turned to the first of them are one step of the core, and
- * peers get them in one frame.
+ * Carries writes from user threads to the event loop, in order. Consecutive writes to a store that arrive before the
+ * event loop reaches the first form a batch: one step of the core, and one frame for the peers.
+ *
+ * <p>A write never waits for capacity. Its completion does, in {@link WriteBackpressure}.
  */
 final class WriteQueue {
 
-    /** What a step takes at most: a fraction of a millisecond's work, and a frame. */
-    private static final int MOST_WRITES = 256;
+    /** Together with {@link #BATCH_BYTES}, limits a batch to a fraction of a millisecond's work and to one frame. */
+    private static final int BATCH_WRITES = 256;
 
-    private static final int MOST_BYTES = 60 << 10;
+    private static final int BATCH_BYTES = 60 << 10;
 
-    private final Predicate<Input> core;
+    private final CommandQueue commands;
+    private final AdmissionController admission;
 
-    /** The last group, while it can take more. Guarded by this. */
-    private @Nullable Group open;
+    /** The last batch, while it can take more writes. Guarded by this. */
+    private @Nullable Batch open;
 
-    /**
-     * No writes yet.
-     *
-     * @param core takes an input on the node's thread; false if nothing comes of it
-     */
-    WriteQueue(Predicate<Input> core) {
-        this.core = core;
+    /** Confined to the event loop. */
+    private boolean ended;
+
+    WriteQueue(CommandQueue commands, AdmissionController admission) {
+        this.commands = commands;
+        this.admission = admission;
     }
 
-    private static final class Call {
-
-        private final Input.Write write;
-        private final MonoSink<Void> sink;
-        private volatile boolean cancelled;
-
-        private Call(Input.Write write, MonoSink<Void> sink) {
-            this.write = write;
-            this.sink = sink;
-        }
+    /** Applies a write or an update of this many bytes, then waits for capacity. Completes on the event loop. */
+    Mono<Void> submit(Input input, int length) {
+        Mono<Void> applied = input instanceof Input.Write write
+                ? Mono.create(sink -> {
+                    Call call = new Call(write, sink);
+                    sink.onCancel(() -> call.cancelled = true);
+                    enqueue(call, length);
+                })
+                : runInOrder(Mono.fromRunnable(() -> {
+                    if (!apply(input)) {
+                        throw StoppedErrors.create();
+                    }
+                }));
+        return applied.then(admission.afterWrite(length));
     }
 
-    private static final class Group {
-
-        private final String store;
-        private final List<Call> calls = new ArrayList<>();
-        private long bytes;
-
-        private Group(String store) {
-            this.store = store;
-        }
-
-        private boolean takes(Input.Write write, int length) {
-            return store.equals(write.store()) && calls.size() < MOST_WRITES && bytes + length <= MOST_BYTES;
-        }
-
-        private void add(Call call, int length) {
-            calls.add(call);
-            bytes += length;
-        }
+    /** Lets {@code applier} pass a write to the core, in order, and completes as its result does. */
+    Mono<Void> submitVia(Function<Input.Write, Mono<Void>> applier, Input.Write write) {
+        return runInOrder(Mono.defer(() -> ended ? Mono.error(StoppedErrors.create()) : applier.apply(write)));
     }
 
-    /**
-     * Carries out a write.
-     *
-     * @param write the write
-     * @param length of its key and value
-     * @param scheduler the node's thread
-     * @return completes there when the write was carried out
-     */
-    Mono<Void> carryOut(Input.Write write, int length, Scheduler scheduler) {
-        return Mono.create(sink -> {
-            Call call = new Call(write, sink);
-            sink.onCancel(() -> call.cancelled = true);
-            enter(call, length, scheduler);
+    /** Subscribes to an action on the event loop, after the caller's earlier writes and before its later ones. */
+    Mono<Void> runInOrder(Mono<Void> action) {
+        return Mono.defer(() -> {
+            synchronized (this) {
+                open = null;
+            }
+            return action.subscribeOn(admission.eventLoop());
         });
     }
 
-    private synchronized void enter(Call call, int length, Scheduler scheduler) {
-        Group group = open;
-        if (group != null && group.takes(call.write, length)) {
-            group.add(call, length);
+    /** Fails all writes that have not been applied yet. Runs on the event loop. */
+    void end() {
+        ended = true;
+    }
+
+    private synchronized void enqueue(Call call, int length) {
+        if (open != null && open.fits(call.write, length)) {
+            open.add(call, length);
             return;
         }
-        Group next = new Group(call.write.store());
-        next.add(call, length);
-        open = next;
+        Batch batch = new Batch(call.write.store());
+        batch.add(call, length);
+        open = batch;
         try {
-            scheduler.schedule(() -> carryOut(next));
+            admission.eventLoop().schedule(() -> applyBatch(batch));
         } catch (RejectedExecutionException stopped) {
             open = null;
             throw stopped;
         }
     }
 
-    /** Whatever is written from now on comes behind what is given to the node's thread next. */
-    synchronized void close() {
-        open = null;
+    @SuppressWarnings("ReferenceEquality") // batches are compared by identity
+    private synchronized void seal(Batch batch) {
+        open = open == batch ? null : open;
     }
 
-    @SuppressWarnings("ReferenceEquality") // of groups there is one each
-    private synchronized void close(Group group) {
-        open = open == group ? null : open;
-    }
-
-    private void carryOut(Group group) {
-        close(group);
-        List<Call> calls = group.calls.stream().filter(call -> !call.cancelled).toList();
+    private void applyBatch(Batch batch) {
+        seal(batch);
+        List<Call> calls = batch.calls.stream().filter(call -> !call.cancelled).toList();
         if (calls.isEmpty()) {
             return;
         }
         List<Input.Write> writes = calls.stream().map(call -> call.write).toList();
-        boolean done = core.test(writes.size() == 1 ? writes.get(0) : new Input.Writes(group.store, writes));
+        boolean isApplied = apply(writes.size() == 1 ? writes.get(0) : new Input.Writes(batch.store, writes));
         for (Call call : calls) {
-            if (done) {
+            if (isApplied) {
                 call.sink.success();
             } else {
                 call.sink.error(StoppedErrors.create());
             }
+        }
+    }
+
+    private boolean apply(Input input) {
+        if (input instanceof Input.Update update) {
+            Bytes key = update.decision().reads();
+            if (key != null) {
+                commands.accept(new Input.FlushKey(update.store(), key));
+            }
+        }
+        return !ended && commands.accept(input);
+    }
+
+    private static final class Call {
+        final Input.Write write;
+        final MonoSink<Void> sink;
+        volatile boolean cancelled;
+
+        Call(Input.Write write, MonoSink<Void> sink) {
+            this.write = write;
+            this.sink = sink;
+        }
+    }
+
+    private static final class Batch {
+        final String store;
+        final List<Call> calls = new ArrayList<>();
+        long bytes;
+
+        Batch(String store) {
+            this.store = store;
+        }
+
+        boolean fits(Input.Write write, int length) {
+            return store.equals(write.store()) && calls.size() < BATCH_WRITES && bytes + length <= BATCH_BYTES;
+        }
+
+        void add(Call call, int length) {
+            calls.add(call);
+            bytes += length;
         }
     }
 }

@@ -85,11 +85,11 @@ class IngressTest {
                 .publishAll("t", Priority.NORMAL, Flux.just(PAYLOAD), () -> false)
                 .subscribe();
         StepVerifier.create(submissions.publish("t", Priority.NORMAL, PAYLOAD, false))
-                .verifyErrorMessage("More than 2 publish calls are under way: wait for some to complete");
+                .verifyErrorMessage("In-flight limit of 2 publish calls exceeded; wait for earlier calls to complete");
         submissions.write("m", PAYLOAD, PAYLOAD).subscribe();
         submissions.write("m", PAYLOAD, null).subscribe();
         StepVerifier.create(submissions.write("m", PAYLOAD, null))
-                .verifyErrorMessage("More than 2 writes wait for the node to be started");
+                .verifyErrorMessage("Cannot buffer more than 2 writes before the node is started; start it first");
         first.dispose();
         StepVerifier.create(submissions.publish("t", Priority.NORMAL, Bytes.utf8("y"), false))
                 .then(() -> submissions.open(admission))
@@ -116,45 +116,45 @@ class IngressTest {
     @Test
     void aCallIsNoLongerUnderWayWhenItsEndIsTold() {
         InFlightCalls one = new InFlightCalls("calls", 1, 1);
-        StepVerifier.create(one.call(1, Mono::empty).then(Mono.defer(() -> one.call(1, Mono::empty))))
+        StepVerifier.create(one.track(1, Mono::empty).then(Mono.defer(() -> one.track(1, Mono::empty))))
                 .verifyComplete();
         RuntimeException failure = new RuntimeException("expected");
-        StepVerifier.create(one.call(1, () -> Mono.error(failure))
-                        .onErrorResume(error -> one.call(1, () -> {
+        StepVerifier.create(one.track(1, () -> Mono.error(failure))
+                        .onErrorResume(error -> one.track(1, () -> {
                             throw failure;
                         }))
-                        .onErrorResume(error -> one.call(1, Mono::never)))
+                        .onErrorResume(error -> one.track(1, Mono::never)))
                 .expectSubscription()
-                .then(() -> StepVerifier.create(one.call(1, Mono::empty))
-                        .verifyErrorMessage("More than 1 calls are under way: wait for some to complete"))
+                .then(() -> StepVerifier.create(one.track(1, Mono::empty))
+                        .verifyErrorMessage("In-flight limit of 1 calls exceeded; wait for earlier calls to complete"))
                 .thenCancel()
                 .verify();
-        StepVerifier.create(one.call(1, Mono::empty)).verifyComplete();
+        StepVerifier.create(one.track(1, Mono::empty)).verifyComplete();
     }
 
     /** One that is always refused beside one that always fits, which must not notice. */
     @Test
     void aCallThatIsRefusedTakesNoPlaceFromOneThatFits() throws Exception {
         InFlightCalls calls = new InFlightCalls("calls", 2, 10);
-        assertThat(calls.enter(5)).isNull();
+        assertThat(calls.tryAcquire(5)).isNull();
         AtomicBoolean isDone = new AtomicBoolean();
         Thread refused = new Thread(() -> {
             while (!isDone.get()) {
-                assertThat(calls.enter(6)).isNotNull();
+                assertThat(calls.tryAcquire(6)).isNotNull();
             }
         });
         refused.start();
         try {
             for (int i = 0; i < 300_000; i++) {
-                assertThat(calls.enter(5)).as("call %d", i).isNull();
-                calls.leave(5);
+                assertThat(calls.tryAcquire(5)).as("call %d", i).isNull();
+                calls.release(5);
             }
         } finally {
             isDone.set(true);
             refused.join();
         }
-        assertThat(calls.enter(1)).isNull();
-        assertThat(calls.enter(1)).isEqualTo("2 calls");
+        assertThat(calls.tryAcquire(1)).isNull();
+        assertThat(calls.tryAcquire(1)).isEqualTo("2 calls");
     }
 
     @Test
@@ -166,7 +166,7 @@ class IngressTest {
         counted.publish("t", Priority.NORMAL, PAYLOAD, false).subscribe();
         counted.publish("t", Priority.NORMAL, PAYLOAD, false).subscribe();
         StepVerifier.create(counted.publish("t", Priority.NORMAL, PAYLOAD, false))
-                .verifyErrorMessage("More than 2 publish calls are under way: wait for some to complete");
+                .verifyErrorMessage("In-flight limit of 2 publish calls exceeded; wait for earlier calls to complete");
         answers.forEach(Runnable::run);
         counted.publish("t", Priority.NORMAL, PAYLOAD, false).subscribe();
         assertThat(accepted).hasSize(3);
@@ -219,7 +219,8 @@ class IngressTest {
         StepVerifier.create(submissions.publish("t", Priority.NORMAL, PAYLOAD, false))
                 .verifyComplete();
         StepVerifier.create(submissions.publish("u", Priority.NORMAL, PAYLOAD, false))
-                .verifyErrorMessage("This node publishes to as many topics as it may (maxStreams): not to 'u'");
+                .verifyErrorMessage(
+                        "Cannot publish to 'u': this node already publishes to the maximum number of topics. Raise maxStreams");
         PublisherProbe<Bytes> source = PublisherProbe.of(Flux.just(PAYLOAD).concatWith(Mono.never()));
         StepVerifier.create(submissions.publishAll("u", Priority.NORMAL, source.flux(), () -> false))
                 .verifyError(IllegalStateException.class);
@@ -235,7 +236,8 @@ class IngressTest {
         submissions.publish("t", Priority.CRITICAL, PAYLOAD, false).subscribe();
         submissions.publish("t", Priority.CRITICAL, PAYLOAD, false).subscribe();
         StepVerifier.create(submissions.publish("t", Priority.CRITICAL, PAYLOAD, false))
-                .verifyErrorMessage("More than 2 critical publish calls are under way: wait for some to complete");
+                .verifyErrorMessage(
+                        "In-flight limit of 2 critical publish calls exceeded; wait for earlier calls to complete");
         submissions.open(admission);
         assertThat(accepted).hasSize(4);
     }
@@ -247,10 +249,12 @@ class IngressTest {
                 .publish("t", Priority.NORMAL, Bytes.wrap(new byte[6]), false)
                 .subscribe();
         StepVerifier.create(submissions.publish("t", Priority.NORMAL, Bytes.wrap(new byte[5]), false))
-                .verifyErrorMessage("More than 10 bytes of publish calls are under way: wait for some to complete");
+                .verifyErrorMessage(
+                        "In-flight limit of 10 bytes of publish calls exceeded; wait for earlier calls to complete");
         submissions.write("m", Bytes.wrap(new byte[3]), Bytes.wrap(new byte[4])).subscribe();
         StepVerifier.create(submissions.write("m", Bytes.wrap(new byte[4]), null))
-                .verifyErrorMessage("More than 10 bytes of writes wait for the node to be started");
+                .verifyErrorMessage(
+                        "Cannot buffer more than 10 bytes of writes before the node is started; start it first");
         first.dispose();
         submissions.open(admission);
         StepVerifier.create(submissions.publish("t", Priority.NORMAL, Bytes.wrap(new byte[10]), false))
@@ -351,7 +355,7 @@ class IngressTest {
         submissions.write("m", PAYLOAD, null).subscribe();
         time.advanceTime();
         StepVerifier.create(submissions.write("m", PAYLOAD, null))
-                .verifyErrorMessage("More than 2 writes are under way: wait for some to complete");
+                .verifyErrorMessage("In-flight limit of 2 writes exceeded; wait for earlier calls to complete");
         first.dispose();
         submissions.write("m", PAYLOAD, null).subscribe();
         time.advanceTime();
@@ -381,10 +385,10 @@ class IngressTest {
     @Test
     void aMessageIsNotTakenOverPastWhatWritesHaveFilled() {
         AdmissionController gate = new AdmissionController((priority, isLarge) -> room, Schedulers.immediate());
-        gate.begun("t");
+        gate.markOpen("t");
         assertThat(gate.isClear("t", Priority.NORMAL)).isTrue();
         room = false;
-        gate.written(1).subscribe().dispose();
+        gate.afterWrite(1).subscribe().dispose();
         assertThat(gate.isClear("t", Priority.NORMAL)).isFalse();
     }
 
@@ -550,10 +554,10 @@ class IngressTest {
         List<Runnable> tasks = new ArrayList<>();
         AdmissionController gate =
                 new AdmissionController((priority, isLarge) -> room, Schedulers.fromExecutor(tasks::add));
-        gate.begun("t");
+        gate.markOpen("t");
         room = false;
-        gate.look(Priority.NORMAL);
-        gate.look(Priority.CRITICAL);
+        gate.checkBlocked(Priority.NORMAL);
+        gate.checkBlocked(Priority.CRITICAL);
         assertThat(gate.isClear("t", Priority.NORMAL)).isFalse();
         gate.resume();
         assertThat(gate.isClear("t", Priority.CRITICAL)).isFalse();

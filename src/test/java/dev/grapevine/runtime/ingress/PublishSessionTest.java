@@ -17,6 +17,7 @@ import org.reactivestreams.Subscription;
 import reactor.core.Disposable;
 import reactor.core.publisher.BaseSubscriber;
 import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
@@ -47,6 +48,7 @@ class PublishSessionTest {
             turns);
 
     PublishSessionTest() {
+        connected(admission, commands);
         commands.flux().subscribe(input -> {
             List<Bytes> portion = ((Input.Publish) input).payloads();
             published.addAll(portion);
@@ -54,13 +56,17 @@ class PublishSessionTest {
         });
     }
 
-    private PublishMono call(Flux<Bytes> source) {
-        return new PublishMono("t", Priority.NORMAL, source, commands, admission, Schedulers.immediate(), () -> false);
+    private static AdmissionController connected(AdmissionController controller, CommandQueue core) {
+        controller.connect(core, new PublishCompleter(Schedulers.immediate()));
+        return controller;
     }
 
-    private PublishMono critical(Flux<Bytes> source) {
-        return new PublishMono(
-                "t", Priority.CRITICAL, source, commands, admission, Schedulers.immediate(), () -> false);
+    private Mono<Void> call(Flux<Bytes> source) {
+        return PublishSession.create("t", Priority.NORMAL, source, admission, Schedulers.immediate(), () -> false);
+    }
+
+    private Mono<Void> critical(Flux<Bytes> source) {
+        return PublishSession.create("t", Priority.CRITICAL, source, admission, Schedulers.immediate(), () -> false);
     }
 
     @Test
@@ -70,7 +76,7 @@ class PublishSessionTest {
         for (int i = 0; i < 400; i++) {
             calls.add(call(Flux.range(0, 1000).map(n -> LONG_PAYLOAD)).subscribe());
         }
-        assertThat(admission.isCrowded(false)).isTrue();
+        assertThat(admission.isOverBudget(false)).isTrue();
         StepVerifier.create(critical(Flux.just(SHORT_PAYLOAD))).verifyComplete();
         assertThat(published).containsExactly(SHORT_PAYLOAD);
         calls.forEach(Disposable::dispose);
@@ -119,21 +125,19 @@ class PublishSessionTest {
         List<String> streams = new ArrayList<>();
         CommandQueue told = new CommandQueue();
         told.flux().subscribe(input -> streams.add(((Input.Publish) input).topic()));
-        new PublishMono(
+        PublishSession.create(
                         "t",
                         Priority.CRITICAL,
                         Flux.just(SHORT_PAYLOAD),
-                        told,
-                        admission,
+                        connected(admission, told),
                         Schedulers.immediate(),
                         () -> false)
                 .subscribe();
-        new PublishMono(
+        PublishSession.create(
                         "t",
                         Priority.NORMAL,
                         Flux.just(SHORT_PAYLOAD),
-                        told,
-                        admission,
+                        connected(admission, told),
                         Schedulers.immediate(),
                         () -> false)
                 .subscribe();
@@ -149,12 +153,11 @@ class PublishSessionTest {
                 .subscribe(
                         input -> portions.add(((Input.Publish) input).payloads().size()));
         Bytes payload = Bytes.wrap(new byte[1 << 10]);
-        new PublishMono(
+        PublishSession.create(
                         "t",
                         Priority.NORMAL,
                         Flux.range(0, 1000).map(i -> payload),
-                        counted,
-                        admission,
+                        connected(admission, counted),
                         Schedulers.immediate(),
                         () -> false)
                 .subscribe();
@@ -175,7 +178,7 @@ class PublishSessionTest {
                 .subscribe();
 
         assertThat(published).hasSizeGreaterThanOrEqualTo(30_000);
-        assertThat(given.get()).isBetween((long) LONG, (long) SourceWindow.MAX_AHEAD * LONG + 400_000);
+        assertThat(given.get()).isBetween((long) LONG, (long) SourceWindow.MAX_OUTSTANDING * LONG + 400_000);
     }
 
     @Test
@@ -219,7 +222,7 @@ class PublishSessionTest {
             call(Flux.range(0, 1000).map(n -> LONG_PAYLOAD).doOnNext(payload -> given.incrementAndGet()))
                     .subscribe();
         }
-        long crowd = AdmissionController.MAX_HELD_BYTES / LONG + SourceWindow.MAX_AHEAD;
+        long crowd = AdmissionController.MAX_BUFFERED_BYTES / LONG + SourceWindow.MAX_OUTSTANDING;
         assertThat(given.get()).isBetween(200L, crowd + 200);
 
         room = true;
@@ -227,7 +230,7 @@ class PublishSessionTest {
 
         assertThat(given).hasValue(200_000);
         assertThat(published).hasSize(200_000);
-        assertThat(admission.isCrowded(false)).isFalse();
+        assertThat(admission.isOverBudget(false)).isFalse();
     }
 
     @Test
@@ -237,9 +240,9 @@ class PublishSessionTest {
         for (int i = 0; i < 100; i++) {
             calls.add(call(Flux.range(0, 1000).map(n -> LONG_PAYLOAD)).subscribe());
         }
-        assertThat(admission.isCrowded(false)).isTrue();
+        assertThat(admission.isOverBudget(false)).isTrue();
         calls.forEach(Disposable::dispose);
-        assertThat(admission.isCrowded(false)).isFalse();
+        assertThat(admission.isOverBudget(false)).isFalse();
     }
 
     @Test
@@ -254,7 +257,7 @@ class PublishSessionTest {
                 .subscribe();
 
         assertThat(published).hasSize(1000);
-        assertThat(looks.get(1) - looks.get(0)).isLessThanOrEqualTo(AdmissionController.PORTIONS_A_TURN);
+        assertThat(looks.get(1) - looks.get(0)).isLessThanOrEqualTo(AdmissionController.BATCHES_PER_TURN);
     }
 
     @Test
@@ -263,12 +266,12 @@ class PublishSessionTest {
         Scheduler sources = Schedulers.fromExecutor(elsewhere::add);
         TestPublisher<Bytes> source = TestPublisher.create();
         for (int i = 0; i < 2; i++) {
-            new PublishMono("t", Priority.NORMAL, source.flux(), commands, admission, sources, () -> false)
+            PublishSession.create("t", Priority.NORMAL, source.flux(), admission, sources, () -> false)
                     .subscribe(ignored -> {}, error -> {});
         }
         source.assertMaxRequested(0);
         run(elsewhere);
-        source.assertMinRequested(SourceWindow.FIRST_AHEAD);
+        source.assertMinRequested(SourceWindow.INITIAL_DEMAND);
 
         admission.close();
         source.assertNotCancelled();
@@ -292,12 +295,11 @@ class PublishSessionTest {
                     .subscribe(input ->
                             given.addAndGet(((Input.Publish) input).payloads().size()));
             Sinks.Many<Bytes> source = Sinks.unsafe().many().unicast().onBackpressureError();
-            new PublishMono(
+            PublishSession.create(
                             "t",
                             Priority.NORMAL,
                             source.asFlux(),
-                            counted,
-                            new AdmissionController((priority, isLarge) -> true, node),
+                            connected(new AdmissionController((priority, isLarge) -> true, node), counted),
                             Schedulers.immediate(),
                             () -> false)
                     .subscribe();

@@ -12,11 +12,11 @@ import reactor.test.scheduler.VirtualTimeScheduler;
 
 class WriteBackpressureTest {
 
-    private static final int LARGE = WriteBackpressure.BYTES_A_TURN / 2;
+    private static final int LARGE = WriteBackpressure.BYTES_PER_TURN / 2;
 
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
     private boolean isThere;
-    private final WriteBackpressure room = new WriteBackpressure((priority, isLarge) -> isThere, time);
+    private final WriteBackpressure room = new WriteBackpressure(() -> isThere, time);
     private final List<Integer> over = new ArrayList<>();
 
     private Disposable call(int number, int size) {

@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.runtime.support.CommandQueue;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import reactor.core.Disposable;
+import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 import reactor.test.StepVerifier;
@@ -18,14 +20,17 @@ class WriteQueueTest {
     private final ArrayDeque<Runnable> node = new ArrayDeque<>();
     private final Scheduler scheduler = Schedulers.fromExecutor(node::add);
     private final List<Input> steps = new ArrayList<>();
-    private final WriteQueue writes = new WriteQueue(steps::add);
+    private final CommandQueue commands = new CommandQueue();
+    private final Disposable pipeline = commands.flux().subscribe(steps::add);
+    private final WriteQueue writes =
+            new WriteQueue(commands, new AdmissionController((priority, isLarge) -> true, scheduler));
 
     private static Input.Write write(String store, String key) {
         return new Input.Write(store, Bytes.utf8(key), Bytes.EMPTY);
     }
 
     private Disposable begin(Input.Write write) {
-        return writes.carryOut(write, 1, scheduler).subscribe();
+        return writes.submit(write, 1).subscribe();
     }
 
     private void turn() {
@@ -52,8 +57,8 @@ class WriteQueueTest {
     @Test
     void aWriteComesBehindWhatItsCallerGaveToTheNodeBefore() {
         begin(write("a", "1"));
-        writes.close();
-        node.add(() -> steps.add(new Input.Proceed()));
+        writes.runInOrder(Mono.fromRunnable(() -> steps.add(new Input.Proceed())))
+                .subscribe();
         begin(write("a", "2"));
         turn();
         assertThat(steps).containsExactly(write("a", "1"), new Input.Proceed(), write("a", "2"));
@@ -70,8 +75,8 @@ class WriteQueueTest {
 
     @Test
     void whatTheCoreDoesNotTakeFails() {
-        WriteQueue ended = new WriteQueue(input -> false);
-        StepVerifier.create(ended.carryOut(write("a", "1"), 1, scheduler))
+        pipeline.dispose();
+        StepVerifier.create(writes.submit(write("a", "1"), 1))
                 .then(this::turn)
                 .verifyError(IllegalStateException.class);
     }
