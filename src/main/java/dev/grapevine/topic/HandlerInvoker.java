@@ -57,12 +57,12 @@ final class HandlerInvoker<T> {
         });
     }
 
-    private void next(Acknowledgeable<T> attempt, SynchronousSink<Unhandled<T>> unhandled) {
-        if (attempt.delivery() instanceof Message<T> message) {
-            handle(attempt, message);
+    private void next(Acknowledgeable<T> acknowledgeable, SynchronousSink<Unhandled<T>> unhandled) {
+        if (acknowledgeable.delivery() instanceof Message<T> message) {
+            handle(acknowledgeable, message);
             return;
         }
-        Gap<T> gap = (Gap<T>) attempt.delivery();
+        Gap<T> gap = (Gap<T>) acknowledgeable.delivery();
         Call last = calls.remove(gap);
         if (last == null) {
             warnOfGap(gap);
@@ -73,8 +73,8 @@ final class HandlerInvoker<T> {
         }
     }
 
-    private void handle(Acknowledgeable<T> attempt, Message<T> message) {
-        Call call = new Call(attempt, message);
+    private void handle(Acknowledgeable<T> acknowledgeable, Message<T> message) {
+        Call call = new Call(acknowledgeable, message);
         Call before = calls.put(call.givenUp, call);
         if (before != null) {
             before.cancel();
@@ -116,15 +116,15 @@ final class HandlerInvoker<T> {
     /** One invocation of the handler, for one delivery attempt. */
     private final class Call extends BaseSubscriber<Object> implements Scannable {
 
-        private final Acknowledgeable<T> attempt;
+        private final Acknowledgeable<T> acknowledgeable;
         private final Message<T> message;
         private final Gap<T> givenUp;
         private final Sinks.Empty<Void> end = Sinks.empty();
         private volatile boolean isEnded;
         private volatile @Nullable Throwable error;
 
-        Call(Acknowledgeable<T> attempt, Message<T> message) {
-            this.attempt = attempt;
+        Call(Acknowledgeable<T> acknowledgeable, Message<T> message) {
+            this.acknowledgeable = acknowledgeable;
             this.message = message;
             this.givenUp = new Gap<>(
                     message.topic(),
@@ -153,9 +153,13 @@ final class HandlerInvoker<T> {
             error = thrown;
             isEnded = true;
             if (thrown != null) {
-                log.debug("The handler of topic {} failed on attempt {}", message.topic(), attempt.attempt(), thrown);
-                attempt.reject();
-            } else if (attempt.acknowledge()) {
+                log.debug(
+                        "The handler of topic {} failed on attempt {}",
+                        message.topic(),
+                        acknowledgeable.attempt(),
+                        thrown);
+                acknowledgeable.reject();
+            } else if (acknowledgeable.acknowledge()) {
                 calls.remove(givenUp, this);
             }
             end.tryEmitEmpty();
@@ -174,7 +178,7 @@ final class HandlerInvoker<T> {
                     message.sequence(),
                     message.publisher(),
                     message.topic(),
-                    attempt.attempt(),
+                    acknowledgeable.attempt(),
                     cause);
             return new Unhandled<>(message, cause);
         }
@@ -187,7 +191,7 @@ final class HandlerInvoker<T> {
         @Override
         @SuppressWarnings("rawtypes")
         public @Nullable Object scanUnsafe(Attr key) {
-            return Attr.PARENT.equals(key) ? attempt : null;
+            return Attr.PARENT.equals(key) ? acknowledgeable : null;
         }
 
         @Override
