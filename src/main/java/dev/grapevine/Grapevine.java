@@ -123,7 +123,7 @@ public interface Grapevine {
      * Stops the node: leaves the cluster, hands over any writes made since leaving, completes all streams, and releases
      * the port and threads. This method is idempotent.
      *
-     * <p>Stopping usually takes milliseconds; see {@code docs/operations.md#how-long-a-stop-takes} for the upper
+     * <p>Stopping usually takes milliseconds; see {@code docs/operations.md#shutdown-time} for the upper
      * bounds.
      *
      * @return a {@code Mono} that completes when all resources are released. One of this node's own subscribers may

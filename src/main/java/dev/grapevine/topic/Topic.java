@@ -124,7 +124,7 @@ public interface Topic<T> {
      *
      * <p>With {@link Start#RETAINED}, a subscriber first receives the messages that each publisher still retains. A
      * subscriber that is slower than the publishers never catches up, and receives gaps. See
-     * {@code docs/topics.md#begin-with-what-is-retained}.
+     * {@code docs/topics.md#replay-retained-messages}.
      *
      * @param start the start position of subscriptions
      * @return a view of the same topic. Its subscriptions fail with {@link IllegalStateException} if this node already

@@ -26,7 +26,7 @@ class SeedTest {
     void whatIsNoneSaysWhy(String text) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Seed.parse(text, 7946))
-                .withMessageMatching("Not .*|.* must .*, but was .*");
+                .withMessageMatching(".* must .*, but was .*");
     }
 
     @ParameterizedTest

@@ -102,9 +102,13 @@ class AbsurdFramesTest {
                         WireBytes.part().origin().text("n".repeat(129)),
                         "member name must have at most 128 characters, but had 129"),
                 member(WireBytes.part().origin().raw(2, 0xc3, 0x28), "member name is not valid UTF-8"),
-                member(rest("", "host", 1), "member: A member's name has 1 to 128 characters"),
-                member(rest("n", "no host", 1), "address: Not a host: 'no host'"),
-                member(rest("n", "", 1), "address: Not a host: ''"),
+                member(rest("", "host", 1), "member: name must have 1 to 128 characters, but was blank"),
+                member(
+                        rest("n", "no host", 1),
+                        "address: host must be a host name or IP address of 1 to 255 characters, but was 'no host'"),
+                member(
+                        rest("n", "", 1),
+                        "address: host must be a host name or IP address of 1 to 255 characters, but was ''"),
                 member(WireBytes.part().origin().text("n").number(766), "host must be at most 765, but was 766"),
                 member(
                         WireBytes.part().origin().text("n").text("h").number(65_536),
@@ -130,7 +134,7 @@ class AbsurdFramesTest {
                                 .text("v".repeat(4096))
                                 .text("l")
                                 .text(""),
-                        "member: Metadata has at most 64 entries and 4096 characters, not 2 and 4098"),
+                        "member: metadata must have at most 64 entries and 4096 characters, but had 2 and 4098"),
                 digest(WireBytes.part(), "metadata version needs"),
                 digest(WireBytes.part().number(0).number(HUGE), "metadata hash needs 2147483647 bytes"),
                 digest(
