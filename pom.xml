@@ -960,9 +960,19 @@
         <configuration>
           <doclint>${javadoc.doclint}</doclint>
           <additionalOptions>
-            <!-- What a user never calls is documented as far as it helps its reader, not parameter by parameter. -->
-            <additionalOption>-Xdoclint/package:-dev.grapevine.crdt,-dev.grapevine.protocol,-dev.grapevine.protocol.*,-dev.grapevine.wire,-dev.grapevine.runtime,-dev.grapevine.runtime.*,-dev.grapevine.transport.rsocket</additionalOption>
+            <!-- Internal packages need not document every parameter. -->
+            <additionalOption>-Xdoclint/package:-dev.grapevine.crdt,-dev.grapevine.protocol,-dev.grapevine.protocol.*,-dev.grapevine.wire,-dev.grapevine.runtime,-dev.grapevine.runtime.*,-dev.grapevine.transport.*,-dev.grapevine.simulation.*,-dev.grapevine.spring.restart</additionalOption>
           </additionalOptions>
+          <groups>
+            <group>
+              <title>Public API</title>
+              <packages>dev.grapevine*</packages>
+            </group>
+            <group>
+              <title>Internal</title>
+              <packages>dev.grapevine.clock:dev.grapevine.crdt:dev.grapevine.protocol*:dev.grapevine.runtime*:dev.grapevine.wire:dev.grapevine.transport.*:dev.grapevine.simulation.*:dev.grapevine.spring.restart:dev.grapevine.spring.support:dev.grapevine.spring.test</packages>
+            </group>
+          </groups>
           <failOnWarnings>true</failOnWarnings>
           <quiet>true</quiet>
           <detectOfflineLinks>false</detectOfflineLinks>

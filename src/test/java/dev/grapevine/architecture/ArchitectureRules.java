@@ -1,12 +1,14 @@
 package dev.grapevine.architecture;
 
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackages;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaMethodCall;
 import com.tngtech.archunit.lang.ArchRule;
+import com.tngtech.archunit.lang.CompositeArchRule;
 import com.tngtech.archunit.library.dependencies.SliceRule;
 import com.tngtech.archunit.library.dependencies.SlicesRuleDefinition;
 import java.util.ArrayList;
@@ -41,6 +43,23 @@ final class ArchitectureRules {
             List.of("micrometer"),
             List.of("spring"));
 
+    /** The layers within a package, from the bottom up. A layer may use only those before it; {@code ""} is the parent. */
+    private static final Map<String, List<List<String>>> LAYERS = Map.of(
+            "runtime",
+                    List.of(
+                            List.of(""),
+                            List.of("support"),
+                            List.of("ingress", "cluster"),
+                            List.of("link"),
+                            List.of("topic", "store"),
+                            List.of("node")),
+            "protocol.topics",
+                    List.of(
+                            List.of("stream"),
+                            List.of("outbound", "inbound", "backpressure"),
+                            List.of("causal", "replay"),
+                            List.of("")));
+
     private static final List<String> PURE = List.of("bytes", "membership", "clock", "crdt", "protocol");
 
     private static final List<String> CORES =
@@ -60,6 +79,7 @@ final class ArchitectureRules {
     Map<String, ArchRule> all() {
         Map<String, ArchRule> rules = new LinkedHashMap<>();
         arrows().forEach(rule -> rules.put(rule.getDescription(), rule));
+        LAYERS.keySet().stream().sorted().map(this::layers).forEach(rule -> rules.put(rule.getDescription(), rule));
         Stream.of(
                         everyPackageHasAPlace(),
                         noCycles(),
@@ -100,6 +120,33 @@ final class ArchitectureRules {
                     .as("arrows go down only: " + shown(ORDER.get(line))));
         }
         return rules;
+    }
+
+    private ArchRule layers(String parent) {
+        List<String> below = new ArrayList<>();
+        List<ArchRule> rules = new ArrayList<>();
+        for (List<String> layer : LAYERS.get(parent)) {
+            List<String> packages = layer.stream()
+                    .map(name -> root + "." + parent + (name.isEmpty() ? "" : "." + name))
+                    .toList();
+            for (String name : packages) {
+                String[] allowed =
+                        Stream.concat(below.stream(), Stream.of(name)).toArray(String[]::new);
+                rules.add(noClasses()
+                        .that()
+                        .resideInAPackage(name)
+                        .should()
+                        .dependOnClassesThat(resideInAPackage(within(parent)).and(resideOutsideOfPackages(allowed)))
+                        .allowEmptyShould(true));
+            }
+            below.addAll(packages);
+        }
+        rules.add(classes()
+                .that()
+                .resideInAPackage(within(parent))
+                .should()
+                .resideInAnyPackage(below.toArray(String[]::new)));
+        return CompositeArchRule.of(rules).as("layers of " + parent + " use only lower layers");
     }
 
     private ArchRule everyPackageHasAPlace() {

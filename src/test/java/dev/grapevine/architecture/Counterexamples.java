@@ -49,6 +49,13 @@ final class Counterexamples {
                 "pipelines start only where a node, a connection, a simulation, a cache or an application starts",
                 "runtime",
                 "reactor.core.Disposable started = reactor.core.publisher.Flux.empty().subscribe()");
+        sourceByClass.put("fixture.runtime.store.View", "package fixture.runtime.store; public class View {}");
+        breaks("layers of runtime use only lower layers", "runtime.topic", "fixture.runtime.store.View view");
+        sourceByClass.put("fixture.protocol.topics.Core", "package fixture.protocol.topics; public class Core {}");
+        breaks(
+                "layers of protocol.topics use only lower layers",
+                "protocol.topics.stream",
+                "fixture.protocol.topics.Core core");
         breaks("nothing uses the simulation but what tests get", "spring", "fixture.simulation.Cluster cluster");
     }
 

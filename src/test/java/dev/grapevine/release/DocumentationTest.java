@@ -104,6 +104,20 @@ class DocumentationTest {
     }
 
     @Test
+    void theArchitecturePageQuotesThePipelinesAsTheyAre() {
+        String quoted = FENCED.matcher(text(Path.of("docs/architecture.md")))
+                .results()
+                .findFirst()
+                .orElseThrow()
+                .group();
+        List<String> sources = files("src/main/java/dev/grapevine/runtime/node").stream()
+                .map(file -> text(file).replaceAll("\\s", ""))
+                .toList();
+        assertThat(quoted.replaceAll("```\\w*", "").split("\n\n")).hasSize(3).allMatch(method -> sources.stream()
+                .anyMatch(source -> source.contains(method.replaceAll("\\s", ""))));
+    }
+
+    @Test
     void everyPropertyIsInTheManual() {
         String manual = text(Path.of("docs/operations.md")) + text(Path.of("docs/spring-boot.md"));
         assertThat(properties("grapevine.", GrapevineProperties.class))

@@ -10,6 +10,8 @@ import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.domain.JavaType;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import java.io.File;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -39,6 +41,25 @@ class PublicApiTest {
         assertThat(missing)
                 .as("types in public signatures that the pom does not list for japicmp")
                 .isEmpty();
+    }
+
+    @Test
+    void exactlyThePackagesOutsideThePublicApiSayThatTheyAreInternal() throws Exception {
+        Set<String> listed = listed();
+        Path sources = Path.of("src/main/java");
+        try (Stream<Path> files = Files.walk(sources)) {
+            assertThat(files.filter(file -> file.toString().endsWith(".java"))
+                            .map(Path::getParent)
+                            .distinct())
+                    .isNotEmpty()
+                    .allSatisfy(directory -> {
+                        String name = sources.relativize(directory).toString().replace(File.separatorChar, '.');
+                        String comment = Files.readString(directory.resolve("package-info.java"));
+                        assertThat(comment.matches("(?s)/[*\\s]+Internal.*"))
+                                .as("%s is marked as internal", name)
+                                .isEqualTo(!listed.contains(name));
+                    });
+        }
     }
 
     private static Set<String> listed() throws Exception {

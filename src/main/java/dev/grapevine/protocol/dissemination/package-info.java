@@ -1,4 +1,7 @@
-/** Settings of topics. The protocol itself is internal, in {@code dev.grapevine.protocol.topics}. */
+/**
+ * Internal except for {@link DisseminationSettings}: the settings of topics, whose protocol core is
+ * {@code dev.grapevine.protocol.topics}.
+ */
 @NullMarked
 package dev.grapevine.protocol.dissemination;
 
