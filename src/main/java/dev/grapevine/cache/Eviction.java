@@ -30,7 +30,8 @@ record Eviction(
     }
 
     /**
-     * Past evictions by their age in nanoseconds. Ages need no synchronized clocks: transit only makes them look more recent.
+     * Past evictions by their age in nanoseconds. Ages need no synchronized clocks: transit only makes them look more
+     * recent.
      *
      * @param ages the recently evicted keys
      * @param otherAge the age of the latest eviction that is not listed

@@ -8,7 +8,8 @@ import java.util.Map;
 /**
  * Records when each key was last evicted, on a clock of the caller's choice that never goes back. Not thread-safe.
  *
- * <p>A key that drops out of the bounded log counts as a clear, so the log may report an eviction too late but never misses one.
+ * <p>A key that drops out of the bounded log counts as a clear, so the log may report an eviction too late but never
+ * misses one.
  */
 final class EvictionLog {
 
@@ -35,7 +36,9 @@ final class EvictionLog {
         return evictedAt.isEmpty() && clearedAt == Long.MIN_VALUE;
     }
 
-    /** Whether one of the keys was evicted after that time. Keys that cannot be named are only ever evicted by a clear. */
+    /**
+     * Whether one of the keys was evicted after that time. Keys that cannot be named are only ever evicted by a clear.
+     */
     boolean evictedAfter(long time, EvictionKeys<Bytes> keys) {
         return clearedAt > time || keys.named().stream().anyMatch(key -> evictedAt.getOrDefault(key, time) > time);
     }

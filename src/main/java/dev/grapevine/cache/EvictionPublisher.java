@@ -22,7 +22,9 @@ final class EvictionPublisher {
     private static final Duration BURST = Duration.ofMillis(5);
     private static final Duration RETRY = Duration.ofSeconds(1);
 
-    /** How far back a newcomer is sent single keys. It cleared its cache when it joined, which is normally more recent. */
+    /**
+     * How far back a newcomer is sent single keys. It cleared its cache when it joined, which is normally more recent.
+     */
     private static final Duration HISTORY = Duration.ofSeconds(10);
 
     private final Topic<Eviction> topic;

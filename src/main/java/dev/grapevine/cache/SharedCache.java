@@ -119,7 +119,8 @@ public final class SharedCache<K> {
     }
 
     /**
-     * Starts tracking a load. Call it before reading or writing the source of the value. A load that is abandoned needs no clean-up.
+     * Starts tracking a load. Call it before reading or writing the source of the value. A load that is abandoned needs
+     * no clean-up.
      *
      * @return the load
      */
@@ -174,8 +175,8 @@ public final class SharedCache<K> {
         }
 
         /**
-         * Stores a value that was written to the source, and evicts its key on the other instances. After a concurrent change the key
-         * is evicted here too, since either write may be the later one.
+         * Stores a value that was written to the source, and evicts its key on the other instances. After a concurrent
+         * change the key is evicted here too, since either write may be the later one.
          *
          * @param key the key
          * @param put puts the value into the local cache

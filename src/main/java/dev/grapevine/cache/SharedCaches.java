@@ -17,7 +17,8 @@ import reactor.core.scheduler.Scheduler;
  * <pre>{@code
  * SharedCaches caches = new SharedCaches(grapevine, Schedulers.boundedElastic());
  * Cache<String, Price> prices = Caffeine.newBuilder().maximumSize(10_000).build();
- * SharedCache<String> shared = caches.registerTracked("prices", Codecs.utf8(), prices::invalidate, prices::invalidateAll);
+ * SharedCache<String> shared =
+ *     caches.registerTracked("prices", Codecs.utf8(), prices::invalidate, prices::invalidateAll);
  *
  * SharedCache.Load<String> load = shared.beginLoad();
  * Price price = database.find("apple");

@@ -9,12 +9,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that each key behaves as a regular register: a read returns the result of a write that was not superseded when the read
- * began. A completed write supersedes the writes that completed before it began.
+ * Checks that each key behaves as a regular register: a read returns the result of a write that was not superseded when
+ * the read began. A completed write supersedes the writes that completed before it began.
  *
- * <p>A failed or unfinished write may take effect at any later time, or never. The same applies once all copies of a write may have
- * been lost: its writer is gone, and at least as many members have crashed as it was known to have copies. A graceful stop is expected
- * to hand its copies over.
+ * <p>A failed or unfinished write may take effect at any later time, or never. The same applies once all copies of a
+ * write may have been lost: its writer is gone, and at least as many members have crashed as it was known to have
+ * copies. A graceful stop is expected to hand its copies over.
  *
  * <p>Events are ordered by the calls to this class, not by any clock.
  */

@@ -61,7 +61,9 @@ final class StateWorkload {
         cluster.scheduler().schedule(action, nanos, TimeUnit.NANOSECONDS);
     }
 
-    /** Each success immediately starts another operation on the key, while some replicas still lack the previous one. */
+    /**
+     * Each success immediately starts another operation on the key, while some replicas still lack the previous one.
+     */
     private void operate(int slot, int remaining) {
         int node = random.nextInt(cluster.size());
         if (remaining == 0 || !cluster.isRunning(node)) {

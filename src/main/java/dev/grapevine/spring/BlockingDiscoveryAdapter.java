@@ -10,8 +10,9 @@ import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 
 /**
- * Calls a blocking {@link DiscoveryClient} on a single daemon thread. Cancelling a lookup interrupts it or removes it from the queue,
- * so a registry that hangs costs one thread and no memory. The thread ends when idle, so there is nothing to dispose.
+ * Calls a blocking {@link DiscoveryClient} on a single daemon thread. Cancelling a lookup interrupts it or removes it
+ * from the queue, so a registry that hangs costs one thread and no memory. The thread ends when idle, so there is
+ * nothing to dispose.
  */
 final class BlockingDiscoveryAdapter {
 
@@ -32,7 +33,10 @@ final class BlockingDiscoveryAdapter {
         return Mono.fromCallable(() -> lookUp(service)).subscribeOn(scheduler).flatMapMany(result -> result);
     }
 
-    /** Returns a failure as a value: if thrown after a cancellation, Reactor would log it as a dropped error on every poll. */
+    /**
+     * Returns a failure as a value: if thrown after a cancellation, Reactor would log it as a dropped error on every
+     * poll.
+     */
     private Flux<ServiceInstance> lookUp(String service) {
         try {
             return Flux.fromIterable(client.getInstances(service));

@@ -8,8 +8,9 @@ import org.springframework.context.EnvironmentAware;
 import org.springframework.core.env.Environment;
 
 /**
- * Fails startup on Spring Boot 3 before any auto-configuration is imported, so it may use only API that Boot 3 has. Unlike a context
- * initializer, it spares contexts that get no node, such as test slices and Spring Cloud's bootstrap context.
+ * Fails startup on Spring Boot 3 before any auto-configuration is imported, so it may use only API that Boot 3 has.
+ * Unlike a context initializer, it spares contexts that get no node, such as test slices and Spring Cloud's bootstrap
+ * context.
  */
 final class BootVersionCheck implements AutoConfigurationImportListener, EnvironmentAware {
 

@@ -33,8 +33,9 @@ public class GrapevineDiscoveryAutoConfiguration {
     public GrapevineDiscoveryAutoConfiguration() {}
 
     /**
-     * Looks up the instances of services, with the blocking client only if the reactive one finds none. The presence of a reactive
-     * client is not enough to choose it: with WebFlux there always is a composite, even if no registry is behind it.
+     * Looks up the instances of services, with the blocking client only if the reactive one finds none. The presence of
+     * a reactive client is not enough to choose it: with WebFlux there always is a composite, even if no registry is
+     * behind it.
      *
      * @param reactiveClient the application's reactive discovery
      * @param blockingClient the application's blocking discovery

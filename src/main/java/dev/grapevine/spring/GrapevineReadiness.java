@@ -37,13 +37,19 @@ final class GrapevineReadiness implements ApplicationRunner, Ordered {
         return HIGHEST_PRECEDENCE;
     }
 
-    /** Waits until the node is ready; there is no time limit while its cluster refuses it. Aborts the start if the node stops first. */
+    /**
+     * Waits until the node is ready; there is no time limit while its cluster refuses it. Aborts the start if the node
+     * stops first.
+     */
     @Override
     public void run(ApplicationArguments arguments) {
         ready().onErrorMap(this::aborted).block();
     }
 
-    /** A shutdown is not reported as a failure. Otherwise the start must fail, because only then Spring Boot closes the context. */
+    /**
+     * A shutdown is not reported as a failure. Otherwise the start must fail, because only then Spring Boot closes the
+     * context.
+     */
     private Throwable aborted(Throwable cause) {
         if (context.isClosed()) {
             LOG.info("Startup abandoned: the application is shutting down before its Grapevine node became ready");

@@ -20,8 +20,8 @@ final class CacheDecorators {
     private CacheDecorators() {}
 
     /**
-     * Decorates below Spring's transaction-aware decorator. That one defers writes, and a load must be checked when its value is really
-     * stored.
+     * Decorates below Spring's transaction-aware decorator. That one defers writes, and a load must be checked when its
+     * value is really stored.
      */
     static Cache decorate(Cache cache, UnaryOperator<Cache> decorator) {
         return isTransactionAware(cache)

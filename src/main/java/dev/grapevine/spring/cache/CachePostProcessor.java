@@ -77,7 +77,10 @@ final class CachePostProcessor
         return bean;
     }
 
-    /** An advisor of its own would not do: a transaction advice between the two calls the cache advice on another thread. */
+    /**
+     * An advisor of its own would not do: a transaction advice between the two calls the cache advice on another
+     * thread.
+     */
     private void wrapCacheAdvice(AbstractBeanFactoryPointcutAdvisor advisor) {
         String name = advisor.getAdviceBeanName();
         SingletonSupplier<CacheInterceptor> advice;

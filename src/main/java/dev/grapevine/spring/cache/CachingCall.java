@@ -17,8 +17,8 @@ import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
 /**
- * One call of a method with caching annotations. It gives the cache operations what Spring does not pass to them: the subscriber's
- * Reactor context, which holds the transaction, and the end of the method.
+ * One call of a method with caching annotations. It gives the cache operations what Spring does not pass to them: the
+ * subscriber's Reactor context, which holds the transaction, and the end of the method.
  */
 final class CachingCall {
 
@@ -37,7 +37,10 @@ final class CachingCall {
         this.intercepted = intercepted;
     }
 
-    /** The call whose caches Spring is resolving. With AspectJ weaving there is no advice to wrap, so its end is never seen. */
+    /**
+     * The call whose caches Spring is resolving. With AspectJ weaving there is no advice to wrap, so its end is never
+     * seen.
+     */
     static CachingCall current() {
         CachingCall call = CURRENT.get();
         return call == null ? new CachingCall(false) : call;
@@ -66,7 +69,10 @@ final class CachingCall {
         return context;
     }
 
-    /** Defers the cluster-wide eviction to the end of the method, since others would reload the old value before it has changed. */
+    /**
+     * Defers the cluster-wide eviction to the end of the method, since others would reload the old value before it has
+     * changed.
+     */
     void evictedBeforeInvocation(NamedCache cache, Object key) {
         if (intercepted) {
             early.add(new Eviction(cache, key));

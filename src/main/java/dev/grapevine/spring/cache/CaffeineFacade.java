@@ -8,7 +8,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.cache.Cache;
 import org.springframework.cache.caffeine.CaffeineCache;
 
-/** Lets applications cast a decorated cache to {@code CaffeineCache}. Its getters are final, which rules out a proxy. */
+/**
+ * Lets applications cast a decorated cache to {@code CaffeineCache}. Its getters are final, which rules out a proxy.
+ */
 final class CaffeineFacade extends CaffeineCache implements CacheDecorators.Facade {
 
     private final SharedCacheDecorator decorator;

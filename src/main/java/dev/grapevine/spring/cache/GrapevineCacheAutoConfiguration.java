@@ -149,7 +149,9 @@ public class GrapevineCacheAutoConfiguration {
             return grapevineCachePostProcessor.resolver();
         }
 
-        /** So that a cache manager can be injected by its class, whatever {@code spring.aop.proxy-target-class} says. */
+        /**
+         * So that a cache manager can be injected by its class, whatever {@code spring.aop.proxy-target-class} says.
+         */
         @Bean
         static BeanFactoryPostProcessor grapevineCacheManagerClasses() {
             return factory -> {

@@ -9,8 +9,8 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Rejects the JSR-107 annotations that would leave other instances stale. Spring runs them in an aspect of their own, whose puts look
- * like loads, and a resolver factory bypasses the cache manager.
+ * Rejects the JSR-107 annotations that would leave other instances stale. Spring runs them in an aspect of their own,
+ * whose puts look like loads, and a resolver factory bypasses the cache manager.
  */
 final class JCacheAnnotationCheck {
 

@@ -31,7 +31,10 @@ final class LocalCaches {
     /** Weak, so that a manager that is replaced, as in a refresh scope, goes with its caches. */
     private final Set<CacheManager> managers = Collections.newSetFromMap(new WeakHashMap<>());
 
-    /** Caches that no known manager returns by this name, by their native cache. Strong, since each may be a throwaway wrapper. */
+    /**
+     * Caches that no known manager returns by this name, by their native cache. Strong, since each may be a throwaway
+     * wrapper.
+     */
     private final IdentityHashMap<Object, Cache> unmanaged = new IdentityHashMap<>();
 
     /** Caches that need evictions only while the application holds on to them. */

@@ -7,8 +7,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Pairs the puts of hand-written cache-aside code with the misses before them, which is when their loads began. Puts of one key cannot
- * be told apart, so each is held to the oldest unanswered miss.
+ * Pairs the puts of hand-written cache-aside code with the misses before them, which is when their loads began. Puts of
+ * one key cannot be told apart, so each is held to the oldest unanswered miss.
  */
 final class MissTracker {
 
@@ -24,7 +24,10 @@ final class MissTracker {
         int unanswered;
         long expiresAt;
 
-        /** Set when a put was rejected. That put may have been a writer's, so a further one without a miss may be the stale one. */
+        /**
+         * Set when a put was rejected. That put may have been a writer's, so a further one without a miss may be the
+         * stale one.
+         */
         @Nullable Load<Object> rejected;
 
         Misses(Load<Object> oldest, long now) {

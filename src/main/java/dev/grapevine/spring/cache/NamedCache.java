@@ -19,8 +19,8 @@ import org.springframework.util.function.SingletonSupplier;
 import reactor.util.context.ContextView;
 
 /**
- * One name of {@code grapevine.caches}: decides when a local change reaches the cluster. Methods that take a {@code ContextView} accept
- * null for a caller that cannot see its Reactor context.
+ * One name of {@code grapevine.caches}: decides when a local change reaches the cluster. Methods that take a
+ * {@code ContextView} accept null for a caller that cannot see its Reactor context.
  */
 final class NamedCache {
 

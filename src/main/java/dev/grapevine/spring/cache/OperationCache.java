@@ -35,7 +35,9 @@ final class OperationCache extends SharedCacheDecorator {
         load = began;
     }
 
-    /** The result of {@code @Cacheable} must not evict elsewhere, or instances would empty each other's caches for ever. */
+    /**
+     * The result of {@code @Cacheable} must not evict elsewhere, or instances would empty each other's caches for ever.
+     */
     @Override
     public void put(Object key, @Nullable Object value) {
         if (operation instanceof CachePutOperation) {

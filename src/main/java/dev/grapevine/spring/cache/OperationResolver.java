@@ -27,8 +27,9 @@ import org.springframework.util.StringUtils;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
- * Resolves the caches of every caching annotation as Spring would, and wraps the named ones in an {@link OperationCache}. Spring has no
- * hook around a resolver or manager that an annotation names, so each operation is copied with this resolver in their place.
+ * Resolves the caches of every caching annotation as Spring would, and wraps the named ones in an
+ * {@link OperationCache}. Spring has no hook around a resolver or manager that an annotation names, so each operation
+ * is copied with this resolver in their place.
  */
 final class OperationResolver implements CacheResolver {
 

@@ -44,10 +44,11 @@ import org.springframework.cache.interceptor.SimpleKey;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Encodes the keys of Spring's caches as text, each value with a letter for its type: the long 1 and the int 1 are two keys. The parts of
- * a composite follow its letter, each with its length.
+ * Encodes the keys of Spring's caches as text, each value with a letter for its type: the long 1 and the int 1 are two
+ * keys. The parts of a composite follow its letter, each with its length.
  *
- * <p>No class is loaded by name. Records and enums are decoded only if this instance has {@linkplain #learn seen} them in a key.
+ * <p>No class is loaded by name. Records and enums are decoded only if this instance has {@linkplain #learn seen} them
+ * in a key.
  */
 final class SpringKeys implements Codec<Object> {
 

@@ -11,7 +11,10 @@ import org.springframework.core.annotation.AnnotationAwareOrderComparator;
 import org.springframework.scheduling.annotation.Async;
 import org.springframework.transaction.event.TransactionalApplicationListenerMethodAdapter;
 
-/** Makes listener methods hand their results to {@link ListenerResults}. The adapters of other libraries are left as they are. */
+/**
+ * Makes listener methods hand their results to {@link ListenerResults}. The adapters of other libraries are left as
+ * they are.
+ */
 final class AwaitingListenerFactory implements EventListenerFactory, Ordered {
 
     private static final String TRANSACTIONAL_ADAPTER =

@@ -10,8 +10,8 @@ import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
 /**
- * Publishes events in order. {@code publishEvent} cannot apply backpressure, so events queue here until the node is ready and while a
- * loop outruns it.
+ * Publishes events in order. {@code publishEvent} cannot apply backpressure, so events queue here until the node is
+ * ready and while a loop outruns it.
  */
 final class EventSender {
 

@@ -8,7 +8,10 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
-/** Collects the asynchronous results of the listeners of a remote event, which Spring subscribes to but does not wait for. */
+/**
+ * Collects the asynchronous results of the listeners of a remote event, which Spring subscribes to but does not wait
+ * for.
+ */
 final class ListenerResults {
 
     private static final ThreadLocal<List<Mono<Void>>> CURRENT = new ThreadLocal<>();
@@ -30,7 +33,10 @@ final class ListenerResults {
         return results.size() == 1 ? results.get(0) : Mono.whenDelayError(results);
     }
 
-    /** Returns what Spring is to handle in place of a listener's result. Outside of {@link #await} that is the result itself. */
+    /**
+     * Returns what Spring is to handle in place of a listener's result. Outside of {@link #await} that is the result
+     * itself.
+     */
     static Object track(Object result) {
         List<Mono<Void>> results = CURRENT.get();
         ReactiveAdapter adapter = results == null

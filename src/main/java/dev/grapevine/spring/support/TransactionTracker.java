@@ -24,8 +24,9 @@ import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.reactive.TransactionalOperator;
 
 /**
- * Tracks the open reactive transactions of the application. A plain method call cannot see the Reactor {@code Context}, so it may be
- * part of any of them. Also counts rollbacks to savepoints, which a reactive synchronization is not notified of.
+ * Tracks the open reactive transactions of the application. A plain method call cannot see the Reactor {@code Context},
+ * so it may be part of any of them. Also counts rollbacks to savepoints, which a reactive synchronization is not
+ * notified of.
  */
 public final class TransactionTracker implements BeanPostProcessor, BeanFactoryAware, PriorityOrdered {
 
@@ -35,7 +36,9 @@ public final class TransactionTracker implements BeanPostProcessor, BeanFactoryA
     private final AtomicLong savepointRollbacks = new AtomicLong();
     private volatile boolean used;
 
-    /** The tracker of the topmost context, since a transaction of a child context can publish and evict in its parent. */
+    /**
+     * The tracker of the topmost context, since a transaction of a child context can publish and evict in its parent.
+     */
     private TransactionTracker root = this;
 
     /** Creates the tracker; Spring calls this. */

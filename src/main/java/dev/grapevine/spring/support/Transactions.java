@@ -35,10 +35,12 @@ public final class Transactions {
     private Transactions() {}
 
     /**
-     * Registers an action for the end of the current transaction: that of this thread, or else the reactive one of the scope.
+     * Registers an action for the end of the current transaction: that of this thread, or else the reactive one of the
+     * scope.
      *
-     * @param scope a Reactor {@code ContextView}, or the source of an event, which Spring's {@code TransactionalEventPublisher} sets to the
-     *     transaction's context. Anything else reveals no reactive transaction
+     * @param scope a Reactor {@code ContextView}, or the source of an event, which Spring's
+     *     {@code TransactionalEventPublisher} sets to the transaction's context. Anything else reveals no reactive
+     *     transaction
      * @param action receives the outcome
      * @return false if no transaction was found; the action is then never called
      */
