@@ -79,7 +79,10 @@ final class CanonicalJsonWriter {
             return copy;
         }
 
-        /** Copies the entries of the keys in the given order, into a {@link TreeMap} because Jackson would sort any other map. */
+        /**
+         * Copies the entries of the keys in the given order, into a {@link TreeMap} because Jackson would sort any
+         * other map.
+         */
         private static Map<Object, @Nullable Object> entries(Map<?, ?> map, List<Object> keys) {
             Map<Object, Integer> ranks = new HashMap<>();
             Map<Object, @Nullable Object> copy = new TreeMap<>(Comparator.comparing(ranks::get));
@@ -104,7 +107,10 @@ final class CanonicalJsonWriter {
             }
         }
 
-        /** Uses the container's serializer so that property annotations apply, and a new context so that object ids are unaffected. */
+        /**
+         * Uses the container's serializer so that property annotations apply, and a new context so that object ids are
+         * unaffected.
+         */
         private Bytes encode(Object singleton, ValueSerializer<Object> serializer) {
             JacksonSerializable value = new JacksonSerializable.Base() {
                 @Override
@@ -146,7 +152,10 @@ final class CanonicalJsonWriter {
         }
     }
 
-    /** Passes a sorted copy to its delegate. Jackson applies a property's {@code @JsonTypeInfo} only to container serializers. */
+    /**
+     * Passes a sorted copy to its delegate. Jackson applies a property's {@code @JsonTypeInfo} only to container
+     * serializers.
+     */
     private static final class SortingSerializer extends StdContainerSerializer<Object> {
         private final JavaType type;
         private final ValueSerializer<Object> delegate;

@@ -44,8 +44,9 @@ public interface Codec<T> {
     /**
      * Returns the codec for keys and set elements, which are compared by their bytes.
      *
-     * <p>It has the same name, encodes equal values as equal bytes, and decodes everything that this codec wrote. Decoding and
-     * re-encoding with it must be idempotent. Override this method if {@link #encode} is not canonical, and cache the result.
+     * <p>It has the same name, encodes equal values as equal bytes, and decodes everything that this codec wrote.
+     * Decoding and re-encoding with it must be idempotent. Override this method if {@link #encode} is not canonical,
+     * and cache the result.
      *
      * @return a codec with a canonical encoding; by default this one
      */

@@ -132,8 +132,8 @@ public final class JsonCodec<T> implements Codec<T> {
     }
 
     /**
-     * Returns a codec that sorts maps and sets: in natural order if their keys or elements are mutually comparable, and by their
-     * encoded form otherwise. A custom serializer that iterates over a map or set must sort it itself.
+     * Returns a codec that sorts maps and sets: in natural order if their keys or elements are mutually comparable, and
+     * by their encoded form otherwise. A custom serializer that iterates over a map or set must sort it itself.
      *
      * @return this codec if the type cannot contain a map or set
      */
@@ -166,8 +166,8 @@ public final class JsonCodec<T> implements Codec<T> {
         }
 
         /**
-         * A record in an {@code Object} field decodes as a map, which sorts differently. Both must be the same key, so the order
-         * of the decoded form wins. If decoding changes more than the order, that could merge distinct keys.
+         * A record in an {@code Object} field decodes as a map, which sorts differently. Both must be the same key, so
+         * the order of the decoded form wins. If decoding changes more than the order, that could merge distinct keys.
          */
         private byte[] inDecodedOrder(byte[] json) {
             byte[] again;

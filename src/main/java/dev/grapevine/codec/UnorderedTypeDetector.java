@@ -14,7 +14,9 @@ import tools.jackson.databind.jsonFormatVisitors.JsonFormatVisitorWrapper;
 import tools.jackson.databind.jsonFormatVisitors.JsonMapFormatVisitor;
 import tools.jackson.databind.jsonFormatVisitors.JsonObjectFormatVisitor;
 
-/** Determines whether the JSON of a type can contain a map or set. Types that Jackson cannot describe are assumed to. */
+/**
+ * Determines whether the JSON of a type can contain a map or set. Types that Jackson cannot describe are assumed to.
+ */
 final class UnorderedTypeDetector extends JsonFormatVisitorWrapper.Base {
 
     private final JsonMapper mapper;

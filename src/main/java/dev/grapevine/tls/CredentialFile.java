@@ -76,7 +76,10 @@ record CredentialFile(List<X509Certificate> certificates, List<PrivateKey> keys,
         return read;
     }
 
-    /** Whether a block lacks its END line, or the text stops inside a BEGIN line. Skipping that block could drop a trusted CA. */
+    /**
+     * Whether a block lacks its END line, or the text stops inside a BEGIN line. Skipping that block could drop a
+     * trusted CA.
+     */
     private static boolean isTruncated(String text) {
         String lastLine = text.substring(text.lastIndexOf('\n') + 1);
         return (!lastLine.isEmpty() && BEGIN.startsWith(lastLine))

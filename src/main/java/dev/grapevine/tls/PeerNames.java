@@ -26,7 +26,10 @@ final class PeerNames {
     private static final Pattern SPIFFE_ID = Pattern.compile("spiffe://[\\w.-]+(/[^/?#]+)++");
     private static final Pattern SCHEME_AND_HOST = Pattern.compile("[^:]*:(//[^/?#]*)?");
 
-    /** Names that issuers add for every service: the local machine, a Kubernetes namespace or cluster, a Consul datacenter. */
+    /**
+     * Names that issuers add for every service: the local machine, a Kubernetes namespace or cluster, a Consul
+     * datacenter.
+     */
     private static final Pattern GENERIC =
             Pattern.compile("localhost[46]?(\\..*)?|ip6-(localhost|loopback)|127(\\.\\d+){3}|0\\.0\\.0\\.0"
                     + "|host\\.(docker|containers|minikube)\\.internal"

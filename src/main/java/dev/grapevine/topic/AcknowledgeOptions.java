@@ -28,8 +28,9 @@ public record AcknowledgeOptions(
         Duration retention) {
 
     /**
-     * The default {@link #buffer()}: messages wait in the node's shared backlog, which is bounded in bytes. The backlog drops the oldest
-     * messages, so with another overflow strategy this value stands for {@value Topic#DEFAULT_BUFFER} messages.
+     * The default {@link #buffer()}: messages wait in the node's shared backlog, which is bounded in bytes. The backlog
+     * drops the oldest messages, so with another overflow strategy this value stands for {@value Topic#DEFAULT_BUFFER}
+     * messages.
      */
     public static final int SHARED_BACKLOG = Integer.MAX_VALUE;
 

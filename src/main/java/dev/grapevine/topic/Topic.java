@@ -20,7 +20,9 @@ import reactor.core.scheduler.Scheduler;
  */
 public interface Topic<T> {
 
-    /** A moderate size for an explicit buffer, in messages. Subscribers that choose none use the node's shared backlog. */
+    /**
+     * A moderate size for an explicit buffer, in messages. Subscribers that choose none use the node's shared backlog.
+     */
     int DEFAULT_BUFFER = 1024;
 
     /**

@@ -17,7 +17,9 @@ public record LaneWeights(int control, int critical, int data, int bulk) {
     /** The maximum weight. */
     public static final int MAX_WEIGHT = 64;
 
-    /** The default weights. When all lanes are busy, control and critical get 36 % each, data gets 18 %, and bulk 9 %. */
+    /**
+     * The default weights. When all lanes are busy, control and critical get 36 % each, data gets 18 %, and bulk 9 %.
+     */
     public static final LaneWeights DEFAULT = new LaneWeights(4, 4, 2, 1);
 
     /**

@@ -7,7 +7,8 @@ import java.util.List;
  * The limit that the subscribers of one member put on the publishers of a stream.
  *
  * @param window how many {@linkplain #cost bytes} may be in flight; 0 pauses the publishers
- * @param leaseMillis how long a publisher without credit waits for a member that does not respond; 0 for no limit at all
+ * @param leaseMillis how long a publisher without credit waits for a member that does not respond; 0 for no limit at
+ *     all
  * @param strict whether a subscriber asked for backpressure; otherwise only {@code publishAll} is limited
  */
 public record Demand(long window, long leaseMillis, boolean strict) {

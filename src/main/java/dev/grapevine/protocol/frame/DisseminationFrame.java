@@ -275,7 +275,8 @@ public sealed interface DisseminationFrame extends Frame {
     }
 
     /**
-     * Limits how far the receiver's own stream may run ahead of the sender. Replaces the previous credit, so it can be repeated.
+     * Limits how far the receiver's own stream may run ahead of the sender. Replaces the previous credit, so it can be
+     * repeated.
      *
      * @param topic the stream's {@linkplain StreamName name}
      * @param received the last sequence that the sender has received or given up; 0 if none

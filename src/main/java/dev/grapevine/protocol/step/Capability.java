@@ -1,6 +1,9 @@
 package dev.grapevine.protocol.step;
 
-/** A protocol feature that peers of older releases lack. To add one, raise {@link #LATEST_VERSION} and list it with that version. */
+/**
+ * A protocol feature that peers of older releases lack. To add one, raise {@link #LATEST_VERSION} and list it with that
+ * version.
+ */
 public enum Capability {
     /** Forwards topic frames on behalf of other members. */
     RELAY(1),

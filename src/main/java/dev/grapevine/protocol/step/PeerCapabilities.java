@@ -7,8 +7,8 @@ import java.util.Map;
 /**
  * The capabilities of each peer that has a link or a relayed route, shared by all cores of a node.
  *
- * <p>They follow from the protocol version in the peer's hello. Releases 0.1.0 and 0.2.0 both advertise version 1, so the
- * capabilities of such a peer are unknown until one of its frames identifies the release.
+ * <p>They follow from the protocol version in the peer's hello. Releases 0.1.0 and 0.2.0 both advertise version 1, so
+ * the capabilities of such a peer are unknown until one of its frames identifies the release.
  */
 public final class PeerCapabilities {
 
@@ -30,7 +30,8 @@ public final class PeerCapabilities {
     /**
      * Identifies the release of a version 1 peer from one of its frames. A negotiated version takes precedence.
      *
-     * @param isFirstRelease whether the frame has the form that only 0.1.0 sends, rather than one that 0.1.0 never sends
+     * @param isFirstRelease whether the frame has the form that only 0.1.0 sends, rather than one that 0.1.0 never
+     *     sends
      */
     public void infer(Origin peer, boolean isFirstRelease) {
         if (versions.getOrDefault(peer, RELEASE_0_1) <= RELEASE_0_2) {

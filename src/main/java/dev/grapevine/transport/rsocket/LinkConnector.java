@@ -183,7 +183,10 @@ final class LinkConnector {
                 });
     }
 
-    /** Sends a SETUP without a hello. It discloses nothing and cannot open a link, and every release answers it with a refusal. */
+    /**
+     * Sends a SETUP without a hello. It discloses nothing and cannot open a link, and every release answers it with a
+     * refusal.
+     */
     private static Mono<Boolean> answersWithoutTls(PeerConnection probe) {
         probe.tls().onRefusal(failure -> {});
         probe.sendFrame(

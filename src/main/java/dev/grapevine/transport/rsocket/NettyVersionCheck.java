@@ -7,14 +7,17 @@ import io.netty.util.Version;
 import io.netty.util.concurrent.ThreadAwareExecutor;
 import java.util.List;
 
-/** Reports a Netty that is too old for {@link RSocketTransport}, which would otherwise fail with a linkage error on bind. */
+/**
+ * Reports a Netty that is too old for {@link RSocketTransport}, which would otherwise fail with a linkage error on
+ * bind.
+ */
 public final class NettyVersionCheck {
 
     private NettyVersionCheck() {}
 
     /**
-     * Checks for classes that Netty 4.2 added to netty-transport and netty-common. Netty's version files cannot decide this: shaded
-     * jars drop them, or contain those of a relocated copy.
+     * Checks for classes that Netty 4.2 added to netty-transport and netty-common. Netty's version files cannot decide
+     * this: shaded jars drop them, or contain those of a relocated copy.
      *
      * @throws IllegalStateException if Netty is older than 4.2
      */

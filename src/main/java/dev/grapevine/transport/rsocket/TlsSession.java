@@ -207,7 +207,9 @@ final class TlsSession {
         return Objects.requireNonNull(security);
     }
 
-    /** Detects from the first bytes of an inbound connection whether it uses TLS. It does not interpret them otherwise. */
+    /**
+     * Detects from the first bytes of an inbound connection whether it uses TLS. It does not interpret them otherwise.
+     */
     private final class Detector extends ByteToMessageDecoder {
 
         /** The size of a TLS record header. The first frame of an RSocket peer is always longer. */

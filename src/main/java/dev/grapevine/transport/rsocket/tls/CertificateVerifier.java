@@ -85,7 +85,10 @@ public record CertificateVerifier(Tls tls, TlsMaterial material) {
                 : null;
     }
 
-    /** Fails unless this node can both dial and accept. With one role only, it would pass a rollout and then split the cluster. */
+    /**
+     * Fails unless this node can both dial and accept. With one role only, it would pass a rollout and then split the
+     * cluster.
+     */
     void checkOwnUsage() {
         X509Certificate certificate = material.chain().get(0);
         String subject = "TLS: the certificate of " + certificate.getSubjectX500Principal();

@@ -51,7 +51,10 @@ record TlsContexts(SslContext client, SslContext server, SslProvider provider) {
                 : certificate.getPublicKey().getAlgorithm().equals("RSA");
     }
 
-    /** Runs a handshake between both sides in memory, which shows whether key, protocols and cipher suites work together. */
+    /**
+     * Runs a handshake between both sides in memory, which shows whether key, protocols and cipher suites work
+     * together.
+     */
     void tryHandshake() throws SSLException {
         SSLEngine dialler = client.newEngine(ByteBufAllocator.DEFAULT);
         SSLEngine acceptor = server.newEngine(ByteBufAllocator.DEFAULT);
