@@ -12,6 +12,7 @@ import dev.grapevine.protocol.step.Tuning;
 import dev.grapevine.replicated.Comparison;
 import dev.grapevine.tls.TlsStatus;
 import java.time.Duration;
+import java.util.List;
 
 /**
  * A listener for a node's internal events, and the source of its metrics.
@@ -23,6 +24,17 @@ public interface GrapevineObserver {
 
     /** An observer that ignores all events. */
     GrapevineObserver NONE = new GrapevineObserver() {};
+
+    /**
+     * Returns an observer that forwards each event to the given observers in order. If one of them throws, the error is
+     * logged and the others still receive the event.
+     *
+     * @param observers the observers to combine
+     * @return the combined observer
+     */
+    static GrapevineObserver composite(List<? extends GrapevineObserver> observers) {
+        return CompositeObserver.of(observers);
+    }
 
     /**
      * Called when the status of a member changes. Members that join in a burst are reported together.

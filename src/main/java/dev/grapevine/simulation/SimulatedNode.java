@@ -3,6 +3,7 @@ package dev.grapevine.simulation;
 import dev.grapevine.Grapevine;
 import dev.grapevine.GrapevineBuilder;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.simulation.network.SimulatedHost;
 import dev.grapevine.simulation.network.SimulatedTransport;
@@ -24,10 +25,9 @@ final class SimulatedNode extends SimulatedMember {
 
     Grapevine start(List<String> seeds) {
         beginLife();
-        ClusterObserver observer = new ClusterObserver(
+        ClusterObserver tracer = new ClusterObserver(
                 (kind, content) -> context().trace(index(), kind, content),
-                (member, status) -> context().members().changed(this, member, status),
-                config.observers.apply(index()));
+                (member, status) -> context().members().changed(this, member, status));
         Environment environment = new Environment(
                 host().process().parallel(),
                 host().process().parallel(),
@@ -47,7 +47,7 @@ final class SimulatedNode extends SimulatedMember {
                 .epoch(origin().epoch())
                 .settings(config.settings)
                 .backlogBytes(config.backlogBytes)
-                .observer(observer)
+                .observer(GrapevineObserver.composite(List.of(tracer, config.observers.apply(index()))))
                 .transport(new SimulatedTransport(context().network(), host()))
                 .environment(environment)
                 .build();

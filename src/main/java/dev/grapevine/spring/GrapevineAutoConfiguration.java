@@ -60,7 +60,7 @@ public class GrapevineAutoConfiguration {
             ObjectProvider<GrapevineAdmission> rules,
             ObjectProvider<ServiceSeeds.Registry> registry) {
         GrapevineObserver observer =
-                CompositeObserver.of(observers.orderedStream().toList());
+                GrapevineObserver.composite(observers.orderedStream().toList());
         NodeFactory factory = new NodeFactory(properties, environment, tls.toTls(bundles, rules), registry);
         return new RestartableGrapevine(() -> factory.build(
                 connection.getSeeds(),

@@ -32,7 +32,7 @@ class CompositeObserverTest {
 
     @Test
     void everyObserverIsToldEverything() {
-        tellAll(CompositeObserver.of(List.of(recorder(first), recorder(second))));
+        tellAll(GrapevineObserver.composite(List.of(recorder(first), recorder(second))));
 
         assertThat(first)
                 .containsExactlyInAnyOrderElementsOf(Stream.of(GrapevineObserver.class.getDeclaredMethods())
@@ -47,21 +47,21 @@ class CompositeObserverTest {
         GrapevineObserver broken = new GrapevineObserver() {
             @Override
             public void linksChanged(int links) {
-                throw new IllegalStateException("on purpose");
+                throw new NoClassDefFoundError("on purpose");
             }
         };
-        GrapevineObserver all = CompositeObserver.of(List.of(broken, recorder(second)));
+        GrapevineObserver all = GrapevineObserver.composite(List.of(broken, recorder(second)));
 
         assertThatCode(() -> all.linksChanged(1)).doesNotThrowAnyException();
         assertThat(second).containsExactly("linksChanged");
     }
 
     @Test
-    void noneAndOneAreNotWrapped() {
-        GrapevineObserver one = recorder(first);
+    void noneAndACompositeAreNotWrapped() {
+        GrapevineObserver one = GrapevineObserver.composite(List.of(recorder(first)));
 
-        assertThat(CompositeObserver.of(List.of())).isSameAs(GrapevineObserver.NONE);
-        assertThat(CompositeObserver.of(List.of(one))).isSameAs(one);
+        assertThat(GrapevineObserver.composite(List.of())).isSameAs(GrapevineObserver.NONE);
+        assertThat(GrapevineObserver.composite(List.of(one))).isSameAs(one);
     }
 
     private static void tellAll(GrapevineObserver observer) {

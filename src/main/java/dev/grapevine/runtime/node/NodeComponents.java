@@ -5,10 +5,10 @@ import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.ingress.Ingress;
 import dev.grapevine.runtime.link.NodeHandshake;
 import dev.grapevine.runtime.support.CommandQueue;
-import dev.grapevine.runtime.support.SafeObserver;
 import dev.grapevine.runtime.topic.AcknowledgeTimeouts;
 import dev.grapevine.runtime.topic.Backlog;
 import dev.grapevine.runtime.topic.ReplayRegistry;
+import java.util.List;
 
 /**
  * The components that a node has from its creation, whether or not it is bound.
@@ -38,7 +38,7 @@ public record NodeComponents(
 
     public static NodeComponents of(NodeConfig config) {
         Environment environment = config.environment();
-        GrapevineObserver observer = new SafeObserver(config.observer());
+        GrapevineObserver observer = GrapevineObserver.composite(List.of(config.observer()));
         CommandQueue commands = new CommandQueue();
         NodeViews views = new NodeViews(commands, config.expectedMembers(), environment.wallMillis());
         NodeLog log = new NodeLog(config.cluster(), config.seeds(), environment.nanos(), () -> views.members()

@@ -1,9 +1,8 @@
-package dev.grapevine.spring;
+package dev.grapevine.observe;
 
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.NodeHealth;
-import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.observe.GrapevineObserver.DropReason;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.step.Filling;
@@ -15,11 +14,12 @@ import dev.grapevine.replicated.Comparison;
 import dev.grapevine.tls.TlsStatus;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Tells several observers; one that throws does not keep the news from the next. */
+/** Forwards each event to several observers, and keeps what one of them throws from the others and from the node. */
 final class CompositeObserver implements GrapevineObserver {
 
     private static final Logger LOG = LoggerFactory.getLogger(CompositeObserver.class);
@@ -30,20 +30,25 @@ final class CompositeObserver implements GrapevineObserver {
         this.observers = observers;
     }
 
-    static GrapevineObserver of(List<GrapevineObserver> observers) {
-        return switch (observers.size()) {
-            case 0 -> NONE;
-            case 1 -> observers.get(0);
-            default -> new CompositeObserver(List.copyOf(observers));
-        };
+    static GrapevineObserver of(List<? extends GrapevineObserver> observers) {
+        List<GrapevineObserver> active = observers.stream()
+                .<GrapevineObserver>map(Objects::requireNonNull)
+                .filter(observer -> observer != NONE)
+                .toList();
+        if (active.isEmpty()) {
+            return NONE;
+        }
+        return active.size() == 1 && active.get(0) instanceof CompositeObserver guarded
+                ? guarded
+                : new CompositeObserver(active);
     }
 
-    private void each(Consumer<GrapevineObserver> news) {
-        for (GrapevineObserver observer : observers) {
+    private void each(Consumer<GrapevineObserver> event) {
+        for (int i = 0; i < observers.size(); i++) {
             try {
-                news.accept(observer);
-            } catch (RuntimeException e) {
-                LOG.warn("Observer {} failed", observer, e);
+                event.accept(observers.get(i));
+            } catch (Throwable error) { // even an Error is the observer's failure, not the node's
+                LOG.warn("Observer {} failed", observers.get(i).getClass().getName(), error);
             }
         }
     }
