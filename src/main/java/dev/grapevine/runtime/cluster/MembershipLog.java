@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 public final class MembershipLog {
 
     /** For how long news is gathered from the first on. */
-    static final Duration GATHER = Duration.ofSeconds(1);
+    static final Duration WINDOW = Duration.ofSeconds(1);
 
     /** Most members that a line names. */
     static final int MAX_NAMED = 8;
@@ -31,7 +31,7 @@ public final class MembershipLog {
     }
 
     /** What has happened since the last line. */
-    private static final class Gathered {
+    private static final class Summary {
         private final List<String> named = new ArrayList<>();
         private int count;
     }
@@ -39,8 +39,8 @@ public final class MembershipLog {
     private final LongSupplier nanos;
     private final IntSupplier size;
     private final Consumer<String> lines;
-    private final Map<Kind, Gathered> gathered = new EnumMap<>(Kind.class);
-    private long since;
+    private final Map<Kind, Summary> pending = new EnumMap<>(Kind.class);
+    private long windowStart;
 
     /**
      * No news yet.
@@ -66,13 +66,13 @@ public final class MembershipLog {
     }
 
     private void add(Kind kind, Member member) {
-        if (gathered.isEmpty()) {
-            since = nanos.getAsLong();
+        if (pending.isEmpty()) {
+            windowStart = nanos.getAsLong();
         }
-        Gathered news = gathered.computeIfAbsent(kind, first -> new Gathered());
-        news.count++;
-        if (news.named.size() < MAX_NAMED) {
-            news.named.add(described(member));
+        Summary summary = pending.computeIfAbsent(kind, first -> new Summary());
+        summary.count++;
+        if (summary.named.size() < MAX_NAMED) {
+            summary.named.add(described(member));
         }
     }
 
@@ -83,34 +83,34 @@ public final class MembershipLog {
     }
 
     public boolean isGathering() {
-        return !gathered.isEmpty();
+        return !pending.isEmpty();
     }
 
     /** Time has passed. */
     public void tick() {
-        if (!gathered.isEmpty() && nanos.getAsLong() - since >= GATHER.toNanos()) {
+        if (!pending.isEmpty() && nanos.getAsLong() - windowStart >= WINDOW.toNanos()) {
             tell();
         }
     }
 
     /** Tells what was gathered, however young it is. */
     public void tell() {
-        if (!gathered.isEmpty()) {
-            lines.accept(gathered.entrySet().stream()
-                    .map(news -> line(news.getKey(), news.getValue()))
+        if (!pending.isEmpty()) {
+            lines.accept(pending.entrySet().stream()
+                    .map(summary -> line(summary.getKey(), summary.getValue()))
                     .collect(Collectors.joining("; ", "", "; members now: " + size.getAsInt())));
-            gathered.clear();
+            pending.clear();
         }
     }
 
-    private static String line(Kind kind, Gathered news) {
-        String what =
+    private static String line(Kind kind, Summary summary) {
+        String label =
                 switch (kind) {
                     case JOINED -> "joined: ";
                     case LEFT -> "left: ";
                     case DIED -> "died: ";
                 };
-        int more = news.count - news.named.size();
-        return what + String.join(", ", news.named) + (more > 0 ? " and " + more + " more" : "");
+        int more = summary.count - summary.named.size();
+        return label + String.join(", ", summary.named) + (more > 0 ? " and " + more + " more" : "");
     }
 }

@@ -19,15 +19,15 @@ import reactor.core.scheduler.Scheduler;
 public final class ComparisonView {
 
     /** Most latest comparisons that are kept; the eldest gives way. */
-    private static final int MOST_LATEST = 4096;
+    private static final int MAX_LATEST = 4096;
 
     /** How many comparisons may wait for a subscriber before the eldest are dropped. */
-    private static final int BUFFER = 1024;
+    private static final int BUFFER_SIZE = 1024;
 
-    private record Place(String map, Origin peer) {}
+    private record MapAndPeer(String map, Origin peer) {}
 
-    private final Sinks.Many<Comparison> made = Sinks.many().multicast().directBestEffort();
-    private final Map<Place, Comparison> latest = new LinkedHashMap<>();
+    private final Sinks.Many<Comparison> sink = Sinks.many().multicast().directBestEffort();
+    private final Map<MapAndPeer, Comparison> latest = new LinkedHashMap<>();
 
     /** Two stores were compared. On the node's thread. */
     public Comparison compared(Effect.Compared compared) {
@@ -40,21 +40,21 @@ public final class ComparisonView {
                 at(compared.differsSince()),
                 at(compared.equalAt()));
         synchronized (latest) {
-            Place place = new Place(comparison.map(), comparison.peer());
-            latest.remove(place);
-            latest.put(place, comparison);
-            if (latest.size() > MOST_LATEST) {
+            MapAndPeer key = new MapAndPeer(comparison.map(), comparison.peer());
+            latest.remove(key);
+            latest.put(key, comparison);
+            if (latest.size() > MAX_LATEST) {
                 latest.remove(latest.keySet().iterator().next());
             }
         }
-        made.tryEmitNext(comparison);
+        sink.tryEmitNext(comparison);
         return comparison;
     }
 
     /** A member is gone, and its comparisons with it. */
     public void memberGone(Origin member) {
         synchronized (latest) {
-            latest.keySet().removeIf(place -> place.peer.equals(member));
+            latest.keySet().removeIf(key -> key.peer.equals(member));
         }
     }
 
@@ -73,12 +73,12 @@ public final class ComparisonView {
 
     /** Each from now on. */
     public Flux<Comparison> all(Scheduler delivery) {
-        return made.asFlux()
-                .onBackpressureBuffer(BUFFER, dropped -> {}, BufferOverflowStrategy.DROP_OLDEST)
+        return sink.asFlux()
+                .onBackpressureBuffer(BUFFER_SIZE, dropped -> {}, BufferOverflowStrategy.DROP_OLDEST)
                 .publishOn(delivery);
     }
 
     public void complete() {
-        made.tryEmitComplete();
+        sink.tryEmitComplete();
     }
 }

@@ -18,7 +18,7 @@ final class ConditionalWrite implements Input.Update.Decision {
     private volatile @Nullable RuntimeException failure;
 
     /** The call was over before, as it is before the node is bound. */
-    private volatile boolean isOver;
+    private volatile boolean isCallCompleted;
 
     /**
      * A write that is yet to be decided.
@@ -39,7 +39,7 @@ final class ConditionalWrite implements Input.Update.Decision {
             return decision.apply(entries);
         } catch (RuntimeException thrown) {
             failure = thrown;
-            if (isOver) {
+            if (isCallCompleted) {
                 log.accept("What was written before the start is refused: " + thrown.getMessage());
             }
             return List.of();
@@ -53,7 +53,7 @@ final class ConditionalWrite implements Input.Update.Decision {
 
     /** The call is over. */
     void throwIfFailed() {
-        isOver = true;
+        isCallCompleted = true;
         RuntimeException thrown = failure;
         if (thrown != null) {
             throw thrown;

@@ -24,7 +24,7 @@ import reactor.core.publisher.MonoSink;
 /** Calls that wait for what other members have of a store. Confined to the node's thread, but for the making of such calls. */
 public final class ConfirmationTracker {
 
-    private record Call(MonoSink<Void> sink, String store, Replicas replicas, What what) {}
+    private record Call(MonoSink<Void> sink, String store, Replicas replicas, What condition) {}
 
     private final CommandQueue commands;
     private final Supplier<List<Member>> members;
@@ -57,9 +57,9 @@ public final class ConfirmationTracker {
      * @param what who is to have what
      * @return completes, or fails with {@link NotConfirmedException}
      */
-    Mono<Void> call(String store, Replicas replicas, Duration limit, What what) {
-        check(replicas, limit);
-        return call(store, replicas, limit, what, wanted -> wanted);
+    Mono<Void> await(String store, Replicas replicas, Duration timeout, What condition) {
+        check(replicas, timeout);
+        return await(store, replicas, timeout, condition, request -> request);
     }
 
     /**
@@ -71,20 +71,20 @@ public final class ConfirmationTracker {
      * @param decision gives the writes when their time has come
      * @return makes a call of a write, as {@link #call}
      */
-    Function<Input.Write, Mono<Void>> written(
-            String store, Replicas replicas, Duration limit, Input.Update.Decision decision) {
-        check(replicas, limit);
-        return write -> call(
+    Function<Input.Write, Mono<Void>> confirmedWrite(
+            String store, Replicas replicas, Duration timeout, Input.Update.Decision decision) {
+        check(replicas, timeout);
+        return write -> await(
                 store,
                 replicas,
-                limit,
+                timeout,
                 What.WRITTEN,
-                wanted -> new Input.ConfirmedWrite(write.key(), new Input.Update(store, decision), wanted));
+                request -> new Input.ConfirmedWrite(write.key(), new Input.Update(store, decision), request));
     }
 
-    private void check(Replicas replicas, Duration limit) {
-        if (limit.isNegative() || limit.isZero()) {
-            throw new IllegalArgumentException("The time limit is positive, not " + limit);
+    private void check(Replicas replicas, Duration timeout) {
+        if (timeout.isNegative() || timeout.isZero()) {
+            throw new IllegalArgumentException("The time limit is positive, not " + timeout);
         }
         if (replicas.needsExpected() && expected == 0) {
             throw new IllegalStateException(
@@ -92,70 +92,74 @@ public final class ConfirmationTracker {
         }
     }
 
-    private Mono<Void> call(
-            String store, Replicas replicas, Duration limit, What what, Function<Input.Confirm, Input> input) {
+    private Mono<Void> await(
+            String store, Replicas replicas, Duration timeout, What condition, Function<Input.Confirm, Input> input) {
         return Mono.create(sink -> {
             long id = ++lastId;
-            calls.put(id, new Call(sink, TypedValue.name(store), replicas, what));
+            calls.put(id, new Call(sink, TypedValue.name(store), replicas, condition));
             sink.onDispose(() -> calls.remove(id));
-            Input.Confirm wanted = new Input.Confirm(
+            Input.Confirm request = new Input.Confirm(
                     id,
                     store,
                     present -> replicas.of(present, expected),
                     replicas.isOfAll(),
                     replicas.needsExpected(),
-                    what,
-                    nanos(limit));
-            if (closed || !commands.accept(input.apply(wanted))) {
+                    condition,
+                    nanos(timeout));
+            if (closed || !commands.accept(input.apply(request))) {
                 sink.error(StoppedErrors.create());
             }
         });
     }
 
-    private static long nanos(Duration limit) {
-        return limit.compareTo(Duration.ofDays(365)) > 0 ? Duration.ofDays(365).toNanos() : limit.toNanos();
+    private static long nanos(Duration timeout) {
+        return timeout.compareTo(Duration.ofDays(365)) > 0
+                ? Duration.ofDays(365).toNanos()
+                : timeout.toNanos();
     }
 
     /** The core says how it ended. */
-    public void confirmed(Effect.Confirmed end) {
-        Call call = calls.get(end.id());
+    public void confirmed(Effect.Confirmed result) {
+        Call call = calls.get(result.id());
         if (call == null) {
             return; // cancelled
         }
-        switch (end.verdict()) {
+        switch (result.verdict()) {
             case DONE -> call.sink.success();
-            case LATE, RECOVERING, UNORDERED -> call.sink.error(late(call, end));
+            case LATE, RECOVERING, UNORDERED -> call.sink.error(notConfirmed(call, result));
             case NOT_KNOWN ->
                 call.sink.error(new IllegalStateException("Beyond a full mesh nobody knows whether " + call.replicas
                         + " have the writes to map '" + call.store + "'; Replicas.to(n) can be waited for"));
         }
     }
 
-    private NotConfirmedException late(Call call, Effect.Confirmed end) {
-        List<Member> by = new ArrayList<>();
+    private NotConfirmedException notConfirmed(Call call, Effect.Confirmed result) {
+        List<Member> confirmedBy = new ArrayList<>();
         for (Member member : members.get()) {
-            if (end.by().contains(member.origin())) {
-                by.add(member);
+            if (result.by().contains(member.origin())) {
+                confirmedBy.add(member);
             }
         }
-        String who = Stream.concat(Stream.of("this member"), by.stream().map(Member::name))
+        String names = Stream.concat(
+                        Stream.of("this member"), confirmedBy.stream().map(Member::name))
                 .collect(Collectors.joining(", "));
-        String failed =
-                switch (call.what) {
+        String summary =
+                switch (call.condition) {
                     case WRITTEN ->
                         "The write to map '" + call.store + "' stands and will spread, but was not confirmed";
                     case CAUGHT_UP -> "Map '" + call.store + "' did not catch up";
                     case CONVERGED -> "Map '" + call.store + "' did not converge";
                 };
         String cause =
-                switch (end.verdict()) {
+                switch (result.verdict()) {
                     case RECOVERING ->
                         " in time. A recently started member does not count until it has synced with enough other members";
                     case UNORDERED -> ". Another member wrote the same key, and that write may win";
                     default -> " in time";
                 };
-        String counts = ". Members required: " + end.needed() + "; confirmed: " + (by.size() + 1) + " (" + who + ")";
-        return new NotConfirmedException(failed + cause + counts, by, end.needed());
+        String counts = ". Members required: " + result.needed() + "; confirmed: " + (confirmedBy.size() + 1) + " ("
+                + names + ")";
+        return new NotConfirmedException(summary + cause + counts, confirmedBy, result.needed());
     }
 
     /** The node stops: nobody answers any more. */

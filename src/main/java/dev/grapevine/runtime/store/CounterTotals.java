@@ -24,25 +24,25 @@ public record CounterTotals(TreeMap<Long, Total> totals) {
         }
 
         @Override
-        public Bytes encode(CounterTotals tally) {
-            ByteBuffer out = ByteBuffer.allocate(BYTES * tally.totals.size());
-            tally.totals.forEach(
-                    (life, total) -> out.putLong(life).putLong(total.up).putLong(total.down));
+        public Bytes encode(CounterTotals value) {
+            ByteBuffer out = ByteBuffer.allocate(BYTES * value.totals.size());
+            value.totals.forEach(
+                    (partId, total) -> out.putLong(partId).putLong(total.up).putLong(total.down));
             return Bytes.wrap(out.array());
         }
 
         @Override
         public CounterTotals decode(Bytes bytes) {
             ByteBuffer in = bytes.asByteBuffer();
-            CounterTotals tally = new CounterTotals(new TreeMap<>());
+            CounterTotals value = new CounterTotals(new TreeMap<>());
             while (in.hasRemaining()) {
                 try {
-                    tally.totals.put(in.getLong(), new Total(in.getLong(), in.getLong()));
+                    value.totals.put(in.getLong(), new Total(in.getLong(), in.getLong()));
                 } catch (BufferUnderflowException e) {
                     throw new IllegalArgumentException("Totals of a counter that end too early", e);
                 }
             }
-            return tally;
+            return value;
         }
     };
 
@@ -65,13 +65,13 @@ public record CounterTotals(TreeMap<Long, Total> totals) {
         }
 
         /** Whether one number more can be added without a total that runs over. */
-        boolean hasRoomFor(long number) {
-            return number < 0 ? down <= Long.MAX_VALUE + number : up <= Long.MAX_VALUE - number;
+        boolean canAdd(long amount) {
+            return amount < 0 ? down <= Long.MAX_VALUE + amount : up <= Long.MAX_VALUE - amount;
         }
 
         /** One number more, for which there is room. */
-        Total plus(long number) {
-            return number < 0 ? new Total(up, down - number) : new Total(up + number, down);
+        Total plus(long amount) {
+            return amount < 0 ? new Total(up, down - amount) : new Total(up + amount, down);
         }
 
         private Total max(Total other) {
@@ -81,9 +81,9 @@ public record CounterTotals(TreeMap<Long, Total> totals) {
 
     /** The greater figures of both. */
     CounterTotals max(CounterTotals other) {
-        CounterTotals greater = new CounterTotals(new TreeMap<>(totals));
-        other.totals.forEach((life, total) -> greater.totals.merge(life, total, Total::max));
-        return greater;
+        CounterTotals merged = new CounterTotals(new TreeMap<>(totals));
+        other.totals.forEach((partId, total) -> merged.totals.merge(partId, total, Total::max));
+        return merged;
     }
 
     /**
@@ -91,7 +91,7 @@ public record CounterTotals(TreeMap<Long, Total> totals) {
      *
      * @throws ArithmeticException if it is beyond the range of a long
      */
-    long beyond(CounterTotals floors) {
+    long valueAbove(CounterTotals floors) {
         BigInteger sum = BigInteger.ZERO; // one life may have added more than a long holds, and another taken it away
         for (var entry : totals.entrySet()) {
             Total floor = floors.totals.getOrDefault(entry.getKey(), Total.NONE);

@@ -54,34 +54,34 @@ public final class CounterView extends TypedView implements ReplicatedCounter {
     }
 
     /** A number that no other life of any node has: ids are random, or differ, and no two lives of an id have the same epoch. */
-    static long life(Origin origin) {
+    static long writerId(Origin origin) {
         return origin.id().high() ^ Long.rotateLeft(origin.id().low(), 32) ^ (origin.epoch() * 0x9e3779b97f4a7c15L);
     }
 
     @Override
-    public Mono<Void> add(long number) {
+    public Mono<Void> add(long amount) {
         return Mono.defer(() -> {
-            totals.checkStores();
-            return totals.decide(2 * CounterTotals.BYTES, entries -> add(entries, number));
+            totals.checkStoreLimit();
+            return totals.decide(2 * CounterTotals.BYTES, entries -> add(entries, amount));
         });
     }
 
-    private List<Input.Write> add(SortedTree<Siblings> entries, long number) {
-        Math.negateExact(number); // the one number that no total has room for
-        long first = life(self.get());
+    private List<Input.Write> add(SortedTree<Siblings> entries, long amount) {
+        Math.negateExact(amount); // the one number that no total has room for
+        long first = writerId(self.get());
         List<Long> own = ownParts(entries, first);
         // A number is never reused, because a floor may outlive its part.
-        long life = own.stream()
-                .filter(part -> total(entries, part).hasRoomFor(number))
+        long partId = own.stream()
+                .filter(part -> total(entries, part).canAdd(amount))
                 .findFirst()
                 .orElseGet(() -> first + parts.getAndIncrement());
-        if (!own.isEmpty() && !own.equals(List.of(life))) {
-            Math.addExact(sum(entries), number); // fails if there is no room after all
+        if (!own.isEmpty() && !own.equals(List.of(partId))) {
+            Math.addExact(sum(entries), amount); // fails if there is no room after all
         }
         return write(
-                key(life),
+                key(partId),
                 new CounterTotals(
-                        new TreeMap<>(Map.of(life, total(entries, life).plus(number)))));
+                        new TreeMap<>(Map.of(partId, total(entries, partId).plus(amount)))));
     }
 
     /** This node's parts: more than one only if a total has filled up. */
@@ -101,16 +101,16 @@ public final class CounterView extends TypedView implements ReplicatedCounter {
         return own;
     }
 
-    private Total total(SortedTree<Siblings> entries, long life) {
-        return read(entries, key(life)).totals().getOrDefault(life, Total.NONE);
+    private Total total(SortedTree<Siblings> entries, long partId) {
+        return read(entries, key(partId)).totals().getOrDefault(partId, Total.NONE);
     }
 
-    private static Bytes key(long life) {
-        return Bytes.wrap(ByteBuffer.allocate(Long.BYTES).putLong(life).array());
+    private static Bytes key(long partId) {
+        return Bytes.wrap(ByteBuffer.allocate(Long.BYTES).putLong(partId).array());
     }
 
-    private List<Input.Write> write(Bytes key, CounterTotals tally) {
-        return List.of(totals.write(key, totals.reading().values().encode(tally)));
+    private List<Input.Write> write(Bytes key, CounterTotals value) {
+        return List.of(totals.write(key, totals.decoder().values().encode(value)));
     }
 
     @Override
@@ -120,9 +120,10 @@ public final class CounterView extends TypedView implements ReplicatedCounter {
                 return List.of();
             }
             CounterTotals added = added(entries);
-            Siblings held = entries.get(FLOORS);
-            CounterTotals floors = added.max(read(held));
-            if (held != null && totals.wallMillis() - held.winner().stamp().millis() >= CounterLayout.QUIET_MILLIS) {
+            Siblings siblings = entries.get(FLOORS);
+            CounterTotals floors = added.max(read(siblings));
+            if (siblings != null
+                    && totals.wallMillis() - siblings.winner().stamp().millis() >= CounterLayout.QUIET_MILLIS) {
                 floors.totals()
                         .keySet()
                         .retainAll(added.totals().keySet()); // by now a missing part was removed, and is not in flight
@@ -151,7 +152,7 @@ public final class CounterView extends TypedView implements ReplicatedCounter {
 
     private long sum(SortedTree<Siblings> entries) {
         try {
-            return added(entries).beyond(read(entries, FLOORS));
+            return added(entries).valueAbove(read(entries, FLOORS));
         } catch (ArithmeticException e) {
             throw new ArithmeticException("Counter '" + name() + "' has run over");
         }
@@ -172,8 +173,8 @@ public final class CounterView extends TypedView implements ReplicatedCounter {
         return read(entries.get(key));
     }
 
-    private CounterTotals read(@Nullable Siblings held) {
-        CounterTotals read = held == null ? null : totals.reading().shown(held);
+    private CounterTotals read(@Nullable Siblings siblings) {
+        CounterTotals read = siblings == null ? null : totals.decoder().visibleValue(siblings);
         return read == null ? new CounterTotals(new TreeMap<>()) : read;
     }
 }

@@ -35,8 +35,8 @@ public final class FlagView extends TypedView implements ReplicatedFlag {
     public Flux<Boolean> changes() {
         return element.versions()
                 .map(entries -> {
-                    Siblings held = entries.get(Bytes.EMPTY);
-                    return held != null && element.reading().shown(held) != null;
+                    Siblings siblings = entries.get(Bytes.EMPTY);
+                    return siblings != null && element.decoder().visibleValue(siblings) != null;
                 })
                 .distinctUntilChanged();
     }

@@ -108,10 +108,10 @@ public final class KeyedCountersView<K> extends TypedView implements KeyedCounte
     public Mono<Long> add(K key, long amount) {
         return Mono.defer(() -> {
             Bytes prefix = prefix(key);
-            map.checkStores();
+            map.checkStoreLimit();
             return map.decideAndGet(null, prefix.length(), (entries, result) -> {
                 long now = map.wallMillis();
-                long writer = CounterView.life(self.get());
+                long writer = CounterView.writerId(self.get());
                 Counter counter = read(entries, prefix, now);
                 long end = counter.parts.values().stream()
                         .mapToLong(Part::end)
@@ -169,7 +169,7 @@ public final class KeyedCountersView<K> extends TypedView implements KeyedCounte
             long value = read(entries, prefix, now).value();
             K key = value == 0
                     ? null
-                    : map.reading().decode(keys, prefix.slice(Integer.BYTES, prefix.length() - Integer.BYTES));
+                    : map.decoder().decode(keys, prefix.slice(Integer.BYTES, prefix.length() - Integer.BYTES));
             if (key != null) {
                 values.put(key, value);
             }
@@ -211,7 +211,7 @@ public final class KeyedCountersView<K> extends TypedView implements KeyedCounte
             if (!entry.getKey().startsWith(prefix)) {
                 break;
             }
-            Part part = map.reading().shown(entry.getValue());
+            Part part = map.decoder().visibleValue(entry.getValue());
             if (part != null
                     && part.end > now
                     && part.end <= now + windowMillis + MAX_SKEW_MILLIS

@@ -23,12 +23,12 @@ import org.jspecify.annotations.Nullable;
 final class LookupCache {
 
     /** In how many places a key is looked for. Keys that somebody chose to have the same hash are read from the tree. */
-    static final int MOST_PROBES = 16;
+    static final int MAX_PROBES = 16;
 
-    private static final int FIRST_KEYS = 8;
+    private static final int INITIAL_CAPACITY = 8;
 
     private final Supplier<SortedTree<Siblings>> entries;
-    private volatile Table table = new Table(FIRST_KEYS);
+    private volatile Table table = new Table(INITIAL_CAPACITY);
     private volatile boolean isChanging;
 
     /**
@@ -42,11 +42,11 @@ final class LookupCache {
 
     /** What a key holds, or null. */
     @Nullable Siblings get(Bytes key) {
-        byte[] wanted = KeptBytes.of(key);
-        int hash = hash(wanted);
+        byte[] keyBytes = KeptBytes.of(key);
+        int hash = hash(keyBytes);
         Table current = table;
-        int place = current.find(wanted, hash);
-        return place >= 0 && current.get(place + 1) instanceof Siblings held ? held : read(key, hash, current);
+        int slot = current.find(keyBytes, hash);
+        return slot >= 0 && current.get(slot + 1) instanceof Siblings siblings ? siblings : read(key, hash, current);
     }
 
     private @Nullable Siblings read(Bytes key, int hash, Table current) {
@@ -55,59 +55,59 @@ final class LookupCache {
         if (found == null) {
             return null;
         }
-        int place = current.claim(KeptBytes.of(found.getKey()), hash); // the tree's own array, not one more
-        if (place >= 0) {
-            Object before = current.get(place + 1);
+        int slot = current.claim(KeptBytes.of(found.getKey()), hash); // the tree's own array, not one more
+        if (slot >= 0) {
+            Object before = current.get(slot + 1);
             // Whoever changes the key from here on marks the place, and then nothing is remembered.
             if (!isChanging && entries.get() == version) {
-                current.compareAndSet(place + 1, before, found.getValue());
+                current.compareAndSet(slot + 1, before, found.getValue());
             }
         }
         if (current.isFull()) {
-            renew(current);
+            resize(current);
         }
         return found.getValue();
     }
 
     /** What bounds the room for a store of this size: all its keys fill half of it, and it is a power of two. */
-    private int most() {
-        return 4 * Math.max(FIRST_KEYS, entries.get().size());
+    private int maxCapacity() {
+        return 4 * Math.max(INITIAL_CAPACITY, entries.get().size());
     }
 
     /** Makes room. What was remembered is read once more: to copy it would take longer for the one who has to. */
-    private synchronized void renew(Table full) {
+    private synchronized void resize(Table full) {
         if (table == full) {
-            table = new Table(Math.min(2 * full.keys, Integer.highestOneBit(most())));
+            table = new Table(Math.min(2 * full.capacity, Integer.highestOneBit(maxCapacity())));
         }
     }
 
-    /** The store is about to show these changes. Followed by {@link #changed}. */
-    void changing(List<Effect> changes) {
+    /** The store is about to show these changes. Followed by {@link #afterChange}. */
+    void beforeChange(List<Effect> changes) {
         isChanging = true;
         Table current = table;
-        boolean isMostGone = current.keys > 2 * most();
-        if (isMostGone || changes.stream().anyMatch(change -> !(change instanceof Effect.StoreChanged))) {
-            table = new Table(FIRST_KEYS);
+        boolean isOversized = current.capacity > 2 * maxCapacity();
+        if (isOversized || changes.stream().anyMatch(change -> !(change instanceof Effect.StoreChanged))) {
+            table = new Table(INITIAL_CAPACITY);
             return;
         }
-        Object mark = new Object(); // one of its own: a reader may still compare with the mark of an earlier change
+        Object marker = new Object(); // one of its own: a reader may still compare with the mark of an earlier change
         for (Effect change : changes) {
             byte[] key = KeptBytes.of(((Effect.StoreChanged) change).key());
-            int place = current.find(key, hash(key));
-            if (place >= 0) {
-                current.setRelease(place + 1, mark);
+            int slot = current.find(key, hash(key));
+            if (slot >= 0) {
+                current.setRelease(slot + 1, marker);
             }
         }
     }
 
     /** The store shows the changes. */
-    void changed() {
+    void afterChange() {
         isChanging = false;
     }
 
     /** For how many keys there is room. */
     int size() {
-        return table.keys;
+        return table.capacity;
     }
 
     private static int hash(byte[] key) {
@@ -120,31 +120,31 @@ final class LookupCache {
 
         private static final long serialVersionUID = 1;
 
-        private final int keys;
+        private final int capacity;
         private final AtomicInteger claimed = new AtomicInteger();
 
-        Table(int keys) {
-            super(2 * keys);
-            this.keys = keys;
+        Table(int capacity) {
+            super(2 * capacity);
+            this.capacity = capacity;
         }
 
         boolean isFull() {
-            return claimed.get() > keys / 2;
+            return claimed.get() > capacity / 2;
         }
 
-        private int place(int hash, int probe) {
-            return 2 * (hash + probe & keys - 1);
+        private int slot(int hash, int probe) {
+            return 2 * (hash + probe & capacity - 1);
         }
 
         /** Where a key is, or -1. */
         int find(byte[] key, int hash) {
-            for (int probe = 0; probe < MOST_PROBES; probe++) {
-                int place = place(hash, probe);
-                Object there = get(place);
-                if (there == null) {
+            for (int probe = 0; probe < MAX_PROBES; probe++) {
+                int slot = slot(hash, probe);
+                Object candidate = get(slot);
+                if (candidate == null) {
                     return -1;
-                } else if (Arrays.equals((byte[]) there, key)) {
-                    return place;
+                } else if (Arrays.equals((byte[]) candidate, key)) {
+                    return slot;
                 }
             }
             return -1;
@@ -152,13 +152,13 @@ final class LookupCache {
 
         /** Where a key is from now on, or -1 if there is no room near its hash. */
         int claim(byte[] key, int hash) {
-            for (int probe = 0; probe < MOST_PROBES; probe++) {
-                int place = place(hash, probe);
-                if (get(place) == null && compareAndSet(place, null, key)) {
+            for (int probe = 0; probe < MAX_PROBES; probe++) {
+                int slot = slot(hash, probe);
+                if (get(slot) == null && compareAndSet(slot, null, key)) {
                     claimed.incrementAndGet();
-                    return place;
-                } else if (Arrays.equals((byte[]) get(place), key)) {
-                    return place;
+                    return slot;
+                } else if (Arrays.equals((byte[]) get(slot), key)) {
+                    return slot;
                 }
             }
             return -1;

@@ -15,7 +15,7 @@ final class MapQuota {
     private final long maxBytes;
 
     /** The version that was weighed last, and its weight: the next one is weighed by what differs. */
-    private SortedTree<Siblings> weighed = SortedTree.empty();
+    private SortedTree<Siblings> lastWeighed = SortedTree.empty();
 
     private long bytes;
 
@@ -50,16 +50,16 @@ final class MapQuota {
     }
 
     private synchronized long weigh(SortedTree<Siblings> entries) {
-        entries.changesSince(weighed)
+        entries.changesSince(lastWeighed)
                 .forEachRemaining(change ->
                         bytes += weight(change.key(), change.after()) - weight(change.key(), change.before()));
-        weighed = entries;
+        lastWeighed = entries;
         return bytes;
     }
 
-    private static long weight(Bytes key, @Nullable Siblings held) {
-        long weight = held == null ? 0 : key.length();
-        for (Sibling sibling : held == null ? List.<Sibling>of() : held.all()) {
+    private static long weight(Bytes key, @Nullable Siblings siblings) {
+        long weight = siblings == null ? 0 : key.length();
+        for (Sibling sibling : siblings == null ? List.<Sibling>of() : siblings.all()) {
             weight += sibling.value().length();
         }
         return weight;

@@ -41,10 +41,10 @@ import reactor.util.retry.Retry;
 public final class MapView<K, V> implements ReplicatedMap<K, V> {
 
     /** A key holds something else than what its next value was made of. */
-    private static final class Overtaken extends RuntimeException {
+    private static final class KeyChangedException extends RuntimeException {
         private static final long serialVersionUID = 1;
 
-        Overtaken() {
+        KeyChangedException() {
             super("The key has changed", null, false, false);
         }
     }
@@ -59,8 +59,8 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
     /** How values are written, and read. */
     private final Codec<V> values;
 
-    private final ValueDecoder<V> reading;
-    private final MapQuota room;
+    private final ValueDecoder<V> decoder;
+    private final MapQuota quota;
     private final SerialQueue updates;
 
     public MapView(StoreType type, OpenStore store, Codec<K> keys, Codec<V> content, MapOptions<V> options) {
@@ -80,13 +80,13 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
         this.canonicalKeys = keys.forKeys();
         this.content = content;
         this.options = options;
-        this.values = type == StoreType.MAP ? content : lasting(options.timeToLive());
-        this.reading = new ValueDecoder<>(name(), values, options.conflicts(), store.observer(), store.failures());
-        this.room = new MapQuota(name(), options.maxEntries(), options.maxBytes());
+        this.values = type == StoreType.MAP ? content : typedCodec(options.timeToLive());
+        this.decoder = new ValueDecoder<>(name(), values, options.conflicts(), store.observer(), store.failures());
+        this.quota = new MapQuota(name(), options.maxEntries(), options.maxBytes());
         this.updates = updates;
     }
 
-    private Codec<V> lasting(@Nullable Duration timeToLive) {
+    private Codec<V> typedCodec(@Nullable Duration timeToLive) {
         if (timeToLive != null && timeToLive.compareTo(Duration.ofMillis(TypedValue.LONGEST)) > 0) {
             throw new IllegalArgumentException("A time to live of " + timeToLive + " is for ever: leave it out");
         }
@@ -118,21 +118,21 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
 
     @Override
     public @Nullable V get(K key) {
-        Siblings held = held(encodeKey(key));
-        return held == null ? null : reading.shown(held);
+        Siblings siblings = lookup(encodeKey(key));
+        return siblings == null ? null : decoder.visibleValue(siblings);
     }
 
-    private @Nullable Siblings held(Bytes key) {
-        return lasting(store.view().get(key));
+    private @Nullable Siblings lookup(Bytes key) {
+        return unexpired(store.view().get(key));
     }
 
     /** What is over is not read, also where the core has yet to hide it: that takes seconds if a million are over at once. */
-    private @Nullable Siblings lasting(@Nullable Siblings held) {
-        if (held == null || type != StoreType.EXPIRING_MAP) {
-            return held;
+    private @Nullable Siblings unexpired(@Nullable Siblings siblings) {
+        if (siblings == null || type != StoreType.EXPIRING_MAP) {
+            return siblings;
         }
         long now = wallMillis();
-        return options.conflicts().isTold() || held.winner().lasting(now) != null ? held.lasting(now) : null;
+        return options.conflicts().isTold() || siblings.winner().lasting(now) != null ? siblings.lasting(now) : null;
     }
 
     long wallMillis() {
@@ -141,7 +141,7 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
 
     @Override
     public boolean containsKey(K key) {
-        return held(encodeKey(key)) != null;
+        return lookup(encodeKey(key)) != null;
     }
 
     @Override
@@ -151,8 +151,8 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
 
     @Override
     public List<V> siblings(K key) {
-        Siblings held = held(encodeKey(key));
-        return held == null ? List.of() : reading.all(held);
+        Siblings siblings = lookup(encodeKey(key));
+        return siblings == null ? List.of() : decoder.all(siblings);
     }
 
     @Override
@@ -166,21 +166,21 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
     }
 
     private Map<K, V> read(Bytes prefix) {
-        Map<K, V> read = new LinkedHashMap<>();
+        Map<K, V> result = new LinkedHashMap<>();
         Iterator<Map.Entry<Bytes, Siblings>> entries = store.view().entries().iterator(prefix);
         while (entries.hasNext()) {
             Map.Entry<Bytes, Siblings> entry = entries.next();
             if (!entry.getKey().startsWith(prefix)) {
                 break;
             }
-            K key = reading.decode(keys, entry.getKey());
-            Siblings held = lasting(entry.getValue());
-            V value = held == null ? null : reading.shown(held);
+            K key = decoder.decode(keys, entry.getKey());
+            Siblings siblings = unexpired(entry.getValue());
+            V value = siblings == null ? null : decoder.visibleValue(siblings);
             if (key != null && value != null) {
-                read.put(key, value);
+                result.put(key, value);
             }
         }
-        return read;
+        return result;
     }
 
     @Override
@@ -192,7 +192,7 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
     public Mono<Void> put(K key, V value, Duration timeToLive) {
         return Mono.defer(() -> {
             checkExpiring();
-            return put(key, value, lasting(options.withTimeToLive(timeToLive).timeToLive()));
+            return put(key, value, typedCodec(options.withTimeToLive(timeToLive).timeToLive()));
         });
     }
 
@@ -213,8 +213,8 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
     }
 
     @Override
-    public Mono<Void> put(K key, V value, Replicas replicas, Duration limit) {
-        return Mono.defer(() -> confirm(prepare(key, value), replicas, limit));
+    public Mono<Void> put(K key, V value, Replicas replicas, Duration timeout) {
+        return Mono.defer(() -> confirm(prepare(key, value), replicas, timeout));
     }
 
     @Override
@@ -223,17 +223,17 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
             checkExpiring();
             Bytes encoded = encodeKey(key);
             return decideAndGet(encoded, encoded.length(), (entries, found) -> {
-                Siblings held = lasting(entries.get(encoded));
-                found.accept(held != null);
-                return held == null ? List.of() : renewals(encoded, held);
+                Siblings siblings = unexpired(entries.get(encoded));
+                found.accept(siblings != null);
+                return siblings == null ? List.of() : renewals(encoded, siblings);
             });
         });
     }
 
-    private List<Input.Write> renewals(Bytes key, Siblings held) {
+    private List<Input.Write> renewals(Bytes key, Siblings siblings) {
         Bytes stored = store.view().encodings(key).get(0);
         List<Input.Write> renewals = new ArrayList<>(1);
-        for (Sibling sibling : options.conflicts().isTold() ? held.latestFirst() : List.of(held.winner())) {
+        for (Sibling sibling : options.conflicts().isTold() ? siblings.latestFirst() : List.of(siblings.winner())) {
             Bytes written = TypedValue.read(sibling.value()).content();
             Bytes value = new TypedValue(type.number(), false, timeToLive(sibling), written).toBytes();
             renewals.add(0, write(stored, TypedValue.renewal(value))); // the winner stays the latest
@@ -266,36 +266,36 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
 
     private Input.Write checked(Bytes key, @Nullable Bytes value) {
         if (value != null) {
-            checkRoom(key, value);
+            checkLimits(key, value);
         }
         return write(key, value);
     }
 
     private Mono<Void> submit(Input.Write write) {
         Bytes value = write.value();
-        return room.isLimited() || store.view().isMerged()
+        return quota.isLimited() || store.view().isMerged()
                 ? decide(
                         write.key().length() + (value == null ? 0 : value.length()), entries -> resolve(entries, write))
-                : store.writing().write(store.name(), write.key(), value);
+                : store.ingress().write(store.name(), write.key(), value);
     }
 
-    private Mono<Void> confirm(Input.Write write, Replicas replicas, Duration limit) {
-        ConditionalWrite decided = decided(null, entries -> resolve(entries, write));
-        return store.writing()
+    private Mono<Void> confirm(Input.Write write, Replicas replicas, Duration timeout) {
+        ConditionalWrite conditional = conditionalWrite(null, entries -> resolve(entries, write));
+        return store.ingress()
                 .write(
                         store.name(),
                         write.key(),
                         write.value(),
-                        store.confirming().written(store.name(), replicas, limit, decided))
-                .doOnError(NotConfirmedException.class, late -> decided.throwIfFailed())
-                .then(Mono.fromRunnable(decided::throwIfFailed));
+                        store.confirmations().confirmedWrite(store.name(), replicas, timeout, conditional))
+                .doOnError(NotConfirmedException.class, error -> conditional.throwIfFailed())
+                .then(Mono.fromRunnable(conditional::throwIfFailed));
     }
 
     /** Checks the quota again, which calls in flight may have used, and addresses every encoding of the key. On the event loop. */
     List<Input.Write> resolve(SortedTree<Siblings> entries, Input.Write write) {
         Bytes value = write.value();
         if (value != null) {
-            room.check(entries, write.key(), value);
+            quota.check(entries, write.key(), value);
         }
         List<Input.Write> writes = new ArrayList<>(1);
         for (Bytes stored : store.view().encodings(write.key())) {
@@ -304,24 +304,24 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
         return writes;
     }
 
-    private void checkRoom(Bytes key, Bytes value) {
-        checkStores();
-        room.check(store.view().entries(), key, value);
+    private void checkLimits(Bytes key, Bytes value) {
+        checkStoreLimit();
+        quota.check(store.view().entries(), key, value);
     }
 
     /** Fails if others would refuse this store, since too many hold something. */
-    void checkStores() {
-        int most = store.writing().mostStores();
-        if (!store.view().hasRoom(most)) {
+    void checkStoreLimit() {
+        int maxStores = store.ingress().mostStores();
+        if (!store.view().isWithinStoreLimit(maxStores)) {
             throw new IllegalStateException(
-                    "At most " + most
+                    "At most " + maxStores
                             + " maps can hold something (maxStores, grapevine.maps.max-maps); for many short-lived counters, use counters()");
         }
     }
 
     @Override
-    public Mono<Void> remove(K key, Replicas replicas, Duration limit) {
-        return Mono.defer(() -> confirm(checked(encodeKey(key), null), replicas, limit));
+    public Mono<Void> remove(K key, Replicas replicas, Duration timeout) {
+        return Mono.defer(() -> confirm(checked(encodeKey(key), null), replicas, timeout));
     }
 
     @Override
@@ -329,30 +329,30 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
         return Mono.defer(() -> {
             Bytes encoded = encodeKey(key);
             Mono<V> attempt = Mono.defer(() -> attempt(encoded, change));
-            Retry again = Retry.indefinitely().filter(Overtaken.class::isInstance);
-            return updates.next(store.writing().bound().then(attempt.retryWhen(again)));
+            Retry retry = Retry.indefinitely().filter(KeyChangedException.class::isInstance);
+            return updates.enqueue(store.ingress().bound().then(attempt.retryWhen(retry)));
         });
     }
 
     private Mono<V> attempt(Bytes key, Function<@Nullable V, @Nullable V> change) {
-        Siblings held = store.view().entries().get(key);
-        Siblings lasting = lasting(held);
-        V present = lasting == null ? null : reading.shown(lasting);
-        if (lasting != null && present == null) {
+        Siblings siblings = store.view().entries().get(key);
+        Siblings unexpired = unexpired(siblings);
+        V current = unexpired == null ? null : decoder.visibleValue(unexpired);
+        if (unexpired != null && current == null) {
             throw new IllegalStateException("The value in map '" + name() + "' cannot be read as " + content.name()
                     + ", and stays as it is; put(key, value) replaces it");
         }
 
-        Siblings expiring = type == StoreType.EXPIRING_MAP ? lasting : null;
+        Siblings expiring = type == StoreType.EXPIRING_MAP ? unexpired : null;
         Codec<V> codec = expiring == null ? values : new TypedCodec<>(type, timeToLive(expiring.winner()), content);
         // Not the stored bytes: another version of the codec may have written those.
-        Bytes unchanged = expiring == null || present == null ? null : encode(codec, present);
-        V next = changed(present, change);
+        Bytes unchanged = expiring == null || current == null ? null : encode(codec, current);
+        V next = applyChange(current, change);
         Bytes value = next == null ? null : encode(codec, next);
         Input.Write write = checked(key, value);
         return decide(key, key.length() + (value == null ? 0 : value.length()), entries -> {
-                    if (!isSame(entries.get(key), held)) {
-                        throw new Overtaken();
+                    if (!hasSameWrites(entries.get(key), siblings)) {
+                        throw new KeyChangedException();
                     }
                     return expiring instanceof Sibling only && Objects.equals(unchanged, value)
                             ? renewals(key, only)
@@ -362,16 +362,16 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
     }
 
     /** Reactor would throw these errors on, as {@link ValueEncoder} has it, and this update and all later ones would never end. */
-    private @Nullable V changed(@Nullable V present, Function<@Nullable V, @Nullable V> change) {
+    private @Nullable V applyChange(@Nullable V current, Function<@Nullable V, @Nullable V> change) {
         try {
-            return change.apply(present);
+            return change.apply(current);
         } catch (StackOverflowError | LinkageError error) {
             throw new IllegalStateException("The function that updates map '" + name() + "' failed: " + error, error);
         }
     }
 
     /** Whether two versions hold the same writes of a key, maybe in other objects. */
-    private static boolean isSame(@Nullable Siblings one, @Nullable Siblings other) {
+    private static boolean hasSameWrites(@Nullable Siblings one, @Nullable Siblings other) {
         return one == other || (one != null && other != null && one.sameDots(other));
     }
 
@@ -388,10 +388,10 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
     private Mono<Void> decide(
             @Nullable Bytes reads, int length, Function<SortedTree<Siblings>, List<Input.Write>> decision) {
         return Mono.defer(() -> {
-            ConditionalWrite decided = decided(reads, decision);
-            return store.writing()
-                    .update(store.name(), length, decided)
-                    .then(Mono.fromRunnable(decided::throwIfFailed));
+            ConditionalWrite conditional = conditionalWrite(reads, decision);
+            return store.ingress()
+                    .update(store.name(), length, conditional)
+                    .then(Mono.fromRunnable(conditional::throwIfFailed));
         });
     }
 
@@ -403,24 +403,24 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
         return Mono.defer(() -> {
             AtomicReference<R> result = new AtomicReference<>();
             Mono<Void> call = decide(reads, length, entries -> decision.apply(entries, result::set));
-            return (store.writing().isBound() ? call : store.writing().bound().then(call))
+            return (store.ingress().isBound() ? call : store.ingress().bound().then(call))
                     .then(Mono.fromSupplier(result::get));
         });
     }
 
     /** Applies a decision of the library itself, see {@link dev.grapevine.runtime.ingress.WriteIngress#maintain}. */
     Mono<Void> maintain(Function<SortedTree<Siblings>, List<Input.Write>> decision) {
-        return store.writing().maintain(store.name(), decided(null, decision));
+        return store.ingress().maintain(store.name(), conditionalWrite(null, decision));
     }
 
     Scheduler delivery() {
         return store.delivery();
     }
 
-    private ConditionalWrite decided(
+    private ConditionalWrite conditionalWrite(
             @Nullable Bytes reads, Function<SortedTree<Siblings>, List<Input.Write>> decision) {
         return new ConditionalWrite(
-                stored -> decision.apply(store.view().isMerged() ? entries() : stored), reading::warn, reads);
+                stored -> decision.apply(store.view().isMerged() ? entries() : stored), decoder::warn, reads);
     }
 
     /**
@@ -429,19 +429,19 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
      * @throws IllegalArgumentException if it is too long
      */
     Input.Write write(Bytes key, @Nullable Bytes value) {
-        return store.writing().withinLimit(new Input.Write(store.name(), key, value));
+        return store.ingress().withinLimit(new Input.Write(store.name(), key, value));
     }
 
     @Override
-    public Mono<Void> caughtUp(Replicas replicas, Duration limit) {
-        return Mono.defer(
-                () -> store.writing().onNode(store.confirming().call(store.name(), replicas, limit, What.CAUGHT_UP)));
-    }
-
-    @Override
-    public Mono<Void> awaitConverged(Duration limit) {
+    public Mono<Void> caughtUp(Replicas replicas, Duration timeout) {
         return Mono.defer(() ->
-                store.writing().onNode(store.confirming().call(store.name(), Replicas.all(), limit, What.CONVERGED)));
+                store.ingress().onNode(store.confirmations().await(store.name(), replicas, timeout, What.CAUGHT_UP)));
+    }
+
+    @Override
+    public Mono<Void> awaitConverged(Duration timeout) {
+        return Mono.defer(() -> store.ingress()
+                .onNode(store.confirmations().await(store.name(), Replicas.all(), timeout, What.CONVERGED)));
     }
 
     @Override
@@ -460,26 +460,27 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
     }
 
     /** Each key that is there, and then each that comes or goes, but no new value of one that is there. */
-    Flux<MapChange<K, V>> arrivals() {
-        return read(store.view().changes(store.delivery()).filter(change -> change.isNew() || change.held() == null));
+    Flux<MapChange<K, V>> keyChanges() {
+        return read(
+                store.view().changes(store.delivery()).filter(change -> change.isNew() || change.siblings() == null));
     }
 
     private Flux<MapChange<K, V>> read(Flux<StoreView.Change> changes) {
         return changes.handle((change, sink) -> {
-            K key = reading.decode(keys, change.key());
-            Siblings held = change.held();
-            V value = held == null ? null : reading.shown(held);
+            K key = decoder.decode(keys, change.key());
+            Siblings siblings = change.siblings();
+            V value = siblings == null ? null : decoder.visibleValue(siblings);
             if (key != null && (value != null || !change.isNew())) { // who knew a value learns that it is none any more
-                sink.next(new MapChange<>(key, value, change.writer(), others(held)));
+                sink.next(new MapChange<>(key, value, change.writer(), otherSiblings(siblings)));
             }
         });
     }
 
-    private List<V> others(@Nullable Siblings held) {
-        if (held == null || held.all().size() == 1) {
+    private List<V> otherSiblings(@Nullable Siblings siblings) {
+        if (siblings == null || siblings.all().size() == 1) {
             return List.of();
         }
-        List<V> all = reading.all(held);
+        List<V> all = decoder.all(siblings);
         return all.isEmpty() ? all : all.subList(1, all.size());
     }
 
@@ -494,8 +495,8 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
     }
 
     /** Reads what a key holds. */
-    ValueDecoder<V> reading() {
-        return reading;
+    ValueDecoder<V> decoder() {
+        return decoder;
     }
 
     private <T> Bytes encode(Codec<T> codec, T value) {

@@ -96,8 +96,8 @@ public final class MergedEntries {
         return Siblings.of(values);
     }
 
-    private static List<Sibling> all(@Nullable Siblings held) {
-        return held == null ? List.of() : held.all();
+    private static List<Sibling> all(@Nullable Siblings siblings) {
+        return siblings == null ? List.of() : siblings.all();
     }
 
     private Sibling convert(Sibling other) {

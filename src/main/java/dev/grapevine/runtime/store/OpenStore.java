@@ -23,8 +23,8 @@ import reactor.core.scheduler.Scheduler;
 public record OpenStore(
         String name,
         StoreView view,
-        WriteIngress writing,
-        ConfirmationTracker confirming,
+        WriteIngress ingress,
+        ConfirmationTracker confirmations,
         QuorumView quorum,
         Scheduler delivery,
         GrapevineObserver observer,
@@ -37,8 +37,8 @@ public record OpenStore(
         return new OpenStore(
                 name,
                 view,
-                new QuorumWriteGuard(writing, quorum),
-                confirming,
+                new QuorumWriteGuard(ingress, quorum),
+                confirmations,
                 quorum,
                 delivery,
                 observer,

@@ -22,22 +22,22 @@ import reactor.core.publisher.Sinks;
 /** Keeps presence entries for as long as they have subscriptions at this node. Thread-safe. */
 public final class PresenceTracker {
 
-    private static final int BATCH = 256;
+    private static final int BATCH_SIZE = 256;
 
-    private record Holder(Input.Write entry, MonoSink<Void> sink) {}
+    private record Registration(Input.Write entry, MonoSink<Void> sink) {}
 
     /** The subscriptions of one store. */
-    private static final class Tracked {
+    private static final class TrackedStore {
         /** For each key in subscription order. */
-        private final Map<Bytes, TreeMap<Long, Holder>> holders = new HashMap<>();
+        private final Map<Bytes, TreeMap<Long, Registration>> registrations = new HashMap<>();
 
         /** Keys whose entry may be out of date. */
         private final Set<Bytes> dirty = new LinkedHashSet<>();
 
-        private boolean writing;
+        private boolean isBatchInFlight;
     }
 
-    private final Map<String, Tracked> stores = new HashMap<>();
+    private final Map<String, TrackedStore> stores = new HashMap<>();
 
     /** At most one per store. */
     private final Sinks.Many<Mono<Void>> batches = Sinks.many().unicast().onBackpressureBuffer();
@@ -50,7 +50,7 @@ public final class PresenceTracker {
             return Mono.error(StoppedErrors.create());
         }
         return Mono.<Void>create(sink -> {
-                    long id = add(map.name(), new Holder(entry, sink));
+                    long id = add(map.name(), new Registration(entry, sink));
                     sink.onDispose(() -> {
                         remove(map.name(), entry.key(), id);
                         flush(map);
@@ -61,45 +61,47 @@ public final class PresenceTracker {
                 .onErrorComplete(RejectedExecutionException.class);
     }
 
-    private synchronized long add(String store, Holder holder) {
+    private synchronized long add(String store, Registration registration) {
         if (completed) {
             throw StoppedErrors.create();
         }
-        Tracked tracked = stores.computeIfAbsent(store, unused -> new Tracked());
-        tracked.holders
-                .computeIfAbsent(holder.entry.key(), unused -> new TreeMap<>())
-                .put(++lastId, holder);
-        tracked.dirty.add(holder.entry.key());
+        TrackedStore tracked = stores.computeIfAbsent(store, unused -> new TrackedStore());
+        tracked.registrations
+                .computeIfAbsent(registration.entry.key(), unused -> new TreeMap<>())
+                .put(++lastId, registration);
+        tracked.dirty.add(registration.entry.key());
         return lastId;
     }
 
     private synchronized void remove(String store, Bytes key, long id) {
-        Tracked tracked = stores.get(store);
+        TrackedStore tracked = stores.get(store);
         if (tracked != null) {
-            tracked.holders.computeIfPresent(
-                    key, (unused, holders) -> holders.remove(id) != null && holders.isEmpty() ? null : holders);
+            tracked.registrations.computeIfPresent(
+                    key,
+                    (unused, registrations) ->
+                            registrations.remove(id) != null && registrations.isEmpty() ? null : registrations);
             tracked.dirty.add(key);
         }
     }
 
     /** Writes one batch at a time, so that a mass disconnect cannot exceed the limit of writes in flight. */
     private synchronized void flush(MapView<?, ?> map) {
-        Tracked tracked = stores.get(map.name());
-        if (tracked == null || tracked.writing) {
+        TrackedStore tracked = stores.get(map.name());
+        if (tracked == null || tracked.isBatchInFlight) {
             return;
         }
         if (!tracked.dirty.isEmpty()) {
-            tracked.writing = true;
+            tracked.isBatchInFlight = true;
             Mono<Void> batch = Mono.defer(() -> map.maintain(entries -> nextBatch(map, tracked, entries)))
-                    .doOnSuccess(none -> written(map, tracked));
+                    .doOnSuccess(none -> onBatchWritten(map, tracked));
             batches.emitNext(batch, Sinks.EmitFailureHandler.FAIL_FAST);
-        } else if (tracked.holders.isEmpty()) {
+        } else if (tracked.registrations.isEmpty()) {
             stores.remove(map.name());
         }
     }
 
-    private synchronized void written(MapView<?, ?> map, Tracked tracked) {
-        tracked.writing = false;
+    private synchronized void onBatchWritten(MapView<?, ?> map, TrackedStore tracked) {
+        tracked.isBatchInFlight = false;
         flush(map);
     }
 
@@ -108,17 +110,19 @@ public final class PresenceTracker {
         return batches.asFlux().flatMap(batch -> batch.onErrorComplete()).then();
     }
 
-    private synchronized List<Input.Write> nextBatch(MapView<?, ?> map, Tracked tracked, SortedTree<Siblings> entries) {
+    private synchronized List<Input.Write> nextBatch(
+            MapView<?, ?> map, TrackedStore tracked, SortedTree<Siblings> entries) {
         List<Input.Write> writes = new ArrayList<>();
         Iterator<Bytes> keys = tracked.dirty.iterator();
-        for (int i = 0; i < BATCH && keys.hasNext(); i++) {
+        for (int i = 0; i < BATCH_SIZE && keys.hasNext(); i++) {
             Bytes key = keys.next();
             keys.remove();
-            TreeMap<Long, Holder> holders = tracked.holders.get(key);
-            Input.Write write =
-                    holders == null ? map.write(key, null) : holders.lastEntry().getValue().entry;
-            Siblings held = entries.get(key);
-            if (held == null || !Objects.equals(held.winner().value(), write.value())) {
+            TreeMap<Long, Registration> registrations = tracked.registrations.get(key);
+            Input.Write write = registrations == null
+                    ? map.write(key, null)
+                    : registrations.lastEntry().getValue().entry;
+            Siblings siblings = entries.get(key);
+            if (siblings == null || !Objects.equals(siblings.winner().value(), write.value())) {
                 writes.addAll(map.resolve(entries, write));
             }
         }
@@ -127,14 +131,15 @@ public final class PresenceTracker {
 
     /** The node has stopped. */
     void complete() {
-        List<Holder> all = new ArrayList<>();
+        List<Registration> all = new ArrayList<>();
         synchronized (this) {
             completed = true;
-            stores.values()
-                    .forEach(tracked -> tracked.holders.values().forEach(holders -> all.addAll(holders.values())));
+            stores.values().forEach(tracked -> tracked.registrations
+                    .values()
+                    .forEach(registrations -> all.addAll(registrations.values())));
             stores.clear();
             batches.tryEmitComplete();
         }
-        all.forEach(holder -> holder.sink.success());
+        all.forEach(registration -> registration.sink.success());
     }
 }

@@ -25,10 +25,10 @@ public final class PresenceView<K, V> extends TypedView implements Presence<K, V
      * @param member its id
      * @param key what
      */
-    record Place<K>(MemberId member, K key) {}
+    record MemberKey<K>(MemberId member, K key) {}
 
     /** Writes the member's id before the key. */
-    public record PlaceCodec<K>(Codec<K> keys) implements Codec<Place<K>> {
+    public record PlaceCodec<K>(Codec<K> keys) implements Codec<MemberKey<K>> {
 
         private static final int ID_BYTES = 16;
 
@@ -38,60 +38,60 @@ public final class PresenceView<K, V> extends TypedView implements Presence<K, V
         }
 
         @Override
-        public Codec<Place<K>> forKeys() {
+        public Codec<MemberKey<K>> forKeys() {
             return new PlaceCodec<>(keys.forKeys());
         }
 
         @Override
-        public Bytes encode(Place<K> place) {
-            Bytes key = keys.encode(place.key);
+        public Bytes encode(MemberKey<K> memberKey) {
+            Bytes key = keys.encode(memberKey.key);
             ByteBuffer out = ByteBuffer.allocate(ID_BYTES + key.length());
-            out.putLong(place.member.high()).putLong(place.member.low()).put(key.asByteBuffer());
+            out.putLong(memberKey.member.high()).putLong(memberKey.member.low()).put(key.asByteBuffer());
             return Bytes.wrap(out.array());
         }
 
         @Override
-        public Place<K> decode(Bytes bytes) {
+        public MemberKey<K> decode(Bytes bytes) {
             if (bytes.length() < ID_BYTES) {
                 throw new IllegalArgumentException("A presence without a member");
             }
             ByteBuffer in = bytes.asByteBuffer();
             MemberId member = new MemberId(in.getLong(), in.getLong());
-            return new Place<>(member, keys.decode(bytes.slice(ID_BYTES, bytes.length() - ID_BYTES)));
+            return new MemberKey<>(member, keys.decode(bytes.slice(ID_BYTES, bytes.length() - ID_BYTES)));
         }
     }
 
-    private final MapView<Place<K>, V> places;
+    private final MapView<MemberKey<K>, V> map;
     private final MemberId self;
     private final PresenceTracker tracker;
 
-    public PresenceView(MapView<Place<K>, V> places, MemberId self, PresenceTracker tracker) {
-        super(places);
+    public PresenceView(MapView<MemberKey<K>, V> map, MemberId self, PresenceTracker tracker) {
+        super(map);
         this.tracker = tracker;
-        this.places = places;
+        this.map = map;
         this.self = self;
     }
 
     @Override
     public Mono<Void> enter(K key, V value) {
-        return places.put(new Place<>(self, key), value);
+        return map.put(new MemberKey<>(self, key), value);
     }
 
     @Override
-    public Mono<Void> enter(K key, V value, Replicas replicas, Duration limit) {
-        return places.put(new Place<>(self, key), value, replicas, limit);
+    public Mono<Void> enter(K key, V value, Replicas replicas, Duration timeout) {
+        return map.put(new MemberKey<>(self, key), value, replicas, timeout);
     }
 
     @Override
     public Mono<Void> track(K key, V value) {
-        return Mono.defer(() -> tracker.track(places, places.prepare(new Place<>(self, key), value)));
+        return Mono.defer(() -> tracker.track(map, map.prepare(new MemberKey<>(self, key), value)));
     }
 
     /** Entries are ordered by member, so this takes one look-up per member that has any. */
     @Override
     public List<Present<K, V>> get(K key) {
-        SortedTree<Siblings> entries = places.entries();
-        byte[] wanted = places.encodeKey(new Place<>(self, key)).toArray();
+        SortedTree<Siblings> entries = map.entries();
+        byte[] probeKey = map.encodeKey(new MemberKey<>(self, key)).toArray();
         List<Present<K, V>> found = new ArrayList<>(1);
         for (int index = 0; index < entries.size(); index++) {
             ByteBuffer first = entries.at(index).getKey().asByteBuffer();
@@ -99,9 +99,9 @@ public final class PresenceView<K, V> extends TypedView implements Presence<K, V
                 continue;
             }
             MemberId member = new MemberId(first.getLong(), first.getLong());
-            ByteBuffer.wrap(wanted).putLong(member.high()).putLong(member.low());
-            Siblings held = entries.get(Bytes.wrap(wanted));
-            V value = held == null ? null : places.reading().shown(held);
+            ByteBuffer.wrap(probeKey).putLong(member.high()).putLong(member.low());
+            Siblings siblings = entries.get(Bytes.wrap(probeKey));
+            V value = siblings == null ? null : map.decoder().visibleValue(siblings);
             if (value != null) {
                 found.add(new Present<>(key, value, member));
             }
@@ -120,19 +120,19 @@ public final class PresenceView<K, V> extends TypedView implements Presence<K, V
 
     @Override
     public Mono<Void> leave(K key) {
-        return places.remove(new Place<>(self, key));
+        return map.remove(new MemberKey<>(self, key));
     }
 
     @Override
     public List<Present<K, V>> snapshot() {
         List<Present<K, V>> present = new ArrayList<>();
-        places.snapshot().forEach((place, value) -> present.add(new Present<>(place.key, value, place.member)));
+        map.snapshot()
+                .forEach((memberKey, value) -> present.add(new Present<>(memberKey.key, value, memberKey.member)));
         return present;
     }
 
     @Override
     public Flux<PresenceChange<K, V>> changes() {
-        return places.changes()
-                .map(change -> new PresenceChange<>(change.key().key, change.value(), change.key().member));
+        return map.changes().map(change -> new PresenceChange<>(change.key().key, change.value(), change.key().member));
     }
 }

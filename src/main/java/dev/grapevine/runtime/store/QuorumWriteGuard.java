@@ -17,52 +17,52 @@ import reactor.core.publisher.Mono;
  * @param writing the way in
  * @param quorum who is present
  */
-record QuorumWriteGuard(WriteIngress writing, QuorumView quorum) implements WriteIngress {
+record QuorumWriteGuard(WriteIngress delegate, QuorumView quorum) implements WriteIngress {
 
     @Override
     public Mono<Void> write(
-            String store, Bytes key, @Nullable Bytes value, @Nullable Function<Input.Write, Mono<Void>> way) {
-        Quorum now = quorum.current();
-        return now.isMajority() || writing.isClosed()
-                ? writing.write(store, key, value, way)
-                : Mono.error(new MinorityException(TypedValue.name(store), now));
+            String store, Bytes key, @Nullable Bytes value, @Nullable Function<Input.Write, Mono<Void>> submit) {
+        Quorum current = quorum.current();
+        return current.isMajority() || delegate.isClosed()
+                ? delegate.write(store, key, value, submit)
+                : Mono.error(new MinorityException(TypedValue.name(store), current));
     }
 
     @Override
     public Mono<Void> update(String store, int length, Input.Update.Decision decision) {
-        Quorum now = quorum.current();
-        return now.isMajority() || writing.isClosed()
-                ? writing.update(store, length, decision)
-                : Mono.error(new MinorityException(TypedValue.name(store), now));
+        Quorum current = quorum.current();
+        return current.isMajority() || delegate.isClosed()
+                ? delegate.update(store, length, decision)
+                : Mono.error(new MinorityException(TypedValue.name(store), current));
     }
 
     @Override
     public Input.Write withinLimit(Input.Write write) {
-        return writing.withinLimit(write);
+        return delegate.withinLimit(write);
     }
 
     @Override
     public Mono<Void> bound() {
-        return writing.bound();
+        return delegate.bound();
     }
 
     @Override
     public int mostStores() {
-        return writing.mostStores();
+        return delegate.mostStores();
     }
 
     @Override
     public boolean isClosed() {
-        return writing.isClosed();
+        return delegate.isClosed();
     }
 
     @Override
     public Mono<Void> onNode(Mono<Void> action) {
-        return writing.onNode(action);
+        return delegate.onNode(action);
     }
 
     @Override
     public boolean isBound() {
-        return writing.isBound();
+        return delegate.isBound();
     }
 }

@@ -41,8 +41,8 @@ public final class RegisterView<V> extends TypedView implements ReplicatedRegist
     @Override
     public Flux<List<V>> changes() {
         return value.versions().map(entries -> {
-            Siblings held = entries.get(Bytes.EMPTY);
-            return held == null ? List.of() : value.reading().all(held);
+            Siblings siblings = entries.get(Bytes.EMPTY);
+            return siblings == null ? List.of() : value.decoder().all(siblings);
         });
     }
 }

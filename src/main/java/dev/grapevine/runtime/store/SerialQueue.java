@@ -13,11 +13,11 @@ final class SerialQueue {
     private final AtomicReference<Mono<Void>> last = new AtomicReference<>(Mono.empty());
 
     /** The call, which must not end on the thread on which it is subscribed to, begun when the one before it is over. */
-    <T> Mono<T> next(Mono<T> call) {
+    <T> Mono<T> enqueue(Mono<T> call) {
         return Mono.defer(() -> {
-            Sinks.Empty<Void> end = Sinks.empty();
-            Mono<Void> before = last.getAndSet(end.asMono());
-            return before.then(call).doFinally(how -> end.tryEmitEmpty());
+            Sinks.Empty<Void> done = Sinks.empty();
+            Mono<Void> previous = last.getAndSet(done.asMono());
+            return previous.then(call).doFinally(signal -> done.tryEmitEmpty());
         });
     }
 }

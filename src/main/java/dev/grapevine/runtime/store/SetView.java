@@ -44,6 +44,6 @@ public final class SetView<E> extends TypedView implements ReplicatedSet<E> {
 
     @Override
     public Flux<SetChange<E>> changes() {
-        return elements.arrivals().map(change -> new SetChange<>(change.key(), change.isRemoval(), change.writer()));
+        return elements.keyChanges().map(change -> new SetChange<>(change.key(), change.isRemoval(), change.writer()));
     }
 }

@@ -24,7 +24,7 @@ import reactor.core.scheduler.Scheduler;
  * order in which keys first changed. A state that was taken in takes its turn among them: then the watcher walks through what
  * differs from the version before. A change of a key that a walk has yet to reach is told when the walk gets there.
  *
- * <p>It always knows which write of a key its subscriber was told of last, see {@link #told}. So no write is told twice, and no
+ * <p>It always knows which write of a key its subscriber was told of last, see {@link #deliveredWrite}. So no write is told twice, and no
  * removal of a key that the subscriber never saw.
  *
  * <p>What waits for a slow subscriber is an object for each key that changed on its own. While it has yet to be told of a state
@@ -33,156 +33,157 @@ import reactor.core.scheduler.Scheduler;
 final class StoreSubscription extends StoreWatcher<Change> {
 
     /** The differences between what the subscriber was told and what the store held when the walk began. */
-    private static final class Walk {
-        private final SortedTree<Siblings> told;
+    private static final class Scan {
+        private final SortedTree<Siblings> base;
         private final SortedTree<Siblings> target;
         private @Nullable Iterator<TreeChange<Siblings>> differences;
 
-        Walk(SortedTree<Siblings> told, SortedTree<Siblings> target) {
-            this.told = told;
+        Scan(SortedTree<Siblings> base, SortedTree<Siblings> target) {
+            this.base = base;
             this.target = target;
         }
 
         /** The next difference, or null at the end; on the subscriber's thread, without the lock, since the search may take long. */
         @Nullable TreeChange<Siblings> next() {
             if (differences == null) {
-                differences = target.changesSince(told);
+                differences = target.changesSince(base);
             }
             return differences.hasNext() ? differences.next() : null;
         }
 
         @SuppressWarnings("ReferenceEquality") // versions share what did not change
-        boolean finds(Bytes key) {
-            return told.get(key) != target.get(key);
+        boolean differsAt(Bytes key) {
+            return base.get(key) != target.get(key);
         }
     }
 
-    private final Consumer<StoreWatcher<?>> leave;
-    private final @Nullable Bytes only;
-    private final boolean ofSiblings;
+    private final Consumer<StoreWatcher<?>> unregister;
+    private final @Nullable Bytes keyFilter;
+    private final boolean includeSiblings;
 
     /** What the store holds, as of the last step that this subscription was told of. */
     private SortedTree<Siblings> entries;
 
     /** The keys that changed on their own, each with the write of which the subscriber was told, if any. */
-    private final Map<Bytes, @Nullable Object> waiting = new LinkedHashMap<>();
+    private final Map<Bytes, @Nullable Object> pending = new LinkedHashMap<>();
 
     /** Who removed keys of which the subscriber was told. */
     private final Map<Bytes, Origin> removers = new HashMap<>();
 
     /** Who handed over the last state. */
-    private @Nullable Origin filledFrom;
+    private @Nullable Origin syncSource;
 
     /** What the subscriber was told, if that is still to be compared with the store as a whole. */
-    private @Nullable SortedTree<Siblings> toCompare;
+    private @Nullable SortedTree<Siblings> diffBase;
 
-    private boolean isFirstWalk = true;
-    private @Nullable Walk walk;
+    private boolean isInitialScan = true;
+    private @Nullable Scan scan;
 
     /** The last key that the present walk has reached. */
     private @Nullable Bytes cursor;
 
     /** Found when it was asked whether anything waits; on the subscriber's thread only. */
-    private @Nullable Change found;
+    private @Nullable Change prefetched;
 
     /**
      * A subscription that begins with all that is there.
      *
      * @param entries what the store holds
-     * @param only the one key that is wanted, or null for all
-     * @param ofSiblings whether a change of concurrent writes that are not shown is told too
-     * @param leave called when it is over
+     * @param keyFilter the one key that is wanted, or null for all
+     * @param includeSiblings whether a change of concurrent writes that are not shown is told too
+     * @param unregister called when it is over
      */
     StoreSubscription(
             SortedTree<Siblings> entries,
-            @Nullable Bytes only,
-            boolean ofSiblings,
+            @Nullable Bytes keyFilter,
+            boolean includeSiblings,
             CoreSubscriber<? super Change> actual,
             Scheduler delivery,
-            Consumer<StoreWatcher<?>> leave) {
+            Consumer<StoreWatcher<?>> unregister) {
         super(actual, delivery);
-        this.only = only;
-        this.ofSiblings = ofSiblings;
-        this.entries = wanted(entries);
-        this.leave = leave;
+        this.keyFilter = keyFilter;
+        this.includeSiblings = includeSiblings;
+        this.entries = filter(entries);
+        this.unregister = unregister;
     }
 
     /** What this subscriber wants to see of a version. */
-    private SortedTree<Siblings> wanted(SortedTree<Siblings> version) {
-        return only == null ? version : SortedTree.<Siblings>empty().with(only, version.get(only));
+    private SortedTree<Siblings> filter(SortedTree<Siblings> version) {
+        return keyFilter == null ? version : SortedTree.<Siblings>empty().with(keyFilter, version.get(keyFilter));
     }
 
     @Override
-    synchronized void changed(SortedTree<Siblings> now, List<Effect> changes) {
+    synchronized void changed(SortedTree<Siblings> current, List<Effect> changes) {
         for (int i = 0; i < changes.size(); i++) {
             Effect change = changes.get(i);
             if (change instanceof Effect.StoreChanged single) {
-                if (only == null || only.equals(single.key())) {
+                if (keyFilter == null || keyFilter.equals(single.key())) {
                     changed(single.key(), single.value() == null ? single.writer() : null);
                 }
             } else if (change instanceof Effect.StoreFilled filled) {
-                filledFrom = filled.from();
-                boolean isAllAhead = isFirstWalk && cursor == null;
-                if (toCompare == null && !isAllAhead) {
-                    toCompare = wanted(filled.before());
+                syncSource = filled.from();
+                boolean isAllAhead = isInitialScan && cursor == null;
+                if (diffBase == null && !isAllAhead) {
+                    diffBase = filter(filled.before());
                 }
             }
         }
-        entries = wanted(now);
+        entries = filter(current);
         for (int i = 0; i < changes.size(); i++) {
             if (changes.get(i) instanceof Effect.StoreChanged single && single.value() == null) {
-                forgetUnseen(single.key());
+                dropUndelivered(single.key());
             }
         }
     }
 
     private void changed(Bytes key, @Nullable Origin remover) {
-        if (toCompare == null && !isAhead(key) && !waiting.containsKey(key)) {
-            waiting.put(key, write(entries.get(key)));
+        if (diffBase == null && !isAhead(key) && !pending.containsKey(key)) {
+            pending.put(key, writeId(entries.get(key)));
         }
         if (remover == null) {
             removers.remove(key);
-        } else if (told(key) != null) {
+        } else if (deliveredWrite(key) != null) {
             removers.put(key, remover);
         }
     }
 
     /** A key that came and went while its subscriber was busy takes no room. */
-    private void forgetUnseen(Bytes key) {
-        if (toCompare == null && waiting.containsKey(key) && waiting.get(key) == null && entries.get(key) == null) {
-            waiting.remove(key);
+    private void dropUndelivered(Bytes key) {
+        if (diffBase == null && pending.containsKey(key) && pending.get(key) == null && entries.get(key) == null) {
+            pending.remove(key);
         }
     }
 
     /** Whether the present walk has yet to reach a key. */
     private boolean isAhead(Bytes key) {
-        return (cursor == null || key.compareTo(cursor) > 0) && (isFirstWalk || (walk != null && walk.finds(key)));
+        return (cursor == null || key.compareTo(cursor) > 0)
+                && (isInitialScan || (scan != null && scan.differsAt(key)));
     }
 
     /** The write of a key of which the subscriber was told, or null if it knows of none. */
-    private @Nullable Object told(Bytes key) {
-        if (waiting.containsKey(key)) {
-            return waiting.get(key);
+    private @Nullable Object deliveredWrite(Bytes key) {
+        if (pending.containsKey(key)) {
+            return pending.get(key);
         } else if (isAhead(key)) {
-            return walk == null ? null : write(walk.told.get(key));
+            return scan == null ? null : writeId(scan.base.get(key));
         }
-        return write((toCompare == null ? entries : toCompare).get(key));
+        return writeId((diffBase == null ? entries : diffBase).get(key));
     }
 
     /** What tells whether a subscriber knows what a key holds: the write that is shown, or all of them. */
-    private @Nullable Object write(@Nullable Siblings held) {
-        if (held == null) {
+    private @Nullable Object writeId(@Nullable Siblings siblings) {
+        if (siblings == null) {
             return null;
         }
-        return ofSiblings
-                ? held.all().stream().map(Sibling::dot).toList()
-                : held.winner().dot();
+        return includeSiblings
+                ? siblings.all().stream().map(Sibling::dot).toList()
+                : siblings.winner().dot();
     }
 
     @Override
-    protected long emit(long most) {
-        Change change = found == null ? poll() : found;
-        found = null;
+    protected long emit(long max) {
+        Change change = prefetched == null ? poll() : prefetched;
+        prefetched = null;
         if (change == null) {
             return 0;
         }
@@ -192,11 +193,11 @@ final class StoreSubscription extends StoreWatcher<Change> {
 
     private @Nullable Change poll() {
         while (true) {
-            TreeChange<Siblings> difference = walk == null ? null : walk.next();
+            TreeChange<Siblings> difference = scan == null ? null : scan.next();
             synchronized (this) {
-                Bytes key = difference == null ? following() : difference.key();
-                Change change = key == null ? null : reach(key);
-                if (change != null || (key == null && walk == null)) {
+                Bytes key = difference == null ? nextKey() : difference.key();
+                Change change = key == null ? null : visit(key);
+                if (change != null || (key == null && scan == null)) {
                     return change;
                 }
             }
@@ -204,24 +205,24 @@ final class StoreSubscription extends StoreWatcher<Change> {
     }
 
     /** The next key to look at when no walk goes on, or null if there is none, or another walk has begun. */
-    private @Nullable Bytes following() {
-        walk = null;
-        if (isFirstWalk) {
-            Bytes next = after(cursor, toCompare == null ? entries : toCompare);
+    private @Nullable Bytes nextKey() {
+        scan = null;
+        if (isInitialScan) {
+            Bytes next = after(cursor, diffBase == null ? entries : diffBase);
             if (next != null) {
                 return next;
             }
-            isFirstWalk = false;
+            isInitialScan = false;
         }
         cursor = null;
-        if (!waiting.isEmpty()) {
-            return waiting.keySet().iterator().next();
+        if (!pending.isEmpty()) {
+            return pending.keySet().iterator().next();
         }
-        if (toCompare == null) {
+        if (diffBase == null) {
             removers.clear();
         } else {
-            walk = new Walk(toCompare, entries);
-            toCompare = null;
+            scan = new Scan(diffBase, entries);
+            diffBase = null;
         }
         return null;
     }
@@ -239,54 +240,54 @@ final class StoreSubscription extends StoreWatcher<Change> {
 
     /** Tells a key as it now is, unless the subscriber knows that. */
     @SuppressWarnings("ReferenceEquality") // versions share what did not change
-    private @Nullable Change reach(Bytes key) {
-        Object told = told(key);
-        if (waiting.containsKey(key)) {
-            waiting.remove(key);
+    private @Nullable Change visit(Bytes key) {
+        Object delivered = deliveredWrite(key);
+        if (pending.containsKey(key)) {
+            pending.remove(key);
         } else {
             cursor = key;
         }
-        Siblings now = entries.get(key);
-        if (toCompare != null && toCompare.get(key) != now) {
-            toCompare = toCompare.with(key, now);
+        Siblings current = entries.get(key);
+        if (diffBase != null && diffBase.get(key) != current) {
+            diffBase = diffBase.with(key, current);
         }
         Origin remover = removers.remove(key);
-        if (Objects.equals(told, write(now)) && !isMended(key, now)) {
+        if (Objects.equals(delivered, writeId(current)) && !isRepaired(key, current)) {
             return null;
-        } else if (now == null) {
-            return new Change(key, null, Objects.requireNonNull(remover == null ? filledFrom : remover), false);
+        } else if (current == null) {
+            return new Change(key, null, Objects.requireNonNull(remover == null ? syncSource : remover), false);
         }
-        return new Change(key, now, now.winner().dot().origin(), told == null);
+        return new Change(key, current, current.winner().dot().origin(), delivered == null);
     }
 
     /** Whether the write that is shown has another value than before, as it has only where this member held a wrong one. */
-    private boolean isMended(Bytes key, @Nullable Siblings now) {
-        Siblings before = walk == null ? null : walk.told.get(key);
+    private boolean isRepaired(Bytes key, @Nullable Siblings current) {
+        Siblings before = scan == null ? null : scan.base.get(key);
         return before != null
-                && now != null
-                && !before.winner().value().equals(now.winner().value());
+                && current != null
+                && !before.winner().value().equals(current.winner().value());
     }
 
     @Override
     protected boolean isEmpty() {
-        if (found == null) {
-            found = poll(); // asked only when no more comes, so it does not grow old
+        if (prefetched == null) {
+            prefetched = poll(); // asked only when no more comes, so it does not grow old
         }
-        return found == null;
+        return prefetched == null;
     }
 
     @Override
     protected synchronized void clear() {
-        waiting.clear();
+        pending.clear();
         removers.clear();
-        toCompare = null;
-        walk = null;
-        found = null;
+        diffBase = null;
+        scan = null;
+        prefetched = null;
     }
 
     @Override
     protected void onCancel() {
-        leave.accept(this);
+        unregister.accept(this);
     }
 
     @Override

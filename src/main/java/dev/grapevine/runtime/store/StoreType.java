@@ -16,11 +16,11 @@ public enum StoreType {
     KEYED_COUNTERS(7, "keyed counters");
 
     private final int number;
-    private final String words;
+    private final String description;
 
-    StoreType(int number, String words) {
+    StoreType(int number, String description) {
         this.number = number;
-        this.words = words;
+        this.description = description;
     }
 
     /** Maps with and without a TTL are interchangeable. */
@@ -38,8 +38,8 @@ public enum StoreType {
     }
 
     /** What a number in a value stands for, for people. */
-    static String words(int number) {
-        return number > 0 && number < values().length ? values()[number].words : "a type of a later version";
+    static String describe(int number) {
+        return number > 0 && number < values().length ? values()[number].description : "a type of a later version";
     }
 
     /** The type to which a value belongs; null if this version does not know it. */
@@ -50,6 +50,6 @@ public enum StoreType {
 
     @Override
     public String toString() {
-        return words;
+        return description;
     }
 }

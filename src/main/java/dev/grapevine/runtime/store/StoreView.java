@@ -38,20 +38,20 @@ public final class StoreView {
      * @param writer who wrote what is shown of it, or removed it
      * @param isNew whether the subscriber knew of no value of it
      */
-    public record Change(Bytes key, @Nullable Siblings held, Origin writer, boolean isNew) {
+    public record Change(Bytes key, @Nullable Siblings siblings, Origin writer, boolean isNew) {
 
         /** The value that is shown, or null if the key is gone. */
         public @Nullable Bytes value() {
-            return held == null ? null : held.winner().value();
+            return siblings == null ? null : siblings.winner().value();
         }
     }
 
     /** The views that have something to show or somebody to tell, this one too when it has. */
-    private final Set<StoreView> needed;
+    private final Set<StoreView> retained;
 
     private final List<StoreWatcher<?>> subscribers = new CopyOnWriteArrayList<>();
     private @Nullable MapView<?, ?> map;
-    private boolean isDisputed;
+    private boolean isTypeConflictReported;
     private @Nullable MergedEntries merger;
 
     /** The other store of a map, see {@link MergedEntries}. */
@@ -76,27 +76,27 @@ public final class StoreView {
     }
 
     /** A view that is among the needed ones while it is. */
-    StoreView(Set<StoreView> needed) {
-        this.needed = needed;
+    StoreView(Set<StoreView> retained) {
+        this.retained = retained;
     }
 
     /** Whether so few stores hold something that this one may, or it does already. */
-    boolean hasRoom(int most) {
-        if (hasContent || needed.size() < most) {
+    boolean isWithinStoreLimit(int maxStores) {
+        if (hasContent || retained.size() < maxStores) {
             return true;
         }
         // Reset counters stay open for a while, and must never bring peers to their hard limit.
-        return needed.stream().filter(view -> view.hasContent).count() < most
-                && needed.stream().filter(view -> view.stored.size() > 0).count()
-                        < AntiEntropyCore.maxOpenStores(most) / 2;
+        return retained.stream().filter(view -> view.hasContent).count() < maxStores
+                && retained.stream().filter(view -> view.stored.size() > 0).count()
+                        < AntiEntropyCore.maxOpenStores(maxStores) / 2;
     }
 
     /** Starts to merge; called when the store is first opened, before it has subscribers. */
-    public synchronized void merge(MergedEntries with, @Nullable StoreView other) {
-        merger = with;
+    public synchronized void merge(MergedEntries newMerger, @Nullable StoreView other) {
+        merger = newMerger;
         twin = other;
         entries = merged();
-        settle();
+        updateRetention();
     }
 
     private SortedTree<Siblings> merged() {
@@ -138,8 +138,8 @@ public final class StoreView {
     }
 
     /** The map as which this node has opened the store; the first who asks opens it. */
-    public synchronized MapView<?, ?> openedAs(Supplier<MapView<?, ?>> opening) {
-        MapView<?, ?> opened = map == null ? opening.get() : map;
+    public synchronized MapView<?, ?> openedAs(Supplier<MapView<?, ?>> factory) {
+        MapView<?, ?> opened = map == null ? factory.get() : map;
         map = opened;
         return opened;
     }
@@ -150,15 +150,15 @@ public final class StoreView {
      * @param plain what it is if it holds something that does not say so
      */
     synchronized @Nullable StoreType type(@Nullable StoreType plain) {
-        Iterator<Map.Entry<Bytes, Siblings>> held = entries.iterator(null);
+        Iterator<Map.Entry<Bytes, Siblings>> iterator = entries.iterator(null);
         if (map != null) {
             return map.type();
-        } else if (!held.hasNext()) {
+        } else if (!iterator.hasNext()) {
             return null;
         }
         return plain != null
                 ? plain
-                : StoreType.of(held.next().getValue().winner().value());
+                : StoreType.of(iterator.next().getValue().winner().value());
     }
 
     synchronized boolean isOpened() {
@@ -166,17 +166,17 @@ public final class StoreView {
     }
 
     /** Whether it is open here, and was not asked for before. */
-    synchronized boolean isFirstDispute() {
-        boolean first = map != null && !isDisputed;
-        isDisputed |= first;
+    synchronized boolean markTypeConflict() {
+        boolean first = map != null && !isTypeConflictReported;
+        isTypeConflictReported |= first;
         return first;
     }
 
-    private synchronized void settle() {
+    private synchronized void updateRetention() {
         if (entries.size() > 0 || !subscribers.isEmpty()) {
-            needed.add(this);
+            retained.add(this);
         } else {
-            needed.remove(this);
+            retained.remove(this);
         }
     }
 
@@ -187,27 +187,28 @@ public final class StoreView {
      * @param changes the {@link Effect.StoreChanged} and {@link Effect.StoreFilled} of the step, in their order
      * @param given takes the subscribers that have something to tell; they begin with it once they are woken
      */
-    void changed(SortedTree<Siblings> now, List<Effect> changes, Consumer<? super DrainSubscription<?>> given) {
+    void changed(SortedTree<Siblings> current, List<Effect> changes, Consumer<? super DrainSubscription<?>> toWake) {
         synchronized (this) { // who subscribes meanwhile begins with a version of which it is told every change
             boolean wasMerged = isMerged;
-            stored = now;
-            SortedTree<Siblings> shown = merged();
-            List<Effect> told =
-                    wasMerged || isMerged ? List.of(asWhole(changes.get(changes.size() - 1), shown)) : changes;
-            lookups.changing(told);
-            entries = shown;
-            lookups.changed();
-            subscribers.forEach(subscriber -> subscriber.changed(shown, told));
-            settle();
+            stored = current;
+            SortedTree<Siblings> visible = merged();
+            List<Effect> effects = wasMerged || isMerged
+                    ? List.of(asStateTransfer(changes.get(changes.size() - 1), visible))
+                    : changes;
+            lookups.beforeChange(effects);
+            entries = visible;
+            lookups.afterChange();
+            subscribers.forEach(subscriber -> subscriber.changed(visible, effects));
+            updateRetention();
         }
-        subscribers.forEach(given);
+        subscribers.forEach(toWake);
     }
 
     /** The core's effects name stored keys, so subscribers of merged entries compare versions instead. */
-    private Effect asWhole(Effect last, SortedTree<Siblings> shown) {
+    private Effect asStateTransfer(Effect last, SortedTree<Siblings> visible) {
         Origin writer =
                 last instanceof Effect.StoreChanged change ? change.writer() : ((Effect.StoreFilled) last).from();
-        return new Effect.StoreFilled("", entries, shown, writer);
+        return new Effect.StoreFilled("", entries, visible, writer);
     }
 
     /** What the store holds now, concurrent writes that are not shown included. */
@@ -231,8 +232,9 @@ public final class StoreView {
      * @param only the one key that is wanted, or null for all
      * @param ofSiblings whether a change of concurrent writes that are not shown is told too
      */
-    Flux<Change> changes(@Nullable Bytes only, boolean ofSiblings, Scheduler delivery) {
-        return watch(actual -> new StoreSubscription(entries, only, ofSiblings, actual, delivery, this::leave));
+    Flux<Change> changes(@Nullable Bytes keyFilter, boolean includeSiblings, Scheduler delivery) {
+        return watch(actual ->
+                new StoreSubscription(entries, keyFilter, includeSiblings, actual, delivery, this::unregister));
     }
 
     /** Every key that is there, then each change of what is shown. */
@@ -242,14 +244,14 @@ public final class StoreView {
 
     /** The store as it is, then its latest version whenever it has changed. */
     Flux<SortedTree<Siblings>> versions(Scheduler delivery) {
-        return watch(actual -> new VersionSubscription(entries, actual, delivery, this::leave));
+        return watch(actual -> new VersionSubscription(entries, actual, delivery, this::unregister));
     }
 
     private <T> Flux<T> watch(Function<CoreSubscriber<? super T>, StoreWatcher<T>> watcher) {
         return new Flux<>() {
             @Override
             public void subscribe(CoreSubscriber<? super T> actual) {
-                StoreWatcher<T> subscription = enter(() -> watcher.apply(actual));
+                StoreWatcher<T> subscription = register(() -> watcher.apply(actual));
                 if (completed) {
                     subscription.complete();
                 }
@@ -258,16 +260,16 @@ public final class StoreView {
         };
     }
 
-    private synchronized <T> StoreWatcher<T> enter(Supplier<StoreWatcher<T>> watcher) {
+    private synchronized <T> StoreWatcher<T> register(Supplier<StoreWatcher<T>> watcher) {
         StoreWatcher<T> subscription = watcher.get();
         subscribers.add(subscription);
-        settle();
+        updateRetention();
         return subscription;
     }
 
-    private void leave(StoreWatcher<?> subscription) {
+    private void unregister(StoreWatcher<?> subscription) {
         subscribers.remove(subscription);
-        settle();
+        updateRetention();
     }
 
     /** No more will come. */

@@ -32,7 +32,7 @@ public final class StoreViews {
     private final WeakValueCache<StoreView> views = new WeakValueCache<>();
 
     /** Refers to the views that have something to show or somebody to tell. */
-    private final Set<StoreView> needed = ConcurrentHashMap.newKeySet();
+    private final Set<StoreView> retained = ConcurrentHashMap.newKeySet();
 
     /** What the present step changes, by store; empty between steps. */
     private final Map<String, List<Effect>> changes = new LinkedHashMap<>();
@@ -52,7 +52,7 @@ public final class StoreViews {
 
     /** The view of a store. From any thread. */
     public StoreView of(String store) {
-        StoreView view = views.of(store, () -> new StoreView(needed));
+        StoreView view = views.of(store, () -> new StoreView(retained));
         if (completed) {
             view.complete();
         }
@@ -93,9 +93,9 @@ public final class StoreViews {
      * @param effects the effects of the step
      * @param given takes the subscribers that have to be woken
      */
-    public void show(List<Effect.OfStore> effects, Consumer<? super DrainSubscription<?>> given) {
+    public void show(List<Effect.OfStore> effects, Consumer<? super DrainSubscription<?>> toWake) {
         for (int i = 0; i < effects.size(); i++) {
-            String store = changed(effects.get(i));
+            String store = changedStore(effects.get(i));
             if (store != null) {
                 changes.computeIfAbsent(store, unused -> new ArrayList<>(1)).add(effects.get(i));
             }
@@ -105,29 +105,31 @@ public final class StoreViews {
             Map<String, StoreView> staged = new HashMap<>();
             changes.keySet()
                     .forEach(store -> staged.computeIfAbsent(store, this::of).stage(core.apply(store)));
-            changes.forEach((store, made) -> show(store, Objects.requireNonNull(staged.get(store)), made, given));
+            changes.forEach((store, storeChanges) ->
+                    show(store, Objects.requireNonNull(staged.get(store)), storeChanges, toWake));
             changes.clear();
         }
     }
 
-    private void show(String store, StoreView view, List<Effect> made, Consumer<? super DrainSubscription<?>> given) {
-        view.changed(core.apply(store), made, given);
+    private void show(
+            String store, StoreView view, List<Effect> storeChanges, Consumer<? super DrainSubscription<?>> toWake) {
+        view.changed(core.apply(store), storeChanges, toWake);
         StoreView twin = views.find(TypedValue.twin(store));
         if (twin == null || !twin.isOpened()) {
             return;
         }
-        StoreType here = twin.type(null);
-        StoreType there = view.type(TypedValue.isTyped(store) ? null : StoreType.MAP);
-        if (here != null && here.isMap() && (there == null || there.isMap())) {
-            twin.changed(core.apply(TypedValue.twin(store)), made, given);
+        StoreType localType = twin.type(null);
+        StoreType changedType = view.type(TypedValue.isTyped(store) ? null : StoreType.MAP);
+        if (localType != null && localType.isMap() && (changedType == null || changedType.isMap())) {
+            twin.changed(core.apply(TypedValue.twin(store)), storeChanges, toWake);
         } else {
-            warnOfOtherUse(TypedValue.name(store), view, twin);
+            warnOfTypeConflict(TypedValue.name(store), view, twin);
         }
     }
 
     /** Maps and the other types do not share a store, so who mixes them up would see nothing of each other, and no error. */
-    private static void warnOfOtherUse(String name, StoreView view, StoreView twin) {
-        if (!view.isOpened() && twin.isFirstDispute()) {
+    private static void warnOfTypeConflict(String name, StoreView view, StoreView twin) {
+        if (!view.isOpened() && twin.markTypeConflict()) {
             log.warn(
                     "'{}' is {} here, and something else at another member: they do not see each other",
                     name,
@@ -135,7 +137,7 @@ public final class StoreViews {
         }
     }
 
-    private static @Nullable String changed(Effect effect) {
+    private static @Nullable String changedStore(Effect effect) {
         if (effect instanceof Effect.StoreChanged changed) {
             return changed.store();
         }

@@ -21,5 +21,5 @@ abstract class StoreWatcher<T> extends DrainSubscription<T> {
      * @param now what the store shows from now on
      * @param changes the effects of the step that changed the store
      */
-    abstract void changed(SortedTree<Siblings> now, List<Effect> changes);
+    abstract void changed(SortedTree<Siblings> current, List<Effect> changes);
 }

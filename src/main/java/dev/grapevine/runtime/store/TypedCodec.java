@@ -28,7 +28,7 @@ record TypedCodec<V>(StoreType type, long timeToLive, Codec<V> content) implemen
         TypedValue value = TypedValue.read(bytes);
         if (value.type() != type.number()) {
             throw new IllegalArgumentException(
-                    "This belongs to " + StoreType.words(value.type()) + ", and was opened here as " + type);
+                    "This belongs to " + StoreType.describe(value.type()) + ", and was opened here as " + type);
         }
         return content.decode(value.content());
     }

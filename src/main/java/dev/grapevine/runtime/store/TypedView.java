@@ -20,12 +20,12 @@ abstract class TypedView implements Replicated {
     }
 
     @Override
-    public final Mono<Void> caughtUp(Replicas replicas, Duration limit) {
-        return entries.caughtUp(replicas, limit);
+    public final Mono<Void> caughtUp(Replicas replicas, Duration timeout) {
+        return entries.caughtUp(replicas, timeout);
     }
 
     @Override
-    public final Mono<Void> awaitConverged(Duration limit) {
-        return entries.awaitConverged(limit);
+    public final Mono<Void> awaitConverged(Duration timeout) {
+        return entries.awaitConverged(timeout);
     }
 }

@@ -32,15 +32,15 @@ record ValueDecoder<V>(
     private static final Logger log = LoggerFactory.getLogger(ValueDecoder.class);
 
     /** What is shown of a key, or null if it cannot be read. */
-    @Nullable V shown(Siblings held) {
+    @Nullable V visibleValue(Siblings siblings) {
         BinaryOperator<V> merge = conflicts.merge();
-        return merge == null || held instanceof Sibling
-                ? decode(values, held.winner().value())
-                : merged(held, merge);
+        return merge == null || siblings instanceof Sibling
+                ? decode(values, siblings.winner().value())
+                : merged(siblings, merge);
     }
 
-    private @Nullable V merged(Siblings held, BinaryOperator<V> merge) {
-        List<V> all = all(held);
+    private @Nullable V merged(Siblings siblings, BinaryOperator<V> merge) {
+        List<V> all = all(siblings);
         if (all.isEmpty()) {
             return null;
         }
@@ -52,7 +52,7 @@ record ValueDecoder<V>(
             return merged;
         } catch (Throwable error) {
             DecodingErrors.throwIfOutOfMemory(error);
-            failed(
+            reportFailure(
                     RejectReason.MERGE_FAILED,
                     "Values of '" + name + "' could not be merged, and the latest is shown: " + error);
             return all.get(0);
@@ -60,11 +60,11 @@ record ValueDecoder<V>(
     }
 
     private void check(List<V> all, V merged, BinaryOperator<V> merge) {
-        List<V> again = new ArrayList<>(all);
-        Collections.reverse(again);
-        again.add(merged);
-        if (!values.encode(again.stream().reduce(merge).orElseThrow()).equals(values.encode(merged))) {
-            failed(
+        List<V> reordered = new ArrayList<>(all);
+        Collections.reverse(reordered);
+        reordered.add(merged);
+        if (!values.encode(reordered.stream().reduce(merge).orElseThrow()).equals(values.encode(merged))) {
+            reportFailure(
                     RejectReason.MERGE_FAILED,
                     "The function that merges values of '" + name
                             + "' gives another result in another order: members that use it "
@@ -72,23 +72,23 @@ record ValueDecoder<V>(
         }
     }
 
-    private void failed(RejectReason reason, String what) {
-        observer.rejected(reason, what);
-        warn(what);
+    private void reportFailure(RejectReason reason, String message) {
+        observer.rejected(reason, message);
+        warn(message);
     }
 
     /** Logs the first failure, the second, the fourth and so on: the same entry may be read a million times a second. */
-    void warn(String what) {
+    void warn(String message) {
         long count = failures.incrementAndGet();
         if (Long.bitCount(count) == 1) {
-            log.warn("{} (failure {} of '{}')", what, count, name);
+            log.warn("{} (failure {} of '{}')", message, count, name);
         }
     }
 
     /** All values of a key that can be read, the latest first. */
-    List<V> all(Siblings held) {
-        List<V> all = new ArrayList<>(held.all().size());
-        for (Sibling sibling : held.latestFirst()) {
+    List<V> all(Siblings siblings) {
+        List<V> all = new ArrayList<>(siblings.all().size());
+        for (Sibling sibling : siblings.latestFirst()) {
             V value = decode(values, sibling.value());
             if (value != null) {
                 all.add(value);
@@ -103,7 +103,7 @@ record ValueDecoder<V>(
             return codec.decode(bytes);
         } catch (Throwable error) {
             DecodingErrors.throwIfOutOfMemory(error);
-            failed(
+            reportFailure(
                     RejectReason.UNDECODABLE,
                     "An entry of '" + name + "' could not be read as " + codec.name() + ": " + error);
             return null;

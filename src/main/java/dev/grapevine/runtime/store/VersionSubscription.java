@@ -12,22 +12,22 @@ import reactor.core.scheduler.Scheduler;
 /** One watcher of a store as a whole: is given the store as it is, and then its latest version whenever it has changed. */
 final class VersionSubscription extends StoreWatcher<SortedTree<Siblings>> {
 
-    private final Consumer<StoreWatcher<?>> leave;
+    private final Consumer<StoreWatcher<?>> unregister;
     private @Nullable SortedTree<Siblings> latest;
 
     VersionSubscription(
             SortedTree<Siblings> entries,
             CoreSubscriber<? super SortedTree<Siblings>> actual,
             Scheduler delivery,
-            Consumer<StoreWatcher<?>> leave) {
+            Consumer<StoreWatcher<?>> unregister) {
         super(actual, delivery);
         this.latest = entries;
-        this.leave = leave;
+        this.unregister = unregister;
     }
 
     @Override
-    synchronized void changed(SortedTree<Siblings> now, List<Effect> changes) {
-        latest = now;
+    synchronized void changed(SortedTree<Siblings> current, List<Effect> changes) {
+        latest = current;
     }
 
     private synchronized @Nullable SortedTree<Siblings> take() {
@@ -37,7 +37,7 @@ final class VersionSubscription extends StoreWatcher<SortedTree<Siblings>> {
     }
 
     @Override
-    protected long emit(long most) {
+    protected long emit(long max) {
         SortedTree<Siblings> taken = take();
         if (taken == null) {
             return 0;
@@ -58,7 +58,7 @@ final class VersionSubscription extends StoreWatcher<SortedTree<Siblings>> {
 
     @Override
     protected void onCancel() {
-        leave.accept(this);
+        unregister.accept(this);
     }
 
     @Override

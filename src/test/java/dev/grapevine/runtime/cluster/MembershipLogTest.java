@@ -41,7 +41,7 @@ class MembershipLogTest {
     }
 
     private void aSecondPasses() {
-        nanos += MembershipLog.GATHER.toNanos();
+        nanos += MembershipLog.WINDOW.toNanos();
         news.tick();
     }
 

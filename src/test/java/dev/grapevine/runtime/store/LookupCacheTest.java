@@ -84,13 +84,13 @@ class LookupCacheTest {
         Sibling after = write();
         shown.set(entries.with(key(1), before).with(key(2), before));
         assertThat(cache.get(key(1))).isSameAs(before);
-        cache.changing(List.of(changed(key(1), after), changed(key(2), after)));
+        cache.beforeChange(List.of(changed(key(1), after), changed(key(2), after)));
         assertThat(cache.get(key(1))).as("remembered before").isSameAs(before);
         assertThat(cache.get(key(2))).as("read for the first time").isSameAs(before);
         shown.set(entries.with(key(1), after).with(key(2), after));
         assertThat(cache.get(key(1))).isSameAs(after);
         assertThat(cache.get(key(2))).isSameAs(after);
-        cache.changed();
+        cache.afterChange();
         assertThat(cache.get(key(2))).isSameAs(after);
     }
 
