@@ -25,20 +25,21 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This builder configures a node, and {@link #build()} creates it.
+ * A builder of {@link Grapevine} nodes.
  *
  * <pre>{@code
  * Grapevine.builder("orders").seeds("10.0.0.1", "10.0.0.2").build();
  * }</pre>
  *
- * <p>A bad value fails at the call with {@link IllegalArgumentException}. Use the builder from one thread.
+ * <p>Each method throws {@link IllegalArgumentException} immediately if its argument is invalid. The builder is not
+ * thread-safe.
  */
 public final class GrapevineBuilder {
 
-    /** The port of addresses that name none. */
+    /** The port used for addresses that do not specify one. */
     public static final int DEFAULT_PORT = 7946;
 
-    /** How many seeds can be named. */
+    /** The maximum number of configured seeds. */
     public static final int MAX_SEEDS = 256;
 
     /** The smallest {@linkplain #backlogBytes backlog budget}: 1 MiB. */
@@ -66,20 +67,26 @@ public final class GrapevineBuilder {
 
     GrapevineBuilder(String cluster) {
         if (cluster.isBlank() || cluster.length() > Hello.MAX_CLUSTER_LENGTH) {
-            throw new IllegalArgumentException("A cluster's name has 1 to " + Hello.MAX_CLUSTER_LENGTH + " characters");
+            throw new IllegalArgumentException("The cluster name must have 1 to " + Hello.MAX_CLUSTER_LENGTH
+                    + " characters, but " + describeLength(cluster));
         }
         this.cluster = cluster;
     }
 
+    private static String describeLength(String name) {
+        return name.isBlank() ? "was blank" : "had " + name.length();
+    }
+
     /**
-     * Gives the member a name for people. By default that is its address.
+     * Sets a human-readable name for this member. The default is its address.
      *
      * @param name 1 to {@value Member#MAX_NAME_LENGTH} characters; need not be unique
      * @return this builder
      */
     public GrapevineBuilder name(String name) {
         if (name.isBlank() || name.length() > Member.MAX_NAME_LENGTH) {
-            throw new IllegalArgumentException("A member's name has 1 to " + Member.MAX_NAME_LENGTH + " characters");
+            throw new IllegalArgumentException(
+                    "name must have 1 to " + Member.MAX_NAME_LENGTH + " characters, but " + describeLength(name));
         }
         this.name = name;
         return this;
@@ -88,7 +95,7 @@ public final class GrapevineBuilder {
     /**
      * Sets the address to listen on. The default is {@code 0.0.0.0:7946}.
      *
-     * @param address {@code host:port}, or a host alone, which gets port {@value #DEFAULT_PORT}; port 0 for any free port
+     * @param address {@code host:port}, or {@code host} for port {@value #DEFAULT_PORT}; port 0 selects any free port
      * @return this builder
      */
     public GrapevineBuilder bind(String address) {
@@ -97,11 +104,11 @@ public final class GrapevineBuilder {
     }
 
     /**
-     * Sets the address at which peers dial this member.
+     * Sets the address that peers use to connect to this member.
      *
-     * <p>By default that is the bound address or, if that is a wildcard, the first routable address of this machine.
+     * <p>The default is the bound address or, if that is a wildcard, the first routable address of this machine.
      *
-     * @param address {@code host:port}, or a host alone, which gets the bound port
+     * @param address {@code host:port}, or {@code host} for the bound port
      * @return this builder
      */
     public GrapevineBuilder advertise(String address) {
@@ -110,16 +117,17 @@ public final class GrapevineBuilder {
     }
 
     /**
-     * Names members through which this one joins. Any one that answers is enough.
+     * Sets the seeds, the members through which this node joins the cluster. One reachable seed is enough.
      *
-     * <p>All instances can have the same list, their own address included. Without seeds a node is alone until others join it.
+     * <p>All instances can use the same list, even if it includes their own address. A node without seeds stays alone
+     * until others join it.
      *
-     * <p>Each IPv4 and IPv6 address of a host is a seed, so the name of a whole service will do, such as a headless service of
-     * Kubernetes. Hosts are looked up every 10 s. The JDK repeats its last answer for 30 s, so a new address is seen within 43 s, or
-     * within 13 s with {@code -Dsun.net.inetaddr.ttl=5}.
+     * <p>Every IPv4 and IPv6 address of a host is a seed, so you can use the name of a whole service, such as a
+     * Kubernetes headless service. Hosts are resolved every 10 s. The JDK caches DNS results for 30 s, so a new address
+     * is discovered within 43 s, or within 13 s with {@code -Dsun.net.inetaddr.ttl=5}.
      *
-     * @param addresses {@code host:port}; {@code host}, which gets port {@value #DEFAULT_PORT}; or {@code srv:name} for a DNS service
-     *     (SRV records); at most {@value #MAX_SEEDS}
+     * @param addresses at most {@value #MAX_SEEDS} addresses, each {@code host:port}, {@code host} for port
+     *     {@value #DEFAULT_PORT}, or {@code srv:name} for DNS SRV records
      * @return this builder
      */
     public GrapevineBuilder seeds(String... addresses) {
@@ -127,14 +135,15 @@ public final class GrapevineBuilder {
     }
 
     /**
-     * Names members through which this one joins, see {@link #seeds(String...)}.
+     * Sets the seeds through which this node joins the cluster, see {@link #seeds(String...)}.
      *
-     * @param addresses the addresses
+     * @param addresses the seed addresses
      * @return this builder
      */
     public GrapevineBuilder seeds(List<String> addresses) {
         if (addresses.size() > MAX_SEEDS) {
-            throw new IllegalArgumentException("At most " + MAX_SEEDS + " seeds, not " + addresses.size());
+            throw new IllegalArgumentException(
+                    "seeds must have at most " + MAX_SEEDS + " addresses, but had " + addresses.size());
         }
         this.seeds = addresses.stream()
                 .map(address -> Seed.parse(address, DEFAULT_PORT).toString())
@@ -144,9 +153,9 @@ public final class GrapevineBuilder {
     }
 
     /**
-     * Sets a provider that is asked for further seeds again and again. The default is none.
+     * Sets a provider that is polled for additional seeds. The default is none.
      *
-     * @param provider the provider
+     * @param provider the seed provider
      * @return this builder
      */
     public GrapevineBuilder seedProvider(SeedProvider provider) {
@@ -155,38 +164,40 @@ public final class GrapevineBuilder {
     }
 
     /**
-     * Sets how many members the cluster is to have, so that the smaller side of a split is never a {@linkplain
-     * dev.grapevine.replicated.Replicas#majority majority}. By default nobody knows.
+     * Sets the expected cluster size, so that the smaller side of a network partition never counts as a
+     * {@linkplain dev.grapevine.replicated.Replicas#majority majority}. By default it is not set, and operations that
+     * need a majority fail.
      *
-     * @param members at least 1; the same for all members
+     * @param members at least 1, and the same on all members
      * @return this builder
      */
     public GrapevineBuilder expectedMembers(int members) {
         if (members < 1) {
-            throw new IllegalArgumentException("A cluster has at least one member, not " + members);
+            throw new IllegalArgumentException("expectedMembers must be at least 1, but was " + members);
         }
         this.expectedMembers = members;
         return this;
     }
 
     /**
-     * Names the zone of this member, such as an availability zone, so that less traffic crosses zones. By default it is unknown.
+     * Sets this member's zone, such as an availability zone, to reduce cross-zone traffic. By default it is unknown.
      *
      * @param zone up to {@value Member#MAX_ZONE_LENGTH} characters
      * @return this builder
      */
     public GrapevineBuilder zone(String zone) {
         if (zone.length() > Member.MAX_ZONE_LENGTH) {
-            throw new IllegalArgumentException("A zone has at most " + Member.MAX_ZONE_LENGTH + " characters");
+            throw new IllegalArgumentException(
+                    "zone must have at most " + Member.MAX_ZONE_LENGTH + " characters, but had " + zone.length());
         }
         this.zone = zone;
         return this;
     }
 
     /**
-     * Gives this member labels that the others see. The default is none.
+     * Sets the metadata that other members see for this member. The default is none.
      *
-     * @param metadata within the limits of {@link Member}
+     * @param metadata key-value pairs within the limits defined by {@link Member}
      * @return this builder
      */
     public GrapevineBuilder metadata(Map<String, String> metadata) {
@@ -196,9 +207,9 @@ public final class GrapevineBuilder {
     }
 
     /**
-     * Sets the member's id. By default each build has a random one.
+     * Sets the member's id. By default each {@link #build()} generates a random one.
      *
-     * @param memberId an id that no other process has at the same time
+     * @param memberId an id that no other process uses at the same time
      * @return this builder
      */
     public GrapevineBuilder memberId(MemberId memberId) {
@@ -207,21 +218,22 @@ public final class GrapevineBuilder {
     }
 
     /**
-     * Sets the epoch, which tells this start of the member from earlier ones. By default it is the time of the bind in milliseconds.
+     * Sets the epoch, which distinguishes this run of the member from earlier ones. The default is the time of the bind
+     * in milliseconds.
      *
-     * @param epoch positive and higher than at any earlier start of the same id or address
+     * @param epoch a positive number, higher than in any earlier run with the same id or address
      * @return this builder
      */
     public GrapevineBuilder epoch(long epoch) {
         if (epoch <= 0) {
-            throw new IllegalArgumentException("An epoch is positive, not " + epoch);
+            throw new IllegalArgumentException("epoch must be positive, but was " + epoch);
         }
         this.epoch = epoch;
         return this;
     }
 
     /**
-     * Sets how the protocols behave. The default is {@link NodeSettings#DEFAULT}.
+     * Sets the protocol settings. The default is {@link NodeSettings#DEFAULT}.
      *
      * @param settings the settings
      * @return this builder
@@ -232,9 +244,9 @@ public final class GrapevineBuilder {
     }
 
     /**
-     * Changes some of the settings.
+     * Modifies the current protocol settings.
      *
-     * @param change takes the settings so far and returns those to use
+     * @param change receives the current settings and returns the ones to use
      * @return this builder
      */
     public GrapevineBuilder settings(UnaryOperator<NodeSettings> change) {
@@ -243,7 +255,8 @@ public final class GrapevineBuilder {
     }
 
     /**
-     * Sets how much heap the messages that wait for subscribers may take, over all topics. The default is an eighth of the maximum heap.
+     * Sets the heap budget for messages that wait for subscribers, across all topics. The default is an eighth of the
+     * maximum heap.
      *
      * <p>When the budget is exhausted, the subscriber that is furthest behind loses its oldest messages.
      *
@@ -253,14 +266,15 @@ public final class GrapevineBuilder {
     public GrapevineBuilder backlogBytes(long bytes) {
         if (bytes < MIN_BACKLOG_BYTES) {
             throw new IllegalArgumentException(
-                    "backlogBytes must be at least " + MIN_BACKLOG_BYTES + ", but is " + bytes);
+                    "backlogBytes must be at least " + MIN_BACKLOG_BYTES + ", but was " + bytes);
         }
         this.backlogBytes = bytes;
         return this;
     }
 
     /**
-     * Sets the limits of the links. The default is {@link LinkLimits#DEFAULT}. A {@link #transport(Transport)} has its own.
+     * Sets the limits of the links to peers. The default is {@link LinkLimits#DEFAULT}. A custom
+     * {@linkplain #transport(Transport) transport} uses its own limits instead.
      *
      * @param links the limits
      * @return this builder
@@ -271,11 +285,13 @@ public final class GrapevineBuilder {
     }
 
     /**
-     * Secures the links with mutual TLS. Without it, which is the default, run the node on a network that you trust.
+     * Secures the links with mutual TLS (mTLS). TLS is off by default; without it, run the node only on a trusted
+     * network.
      *
-     * <p>A {@link #transport(Transport)} does not use this, and the bind fails unless it has TLS of its own.
+     * <p>A custom {@linkplain #transport(Transport) transport} ignores this configuration, and the bind fails unless
+     * that transport provides TLS itself.
      *
-     * @param tls key, certificates, and who is let in
+     * @param tls the key, the certificates and the peers to accept, or null for no TLS
      * @return this builder
      */
     public GrapevineBuilder tls(@Nullable Tls tls) {
@@ -284,7 +300,7 @@ public final class GrapevineBuilder {
     }
 
     /**
-     * Sets an observer, which is told what happens inside the node. The default is none.
+     * Sets an observer of the node's internal events. The default is none.
      *
      * @param observer the observer
      * @return this builder
@@ -295,12 +311,14 @@ public final class GrapevineBuilder {
     }
 
     /**
-     * Lets the process end although the node runs.
+     * Sets whether the JVM may exit while the node is running.
      *
-     * <p>By default the JVM stays up after {@code main} has returned, from {@link Grapevine#bind()} until {@link Grapevine#stop()} has
-     * completed. {@code System.exit} and signals end it in either case. A {@link #transport(Transport)} ignores this.
+     * <p>By default the node keeps the JVM alive after {@code main} has returned, from {@link Grapevine#bind()} until
+     * {@link Grapevine#stop()} has completed. {@code System.exit} and signals end the JVM in either case. A custom
+     * {@linkplain #transport(Transport) transport} ignores this setting.
      *
-     * @param daemon true to let the process end with its own threads; what the node has not sent by then is lost
+     * @param daemon true to let the JVM exit when the application's own threads end; anything that the node has not
+     *     sent by then is lost
      * @return this builder
      */
     public GrapevineBuilder daemon(boolean daemon) {
@@ -309,10 +327,10 @@ public final class GrapevineBuilder {
     }
 
     /**
-     * Sets what carries frames between members. The default is RSocket over TCP.
+     * Sets the transport that carries frames between members. The default is RSocket over TCP.
      *
-     * @param transport a transport that serves no other node. The node disposes it when it stops, and when its bind fails, after which it
-     *     cannot be bound again
+     * @param transport a transport that no other node uses. The node disposes it when it stops or its bind fails; after
+     *     such a failure the node cannot be bound again
      * @return this builder
      */
     public GrapevineBuilder transport(Transport transport) {
@@ -321,7 +339,7 @@ public final class GrapevineBuilder {
     }
 
     /**
-     * Sets where the node takes time, chance and delivery threads from. The default is the machine.
+     * Sets the source of the node's clocks, randomness and delivery threads. The default uses those of the system.
      *
      * @param environment the environment, which the node does not dispose
      * @return this builder
@@ -332,10 +350,10 @@ public final class GrapevineBuilder {
     }
 
     /**
-     * Creates the node. It holds no port and no thread until {@link Grapevine#bind()}.
+     * Creates the node. It opens no port and starts no thread until {@link Grapevine#bind()}.
      *
      * @return a new node
-     * @throws IllegalArgumentException if settings and limits contradict each other
+     * @throws IllegalArgumentException if the settings conflict with the link limits
      * @throws IllegalStateException if the default transport is used and Netty is older than 4.2
      */
     public Grapevine build() {
@@ -350,8 +368,9 @@ public final class GrapevineBuilder {
                 Math.min(settings.dissemination().maxPayloadBytes(), DisseminationFrame.MAX_CHUNK_BYTES),
                 settings.antiEntropy().maxEntryBytes());
         if (largest > limits.maxFrameBytes() / 2) {
-            throw new IllegalArgumentException("A payload limit of " + largest + " bytes needs frames of at least "
-                    + 2L * largest + " bytes; the limit is " + limits.maxFrameBytes());
+            throw new IllegalArgumentException(
+                    "maxFrameBytes must be at least " + 2L * largest + " for a payload limit of " + largest
+                            + " bytes (maxPayloadBytes, maxEntryBytes), but was " + limits.maxFrameBytes());
         }
         Environment ownEnvironment = environment;
         Environment used = ownEnvironment == null ? SystemEnvironment.create("grapevine-" + cluster) : ownEnvironment;

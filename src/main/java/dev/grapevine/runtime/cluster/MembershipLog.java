@@ -13,15 +13,16 @@ import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
 /**
- * Who came and who went, for people: what happens within a second is one line a kind, with names and addresses of the
- * first few, so that a cluster of hundreds that starts at once writes a few lines and not hundreds.
+ * Summarizes joins, leaves and deaths for the log. The events within one second become one line, grouped by kind, with
+ * the names and addresses of the first few members. A cluster of hundreds that starts simultaneously thus logs only a
+ * few lines.
  */
 public final class MembershipLog {
 
-    /** For how long news is gathered from the first on. */
+    /** How long events are collected, measured from the first one. */
     static final Duration WINDOW = Duration.ofSeconds(1);
 
-    /** Most members that a line names. */
+    /** The maximum number of members that a line names per kind. */
     static final int MAX_NAMED = 8;
 
     private enum Kind {
@@ -30,7 +31,7 @@ public final class MembershipLog {
         DIED
     }
 
-    /** What has happened since the last line. */
+    /** The events of one kind since the last line. */
     private static final class Summary {
         private final List<String> named = new ArrayList<>();
         private int count;
@@ -43,11 +44,11 @@ public final class MembershipLog {
     private long windowStart;
 
     /**
-     * No news yet.
+     * Creates a log without pending events.
      *
-     * @param nanos monotonic time in nanoseconds
-     * @param size how many members are in the view
-     * @param lines takes what is told
+     * @param nanos supplies the monotonic time in nanoseconds
+     * @param size supplies the number of members in the view
+     * @param lines receives the summary lines
      */
     public MembershipLog(LongSupplier nanos, IntSupplier size, Consumer<String> lines) {
         this.nanos = nanos;
@@ -55,7 +56,7 @@ public final class MembershipLog {
         this.lines = lines;
     }
 
-    /** What happened to a member other than this one; how those fare that stay is no news here. */
+    /** Records that another member joined, left or died. Other events are ignored. */
     public void happened(MembershipEvent event) {
         switch (event.type()) {
             case JOINED -> add(Kind.JOINED, event.member());
@@ -76,7 +77,7 @@ public final class MembershipLog {
         }
     }
 
-    /** A member as people know it. */
+    /** Formats a member for the log: its name and address, or only the address if they are equal. */
     public static String described(Member member) {
         String address = member.address().toString();
         return member.name().equals(address) ? address : member.name() + " (" + address + ")";
@@ -86,14 +87,14 @@ public final class MembershipLog {
         return !pending.isEmpty();
     }
 
-    /** Time has passed. */
+    /** Logs the pending events if their window has elapsed. */
     public void tick() {
         if (!pending.isEmpty() && nanos.getAsLong() - windowStart >= WINDOW.toNanos()) {
             tell();
         }
     }
 
-    /** Tells what was gathered, however young it is. */
+    /** Logs the pending events immediately. */
     public void tell() {
         if (!pending.isEmpty()) {
             lines.accept(pending.entrySet().stream()

@@ -15,13 +15,13 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Scheduler;
 
-/** What comparing maps with peers has shown: each comparison as it is made, and the latest of each map and peer. */
+/** Publishes the results of anti-entropy comparisons, and retains the latest one for each map and peer. */
 public final class ComparisonView {
 
-    /** Most latest comparisons that are kept; the eldest gives way. */
+    /** The maximum number of retained comparisons. The oldest is evicted first. */
     private static final int MAX_LATEST = 4096;
 
-    /** How many comparisons may wait for a subscriber before the eldest are dropped. */
+    /** The number of comparisons buffered per subscriber before the oldest are dropped. */
     private static final int BUFFER_SIZE = 1024;
 
     private record MapAndPeer(String map, Origin peer) {}
@@ -29,7 +29,7 @@ public final class ComparisonView {
     private final Sinks.Many<Comparison> sink = Sinks.many().multicast().directBestEffort();
     private final Map<MapAndPeer, Comparison> latest = new LinkedHashMap<>();
 
-    /** Two stores were compared. On the node's thread. */
+    /** Records and publishes a comparison. Called on the event loop. */
     public Comparison compared(Effect.Compared compared) {
         Comparison comparison = new Comparison(
                 TypedValue.name(compared.store()),
@@ -51,7 +51,7 @@ public final class ComparisonView {
         return comparison;
     }
 
-    /** A member is gone, and its comparisons with it. */
+    /** Discards the comparisons with a member that was removed. */
     public void memberGone(Origin member) {
         synchronized (latest) {
             latest.keySet().removeIf(key -> key.peer.equals(member));
@@ -62,7 +62,7 @@ public final class ComparisonView {
         return millis == 0 ? null : Instant.ofEpochMilli(millis);
     }
 
-    /** The latest of each map and peer, the one made last at the end. */
+    /** Returns the latest comparison for each map and present peer, oldest first. */
     public List<Comparison> latest(Predicate<Origin> isPresent) {
         synchronized (latest) {
             return latest.values().stream()
@@ -71,7 +71,7 @@ public final class ComparisonView {
         }
     }
 
-    /** Each from now on. */
+    /** Returns a hot stream of all subsequent comparisons. */
     public Flux<Comparison> all(Scheduler delivery) {
         return sink.asFlux()
                 .onBackpressureBuffer(BUFFER_SIZE, dropped -> {}, BufferOverflowStrategy.DROP_OLDEST)

@@ -9,7 +9,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** A write that follows from what the store holds. It is asked for by the core, which nothing that is thrown may reach. */
+/**
+ * A write that is computed from the store's current entries. The core invokes it and must not see exceptions, so a
+ * failure is captured and rethrown to the caller.
+ */
 final class ConditionalWrite implements Input.Update.Decision {
 
     private final Function<SortedTree<Siblings>, List<Input.Write>> decision;
@@ -17,14 +20,15 @@ final class ConditionalWrite implements Input.Update.Decision {
     private final @Nullable Bytes reads;
     private volatile @Nullable RuntimeException failure;
 
-    /** The call was over before, as it is before the node is bound. */
+    /** Set when the call completes. Until the node is bound, that happens before the decision runs. */
     private volatile boolean isCallCompleted;
 
     /**
-     * A write that is yet to be decided.
+     * Creates a write that has not been computed yet.
      *
-     * @param decision gives it, or throws
-     * @param log is told why it failed if the caller no longer can be
+     * @param decision computes the writes, and may throw
+     * @param log receives the failure if the call has already completed
+     * @param reads the key on whose current value the decision depends, or null
      */
     ConditionalWrite(
             Function<SortedTree<Siblings>, List<Input.Write>> decision, Consumer<String> log, @Nullable Bytes reads) {
@@ -40,7 +44,7 @@ final class ConditionalWrite implements Input.Update.Decision {
         } catch (RuntimeException thrown) {
             failure = thrown;
             if (isCallCompleted) {
-                log.accept("What was written before the start is refused: " + thrown.getMessage());
+                log.accept("Rejected a write that was made before the node was bound: " + thrown.getMessage());
             }
             return List.of();
         }
@@ -51,7 +55,7 @@ final class ConditionalWrite implements Input.Update.Decision {
         return reads;
     }
 
-    /** The call is over. */
+    /** Marks the call as completed, and rethrows the failure of the decision, if any. */
     void throwIfFailed() {
         isCallCompleted = true;
         RuntimeException thrown = failure;

@@ -21,7 +21,10 @@ import java.util.stream.Stream;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.MonoSink;
 
-/** Calls that wait for what other members have of a store. Confined to the node's thread, but for the making of such calls. */
+/**
+ * Tracks calls that wait for other members: confirmed writes, {@code caughtUp} and {@code awaitConverged}. Calls can be
+ * assembled and cancelled on any thread; everything else is confined to the event loop.
+ */
 public final class ConfirmationTracker {
 
     private record Call(MonoSink<Void> sink, String store, Replicas replicas, What condition) {}
@@ -29,18 +32,18 @@ public final class ConfirmationTracker {
     private final CommandQueue commands;
     private final Supplier<List<Member>> members;
     private final int expected;
-    /** Whoever cancels does so from any thread. */
+    /** Concurrent, because cancellation can come from any thread. */
     private final Map<Long, Call> calls = new ConcurrentHashMap<>();
 
     private long lastId;
     private boolean closed;
 
     /**
-     * Nobody waits.
+     * Creates a tracker without pending calls.
      *
-     * @param commands the way to the core
-     * @param members those that are present
-     * @param expected how many are expected, 0 if that is not known
+     * @param commands the queue of inputs to the core
+     * @param members supplies the current members
+     * @param expected the expected cluster size, or 0 if it is not configured
      */
     public ConfirmationTracker(CommandQueue commands, Supplier<List<Member>> members, int expected) {
         this.commands = commands;
@@ -49,13 +52,13 @@ public final class ConfirmationTracker {
     }
 
     /**
-     * Waits for members; to be subscribed to on the node's thread.
+     * Returns a call that waits until enough members meet a condition. It must be subscribed to on the event loop.
      *
-     * @param store the store
-     * @param replicas how many
-     * @param limit how long at the most
-     * @param what who is to have what
-     * @return completes, or fails with {@link NotConfirmedException}
+     * @param store the store's name
+     * @param replicas how many members are required
+     * @param timeout the maximum time to wait
+     * @param condition what to wait for
+     * @return a {@code Mono} that completes, or fails with {@link NotConfirmedException}
      */
     Mono<Void> await(String store, Replicas replicas, Duration timeout, What condition) {
         check(replicas, timeout);
@@ -63,13 +66,13 @@ public final class ConfirmationTracker {
     }
 
     /**
-     * Catches up with members, writes, and waits until they have the write.
+     * Prepares a confirmed write, which catches up with other members, writes, and waits until they have the write.
      *
-     * @param store the store
-     * @param replicas how many
-     * @param limit how long at the most
-     * @param decision gives the writes when their time has come
-     * @return makes a call of a write, as {@link #call}
+     * @param store the store's name
+     * @param replicas how many members are required
+     * @param timeout the maximum time to wait
+     * @param decision computes the writes when the core applies them
+     * @return a function that turns a write into a call like that of {@link #await}
      */
     Function<Input.Write, Mono<Void>> confirmedWrite(
             String store, Replicas replicas, Duration timeout, Input.Update.Decision decision) {
@@ -84,11 +87,11 @@ public final class ConfirmationTracker {
 
     private void check(Replicas replicas, Duration timeout) {
         if (timeout.isNegative() || timeout.isZero()) {
-            throw new IllegalArgumentException("The time limit is positive, not " + timeout);
+            throw new IllegalArgumentException("The timeout must be positive, but was " + timeout);
         }
         if (replicas.needsExpected() && expected == 0) {
             throw new IllegalStateException(
-                    "Nobody knows what " + replicas + " is: set expectedMembers (grapevine.expected-members)");
+                    "Cannot compute " + replicas + ": expectedMembers (grapevine.expected-members) is not set");
         }
     }
 
@@ -118,7 +121,7 @@ public final class ConfirmationTracker {
                 : timeout.toNanos();
     }
 
-    /** The core says how it ended. */
+    /** Completes or fails a call with the core's verdict. */
     public void confirmed(Effect.Confirmed result) {
         Call call = calls.get(result.id());
         if (call == null) {
@@ -128,8 +131,8 @@ public final class ConfirmationTracker {
             case DONE -> call.sink.success();
             case LATE, RECOVERING, UNORDERED -> call.sink.error(notConfirmed(call, result));
             case NOT_KNOWN ->
-                call.sink.error(new IllegalStateException("Beyond a full mesh nobody knows whether " + call.replicas
-                        + " have the writes to map '" + call.store + "'; Replicas.to(n) can be waited for"));
+                call.sink.error(new IllegalStateException("Cannot wait for " + call.replicas + " on map '" + call.store
+                        + "' in partial-view mode, because that requires a full mesh. Use Replicas.to(n)"));
         }
     }
 
@@ -146,14 +149,16 @@ public final class ConfirmationTracker {
         String summary =
                 switch (call.condition) {
                     case WRITTEN ->
-                        "The write to map '" + call.store + "' stands and will spread, but was not confirmed";
+                        "The write to map '" + call.store
+                                + "' was applied locally and will replicate, but was not confirmed";
                     case CAUGHT_UP -> "Map '" + call.store + "' did not catch up";
                     case CONVERGED -> "Map '" + call.store + "' did not converge";
                 };
         String cause =
                 switch (result.verdict()) {
                     case RECOVERING ->
-                        " in time. A recently started member does not count until it has synced with enough other members";
+                        " in time. A recently started member does not count until it has synced with"
+                                + " enough other members";
                     case UNORDERED -> ". Another member wrote the same key, and that write may win";
                     default -> " in time";
                 };
@@ -162,7 +167,7 @@ public final class ConfirmationTracker {
         return new NotConfirmedException(summary + cause + counts, confirmedBy, result.needed());
     }
 
-    /** The node stops: nobody answers any more. */
+    /** Fails all pending and future calls because the node is stopping. */
     public void close() {
         closed = true;
         List.copyOf(calls.values()).forEach(call -> call.sink.error(StoppedErrors.create()));

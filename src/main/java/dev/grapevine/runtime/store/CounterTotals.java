@@ -9,14 +9,14 @@ import java.nio.ByteBuffer;
 import java.util.TreeMap;
 
 /**
- * What members have added to a counter and taken away from it in all, by the life of the node that did. Both only rise, so of two
- * tallies the greater figures are the later ones.
+ * The state of a PN-counter: the sums of increments and decrements, per part. A part has a single writer, one epoch of
+ * one member. Both sums only grow, so two states merge by taking the maximum.
  *
- * @param totals by a life's number
+ * @param totals the sums by part id
  */
 public record CounterTotals(TreeMap<Long, Total> totals) {
 
-    /** How tallies become bytes: a life's number and its two totals, 24 bytes together, for each. */
+    /** Encodes each part as its id and its two sums, 24 bytes in total. */
     public static final Codec<CounterTotals> CODEC = new Codec<>() {
         @Override
         public String name() {
@@ -39,7 +39,9 @@ public record CounterTotals(TreeMap<Long, Total> totals) {
                 try {
                     value.totals.put(in.getLong(), new Total(in.getLong(), in.getLong()));
                 } catch (BufferUnderflowException e) {
-                    throw new IllegalArgumentException("Totals of a counter that end too early", e);
+                    throw new IllegalArgumentException(
+                            "Counter totals must be a multiple of " + BYTES + " bytes long, but had " + bytes.length(),
+                            e);
                 }
             }
             return value;
@@ -49,10 +51,10 @@ public record CounterTotals(TreeMap<Long, Total> totals) {
     static final int BYTES = CounterLayout.PART_BYTES;
 
     /**
-     * What one life has done.
+     * The sums of one part.
      *
-     * @param up the sum of what it has added, not negative
-     * @param down the sum of what it has taken away, not negative
+     * @param up the sum of the increments, not negative
+     * @param down the sum of the decrements, not negative
      */
     record Total(long up, long down) {
 
@@ -60,16 +62,17 @@ public record CounterTotals(TreeMap<Long, Total> totals) {
 
         Total {
             if (up < 0 || down < 0) {
-                throw new IllegalArgumentException("A counter's totals are not negative: " + up + ", " + down);
+                throw new IllegalArgumentException(
+                        "Counter totals must not be negative, but were " + up + " and " + down);
             }
         }
 
-        /** Whether one number more can be added without a total that runs over. */
+        /** Returns whether the amount can be added without overflow. */
         boolean canAdd(long amount) {
             return amount < 0 ? down <= Long.MAX_VALUE + amount : up <= Long.MAX_VALUE - amount;
         }
 
-        /** One number more, for which there is room. */
+        /** Returns these sums with the amount added. The caller must check {@link #canAdd} first. */
         Total plus(long amount) {
             return amount < 0 ? new Total(up, down - amount) : new Total(up + amount, down);
         }
@@ -79,7 +82,7 @@ public record CounterTotals(TreeMap<Long, Total> totals) {
         }
     }
 
-    /** The greater figures of both. */
+    /** Merges two states by taking the maximum of each sum. */
     CounterTotals max(CounterTotals other) {
         CounterTotals merged = new CounterTotals(new TreeMap<>(totals));
         other.totals.forEach((partId, total) -> merged.totals.merge(partId, total, Total::max));
@@ -87,12 +90,12 @@ public record CounterTotals(TreeMap<Long, Total> totals) {
     }
 
     /**
-     * What is left of these totals beyond others.
+     * Returns the counter's value: these totals minus the floors that a reset recorded.
      *
-     * @throws ArithmeticException if it is beyond the range of a long
+     * @throws ArithmeticException if the value overflows a long
      */
     long valueAbove(CounterTotals floors) {
-        BigInteger sum = BigInteger.ZERO; // one life may have added more than a long holds, and another taken it away
+        BigInteger sum = BigInteger.ZERO; // intermediate sums may overflow a long although the result fits
         for (var entry : totals.entrySet()) {
             Total floor = floors.totals.getOrDefault(entry.getKey(), Total.NONE);
             long up = Math.max(0, entry.getValue().up - floor.up);

@@ -23,13 +23,16 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * A counter. Each life of a node has a key of its own, where it alone writes what it has added in all. A reset writes under one more key
- * what all lives had added by then, the floors; the number is what is beyond them. Of concurrent resets the greater floors count, so an
- * addition that one of them had not seen stays, and nothing is taken away twice.
+ * A resettable PN-counter over a map. Each epoch of a member writes its running totals, its part, under a key that no
+ * other writer uses.
+ *
+ * <p>A reset copies all parts that it sees to one additional key, the floors, and the value is the amount by which the
+ * parts exceed them. Concurrent resets merge to the greater floors, so an addition that no reset has seen survives, and
+ * nothing is subtracted twice.
  */
 public final class CounterView extends TypedView implements ReplicatedCounter {
 
-    /** How what a key holds is read: also the values that resets have written at the same time. */
+    /** Merges the floors that concurrent resets have written. */
     public static final MapOptions<CounterTotals> OPTIONS =
             MapOptions.<CounterTotals>defaults().withConflicts(Conflicts.merged(CounterTotals::max));
 
@@ -40,11 +43,11 @@ public final class CounterView extends TypedView implements ReplicatedCounter {
     private final AtomicLong parts;
 
     /**
-     * A counter.
+     * Creates a counter.
      *
-     * @param totals what was added
-     * @param self this member, once the node is bound
-     * @param parts how many parts this node has begun in all counters
+     * @param totals the underlying map
+     * @param self supplies the local member's origin once the node is bound
+     * @param parts the number of parts that this node has created across all counters
      */
     public CounterView(MapView<Bytes, CounterTotals> totals, Supplier<Origin> self, AtomicLong parts) {
         super(totals);
@@ -53,7 +56,7 @@ public final class CounterView extends TypedView implements ReplicatedCounter {
         this.self = self;
     }
 
-    /** A number that no other life of any node has: ids are random, or differ, and no two lives of an id have the same epoch. */
+    /** Derives a writer id from an origin. Member ids are random or distinct, and no member reuses an epoch. */
     static long writerId(Origin origin) {
         return origin.id().high() ^ Long.rotateLeft(origin.id().low(), 32) ^ (origin.epoch() * 0x9e3779b97f4a7c15L);
     }
@@ -67,16 +70,16 @@ public final class CounterView extends TypedView implements ReplicatedCounter {
     }
 
     private List<Input.Write> add(SortedTree<Siblings> entries, long amount) {
-        Math.negateExact(amount); // the one number that no total has room for
+        Math.negateExact(amount); // rejects Long.MIN_VALUE, which fits in no total
         long first = writerId(self.get());
         List<Long> own = ownParts(entries, first);
-        // A number is never reused, because a floor may outlive its part.
+        // A part id is never reused, because a floor may outlive its part.
         long partId = own.stream()
                 .filter(part -> total(entries, part).canAdd(amount))
                 .findFirst()
                 .orElseGet(() -> first + parts.getAndIncrement());
         if (!own.isEmpty() && !own.equals(List.of(partId))) {
-            Math.addExact(sum(entries), amount); // fails if there is no room after all
+            Math.addExact(sum(entries), amount); // fails if the counter itself would overflow
         }
         return write(
                 key(partId),
@@ -84,7 +87,7 @@ public final class CounterView extends TypedView implements ReplicatedCounter {
                         new TreeMap<>(Map.of(partId, total(entries, partId).plus(amount)))));
     }
 
-    /** This node's parts: more than one only if a total has filled up. */
+    /** Returns the ids of this node's parts. There are several only if one of them would have overflowed. */
     private List<Long> ownParts(SortedTree<Siblings> entries, long first) {
         List<Long> own = new ArrayList<>(1);
         Origin origin = self.get();
@@ -144,7 +147,7 @@ public final class CounterView extends TypedView implements ReplicatedCounter {
                     try {
                         sink.next(sum(entries));
                     } catch (ArithmeticException e) {
-                        return; // value() tells
+                        return; // value() reports the overflow
                     }
                 })
                 .distinctUntilChanged();
@@ -154,7 +157,7 @@ public final class CounterView extends TypedView implements ReplicatedCounter {
         try {
             return added(entries).valueAbove(read(entries, FLOORS));
         } catch (ArithmeticException e) {
-            throw new ArithmeticException("Counter '" + name() + "' has run over");
+            throw new ArithmeticException("Counter '" + name() + "' overflowed the range of a long");
         }
     }
 

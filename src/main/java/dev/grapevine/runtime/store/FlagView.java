@@ -6,7 +6,7 @@ import dev.grapevine.replicated.ReplicatedFlag;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** A flag: a set that holds one element or none. */
+/** An enable-wins flag, stored as a set of at most one element. */
 public final class FlagView extends TypedView implements ReplicatedFlag {
 
     private final MapView<Bytes, Bytes> element;

@@ -27,10 +27,10 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * Keyed counters over a map. Each writer has one entry per key, its part, which expires with its window. A reset copies the parts that
- * it sees to floors, which are subtracted.
+ * Keyed counters over a map. Each writer has one entry per key, its part, which expires with its window. A reset copies
+ * the parts that it sees to floors, which are subtracted.
  *
- * <p>An entry's key is the length of the user's key, that key, the writer's number, and a byte that marks a floor.
+ * <p>An entry's key consists of the length of the user's key, that key, the writer id, and a byte that marks a floor.
  */
 public final class KeyedCountersView<K> extends TypedView implements KeyedCounters<K> {
 
@@ -38,7 +38,8 @@ public final class KeyedCountersView<K> extends TypedView implements KeyedCounte
      * One writer's additions in one window.
      *
      * @param end the wall-clock time at which the window ends
-     * @param additions their number, which orders the versions of a part
+     * @param additions the number of additions, which orders the versions of a part
+     * @param total the sum of the additions
      */
     public record Part(long end, long additions, long total) {}
 
@@ -64,14 +65,14 @@ public final class KeyedCountersView<K> extends TypedView implements KeyedCounte
         }
     };
 
-    /** Of concurrent resets, the one that saw more counts. */
+    /** Among concurrent resets, the one that saw the later version of a part wins. */
     public static final MapOptions<Part> OPTIONS = MapOptions.<Part>defaults()
             .withConflicts(Conflicts.merged(
                     BinaryOperator.maxBy(Comparator.comparingLong(Part::end).thenComparingLong(Part::additions))));
 
     private static final int SUFFIX_BYTES = Long.BYTES + 1;
 
-    /** A part from a clock that is further ahead is ignored, or it could block its key for that long. */
+    /** The tolerated clock skew. A part from further ahead is ignored, since it could block its key that long. */
     private static final long MAX_SKEW_MILLIS = 60_000;
 
     /** The unexpired entries of one key, by writer. */

@@ -14,15 +14,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers what the keys hold that were read of a store: a hash table beside its tree. In a tree of a million keys a read waits
- * for memory more than twice as often.
+ * A hash table that caches key lookups in front of a store's tree. With a million keys, a lookup in the tree incurs
+ * more than twice as many CPU cache misses.
  *
- * <p>Readers fill it on any thread, without a lock. The node's thread marks what changes before it shows the change, and nobody
- * remembers anything until it is shown. So no reader finds an old value after a new one.
+ * <p>Readers populate the table from any thread without locking. The event loop invalidates changed keys before it
+ * publishes a new version, and nothing is cached in between, so a reader never sees an old value after a new one.
  */
 final class LookupCache {
 
-    /** In how many places a key is looked for. Keys that somebody chose to have the same hash are read from the tree. */
+    /** Bounds linear probing. Keys that were crafted to collide are read from the tree instead. */
     static final int MAX_PROBES = 16;
 
     private static final int INITIAL_CAPACITY = 8;
@@ -32,15 +32,15 @@ final class LookupCache {
     private volatile boolean isChanging;
 
     /**
-     * Remembers nothing yet.
+     * Creates an empty cache.
      *
-     * @param entries gives what the store shows
+     * @param entries supplies the store's visible entries
      */
     LookupCache(Supplier<SortedTree<Siblings>> entries) {
         this.entries = entries;
     }
 
-    /** What a key holds, or null. */
+    /** Returns the values of a key, or null if it is absent. */
     @Nullable Siblings get(Bytes key) {
         byte[] keyBytes = KeptBytes.of(key);
         int hash = hash(keyBytes);
@@ -55,10 +55,10 @@ final class LookupCache {
         if (found == null) {
             return null;
         }
-        int slot = current.claim(KeptBytes.of(found.getKey()), hash); // the tree's own array, not one more
+        int slot = current.claim(KeptBytes.of(found.getKey()), hash); // shares the tree's array
         if (slot >= 0) {
             Object before = current.get(slot + 1);
-            // Whoever changes the key from here on marks the place, and then nothing is remembered.
+            // A change from here on writes a marker to the slot, which makes the compare-and-set fail.
             if (!isChanging && entries.get() == version) {
                 current.compareAndSet(slot + 1, before, found.getValue());
             }
@@ -69,19 +69,21 @@ final class LookupCache {
         return found.getValue();
     }
 
-    /** What bounds the room for a store of this size: all its keys fill half of it, and it is a power of two. */
+    /**
+     * Returns the capacity limit for the store's size. Rounded down to a power of two, it fits all keys at half load.
+     */
     private int maxCapacity() {
         return 4 * Math.max(INITIAL_CAPACITY, entries.get().size());
     }
 
-    /** Makes room. What was remembered is read once more: to copy it would take longer for the one who has to. */
+    /** Replaces a full table with an empty one, larger if allowed. Copying entries would stall the calling reader. */
     private synchronized void resize(Table full) {
         if (table == full) {
             table = new Table(Math.min(2 * full.capacity, Integer.highestOneBit(maxCapacity())));
         }
     }
 
-    /** The store is about to show these changes. Followed by {@link #afterChange}. */
+    /** Invalidates the changed keys before a new version is published. Must be followed by {@link #afterChange}. */
     void beforeChange(List<Effect> changes) {
         isChanging = true;
         Table current = table;
@@ -90,7 +92,7 @@ final class LookupCache {
             table = new Table(INITIAL_CAPACITY);
             return;
         }
-        Object marker = new Object(); // one of its own: a reader may still compare with the mark of an earlier change
+        Object marker = new Object(); // unique, since a reader may still expect the marker of an earlier change
         for (Effect change : changes) {
             byte[] key = KeptBytes.of(((Effect.StoreChanged) change).key());
             int slot = current.find(key, hash(key));
@@ -100,12 +102,12 @@ final class LookupCache {
         }
     }
 
-    /** The store shows the changes. */
+    /** Resumes caching after the new version has been published. */
     void afterChange() {
         isChanging = false;
     }
 
-    /** For how many keys there is room. */
+    /** Returns the table's capacity in keys. */
     int size() {
         return table.capacity;
     }
@@ -115,7 +117,7 @@ final class LookupCache {
         return hash ^ hash >>> 16;
     }
 
-    /** Each key beside what it holds, so that they come from memory together. A key keeps its place. */
+    /** An open-addressing table. Each key is adjacent to its values for locality, and never changes its slot. */
     private static final class Table extends AtomicReferenceArray<@Nullable Object> {
 
         private static final long serialVersionUID = 1;
@@ -136,7 +138,7 @@ final class LookupCache {
             return 2 * (hash + probe & capacity - 1);
         }
 
-        /** Where a key is, or -1. */
+        /** Returns the slot of a key, or -1. */
         int find(byte[] key, int hash) {
             for (int probe = 0; probe < MAX_PROBES; probe++) {
                 int slot = slot(hash, probe);
@@ -150,7 +152,7 @@ final class LookupCache {
             return -1;
         }
 
-        /** Where a key is from now on, or -1 if there is no room near its hash. */
+        /** Finds or claims the slot of a key. Returns -1 if all probed slots hold other keys. */
         int claim(byte[] key, int hash) {
             for (int probe = 0; probe < MAX_PROBES; probe++) {
                 int slot = slot(hash, probe);

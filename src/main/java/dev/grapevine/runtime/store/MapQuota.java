@@ -7,14 +7,14 @@ import dev.grapevine.crdt.SortedTree;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Refuses writes to a map that holds as much as its user allows. */
+/** Enforces a map's {@code maxEntries} and {@code maxBytes} on local writes. */
 final class MapQuota {
 
     private final String name;
     private final int maxEntries;
     private final long maxBytes;
 
-    /** The version that was weighed last, and its weight: the next one is weighed by what differs. */
+    /** The version that weighs {@link #bytes}. The next version is weighed incrementally, by its differences. */
     private SortedTree<Siblings> lastWeighed = SortedTree.empty();
 
     private long bytes;
@@ -30,20 +30,20 @@ final class MapQuota {
     }
 
     /**
-     * Fails if an entry has no place.
+     * Checks that writing an entry stays within the limits.
      *
-     * @param entries what the store holds
-     * @throws IllegalStateException if it would exceed a limit
+     * @param entries the store's current entries
+     * @throws IllegalStateException if the write would exceed a limit
      */
     void check(SortedTree<Siblings> entries, Bytes key, Bytes value) {
         if (maxEntries < Integer.MAX_VALUE && entries.size() >= maxEntries && entries.get(key) == null) {
-            throw new IllegalStateException("Map '" + name + "' holds " + entries.size()
+            throw new IllegalStateException("Cannot add a key to map '" + name + "': it holds " + entries.size()
                     + " entries, and its limit at this member is " + maxEntries + " (maxEntries)");
         }
         if (maxBytes < Long.MAX_VALUE) {
             long after = weigh(entries) - weight(key, entries.get(key)) + key.length() + value.length();
             if (after > maxBytes) {
-                throw new IllegalStateException("Map '" + name + "' would hold " + after
+                throw new IllegalStateException("Cannot write to map '" + name + "': it would hold " + after
                         + " bytes, and its limit at this member is " + maxBytes + " (maxBytes)");
             }
         }

@@ -13,6 +13,7 @@ import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.replicated.NotConfirmedException;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.replicated.ReplicatedMap;
+import dev.grapevine.runtime.ingress.WriteIngress;
 import dev.grapevine.runtime.support.ValueEncoder;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,15 +33,15 @@ import reactor.core.scheduler.Scheduler;
 import reactor.util.retry.Retry;
 
 /**
- * A replicated map as this node uses it: reads come from the store's view, writes go to the core. The other data types are views
- * over one of these.
+ * The local handle of a replicated map. Reads are served by the {@link StoreView}, and writes are submitted to the
+ * core. The other data types are built on this class.
  *
- * @param <K> type of the keys
- * @param <V> type of the values
+ * @param <K> the key type
+ * @param <V> the value type
  */
 public final class MapView<K, V> implements ReplicatedMap<K, V> {
 
-    /** A key holds something else than what its next value was made of. */
+    /** Signals that a key changed after {@code update} had read it, so that the update is retried. */
     private static final class KeyChangedException extends RuntimeException {
         private static final long serialVersionUID = 1;
 
@@ -56,7 +57,7 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
     private final Codec<V> content;
     private final MapOptions<V> options;
 
-    /** How values are written, and read. */
+    /** The codec of stored values: {@link #content}, with a type header unless this is a plain map. */
     private final Codec<V> values;
 
     private final ValueDecoder<V> decoder;
@@ -88,12 +89,13 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
 
     private Codec<V> typedCodec(@Nullable Duration timeToLive) {
         if (timeToLive != null && timeToLive.compareTo(Duration.ofMillis(TypedValue.LONGEST)) > 0) {
-            throw new IllegalArgumentException("A time to live of " + timeToLive + " is for ever: leave it out");
+            throw new IllegalArgumentException("timeToLive must be at most " + TypedValue.LONGEST + " ms, but was "
+                    + timeToLive + ". Omit it for entries that never expire");
         }
         return new TypedCodec<>(type, timeToLive == null ? TypedValue.FOR_EVER : timeToLive.toMillis(), content);
     }
 
-    /** The same map with other options; they hold for this member, and for whoever uses what is returned. */
+    /** Returns a handle of the same map with other options. They apply only to that handle, on this member. */
     public MapView<K, V> with(MapOptions<V> other) {
         return other.equals(options) ? this : new MapView<>(type, store, keys, content, other, updates);
     }
@@ -111,7 +113,7 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
         return format(keys, content);
     }
 
-    /** The formats of keys and values, which have to be the same wherever this node opens the map. */
+    /** Describes the key and value codecs, which must match wherever this node opens the map. */
     public static String format(Codec<?> keys, Codec<?> values) {
         return keys.name() + " -> " + values.name();
     }
@@ -126,7 +128,7 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
         return unexpired(store.view().get(key));
     }
 
-    /** What is over is not read, also where the core has yet to hide it: that takes seconds if a million are over at once. */
+    /** Filters out expired values that the core has not hidden yet. That takes seconds if a million expire together. */
     private @Nullable Siblings unexpired(@Nullable Siblings siblings) {
         if (siblings == null || type != StoreType.EXPIRING_MAP) {
             return siblings;
@@ -199,7 +201,7 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
     private void checkExpiring() {
         if (type != StoreType.EXPIRING_MAP) {
             throw new IllegalStateException(
-                    "Map '" + name() + "' was opened without a time to live: see MapOptions.withTimeToLive");
+                    "Map '" + name() + "' was opened without a time to live. Open it with MapOptions.withTimeToLive");
         }
     }
 
@@ -241,7 +243,7 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
         return renewals;
     }
 
-    /** An entry's own duration; the map's default if it was written without one. */
+    /** Returns the entry's own TTL, or the map's default if it was written without one. */
     private long timeToLive(Sibling entry) {
         long own = TypedValue.timeToLive(entry.value());
         Duration fallback = options.timeToLive();
@@ -291,7 +293,10 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
                 .then(Mono.fromRunnable(conditional::throwIfFailed));
     }
 
-    /** Checks the quota again, which calls in flight may have used, and addresses every encoding of the key. On the event loop. */
+    /**
+     * Rechecks the quota, which in-flight calls may have used up, and returns a write for every encoding of the key.
+     * Runs on the event loop.
+     */
     List<Input.Write> resolve(SortedTree<Siblings> entries, Input.Write write) {
         Bytes value = write.value();
         if (value != null) {
@@ -309,13 +314,13 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
         quota.check(store.view().entries(), key, value);
     }
 
-    /** Fails if others would refuse this store, since too many hold something. */
+    /** Fails if writing to this store would exceed the limit of non-empty stores. */
     void checkStoreLimit() {
         int maxStores = store.ingress().mostStores();
         if (!store.view().isWithinStoreLimit(maxStores)) {
-            throw new IllegalStateException(
-                    "At most " + maxStores
-                            + " maps can hold something (maxStores, grapevine.maps.max-maps); for many short-lived counters, use counters()");
+            throw new IllegalStateException("Cannot write to '" + name() + "': the limit of " + maxStores
+                    + " non-empty maps is reached (maxStores, grapevine.maps.max-maps)."
+                    + " For many short-lived counters, use counters()");
         }
     }
 
@@ -339,13 +344,14 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
         Siblings unexpired = unexpired(siblings);
         V current = unexpired == null ? null : decoder.visibleValue(unexpired);
         if (unexpired != null && current == null) {
-            throw new IllegalStateException("The value in map '" + name() + "' cannot be read as " + content.name()
-                    + ", and stays as it is; put(key, value) replaces it");
+            throw new IllegalStateException(
+                    "Cannot update map '" + name() + "': the current value cannot be decoded as " + content.name()
+                            + " and was left unchanged. Use put(key, value) to replace it");
         }
 
         Siblings expiring = type == StoreType.EXPIRING_MAP ? unexpired : null;
         Codec<V> codec = expiring == null ? values : new TypedCodec<>(type, timeToLive(expiring.winner()), content);
-        // Not the stored bytes: another version of the codec may have written those.
+        // Re-encoded, because another version of the codec may have written the stored bytes.
         Bytes unchanged = expiring == null || current == null ? null : encode(codec, current);
         V next = applyChange(current, change);
         Bytes value = next == null ? null : encode(codec, next);
@@ -361,25 +367,28 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
                 .then(Mono.justOrEmpty(next));
     }
 
-    /** Reactor would throw these errors on, as {@link ValueEncoder} has it, and this update and all later ones would never end. */
+    /**
+     * Applies the user's function and wraps the errors that Reactor rethrows as fatal, as {@link ValueEncoder} does.
+     * Otherwise this update and all later ones would never complete.
+     */
     private @Nullable V applyChange(@Nullable V current, Function<@Nullable V, @Nullable V> change) {
         try {
             return change.apply(current);
         } catch (StackOverflowError | LinkageError error) {
-            throw new IllegalStateException("The function that updates map '" + name() + "' failed: " + error, error);
+            throw new IllegalStateException("The update function of map '" + name() + "' failed: " + error, error);
         }
     }
 
-    /** Whether two versions hold the same writes of a key, maybe in other objects. */
+    /** Returns whether two versions of a key hold the same writes, compared by dot. */
     private static boolean hasSameWrites(@Nullable Siblings one, @Nullable Siblings other) {
         return one == other || (one != null && other != null && one.sameDots(other));
     }
 
     /**
-     * Writes as follows from what the store holds, without a write of this member between.
+     * Computes writes from the current entries and applies them, with no other local write in between.
      *
-     * @param length about how long key and value will be
-     * @param decision gives the write; on the node's thread, so it must be quick. If it throws, the call fails
+     * @param length the estimated size of key and value in bytes
+     * @param decision computes the writes. It runs on the event loop and must be fast. If it throws, the call fails
      */
     Mono<Void> decide(int length, Function<SortedTree<Siblings>, List<Input.Write>> decision) {
         return decide(null, length, decision);
@@ -408,7 +417,7 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
         });
     }
 
-    /** Applies a decision of the library itself, see {@link dev.grapevine.runtime.ingress.WriteIngress#maintain}. */
+    /** Applies writes that the library itself initiates, see {@link WriteIngress#maintain}. */
     Mono<Void> maintain(Function<SortedTree<Siblings>, List<Input.Write>> decision) {
         return store.ingress().maintain(store.name(), conditionalWrite(null, decision));
     }
@@ -424,9 +433,9 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
     }
 
     /**
-     * A write as the core takes it.
+     * Creates the core's input for a write.
      *
-     * @throws IllegalArgumentException if it is too long
+     * @throws IllegalArgumentException if the entry exceeds the maximum size
      */
     Input.Write write(Bytes key, @Nullable Bytes value) {
         return store.ingress().withinLimit(new Input.Write(store.name(), key, value));
@@ -459,7 +468,7 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
         return read(store.view().changes(encodeKey(key), options.conflicts().isTold(), store.delivery()));
     }
 
-    /** Each key that is there, and then each that comes or goes, but no new value of one that is there. */
+    /** Emits the existing keys, then additions and removals of keys, but not updates of their values. */
     Flux<MapChange<K, V>> keyChanges() {
         return read(
                 store.view().changes(store.delivery()).filter(change -> change.isNew() || change.siblings() == null));
@@ -470,7 +479,9 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
             K key = decoder.decode(keys, change.key());
             Siblings siblings = change.siblings();
             V value = siblings == null ? null : decoder.visibleValue(siblings);
-            if (key != null && (value != null || !change.isNew())) { // who knew a value learns that it is none any more
+            if (key != null
+                    && (value != null
+                            || !change.isNew())) { // a known key with an undecodable value is emitted as removed
                 sink.next(new MapChange<>(key, value, change.writer(), otherSiblings(siblings)));
             }
         });
@@ -484,17 +495,16 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
         return all.isEmpty() ? all : all.subList(1, all.size());
     }
 
-    /** The store as it is, and its latest version whenever it has changed. */
+    /** Emits the current version of the store, then the latest version after each change. */
     Flux<SortedTree<Siblings>> versions() {
         return store.view().versions(store.delivery());
     }
 
-    /** What the store holds now. */
+    /** Returns the current version of the store. */
     SortedTree<Siblings> entries() {
         return store.view().entries();
     }
 
-    /** Reads what a key holds. */
     ValueDecoder<V> decoder() {
         return decoder;
     }

@@ -18,8 +18,9 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Presents entries as one map although a key may be stored in several places: in the stores with and without a TTL after a deploy has
- * added or removed one, or in a non-canonical encoding written by 0.2.0. Such values count as concurrent writes of the key.
+ * Presents entries as one map although a key may be stored in several places: in the stores with and without a TTL
+ * after a deploy has added or removed one, or in a non-canonical encoding written by 0.2.0. Such values count as
+ * concurrent writes of the key.
  *
  * <p>Usually there are none, and the result is the store's own tree. Guarded by its {@link StoreView}.
  */
@@ -35,13 +36,13 @@ public final class MergedEntries {
     private SortedTree<Siblings> twin = DotMap.NOTHING;
     private SortedTree<Siblings> merged = DotMap.NOTHING;
 
-    /** {@code canonical} re-encodes a stored key, and is null if keys have only one encoding. */
+    /** Creates a merger. {@code canonical} re-encodes a stored key, and is null if keys have only one encoding. */
     public MergedEntries(StoreType type, @Nullable UnaryOperator<Bytes> canonical) {
         this.type = type;
         this.canonical = canonical;
     }
 
-    /** Takes the current versions of both stores, and returns the merged one. The cost follows the number of changes. */
+    /** Merges the current versions of both stores. The cost is proportional to the number of changes. */
     SortedTree<Siblings> update(SortedTree<Siblings> nextOwn, SortedTree<Siblings> nextTwin) {
         Set<Bytes> changed = new TreeSet<>();
         if (canonical != null || nextTwin.size() > 0) {
@@ -58,12 +59,12 @@ public final class MergedEntries {
         return merged;
     }
 
-    /** Whether the result may differ from the store's own tree. */
+    /** Returns whether the result may differ from the store's own tree. */
     boolean isActive() {
         return twin.size() > 0 || !aliases.isEmpty();
     }
 
-    /** The encodings under which a key may be stored, the canonical one last. */
+    /** Returns the encodings under which a key may be stored, the canonical one last. */
     List<Bytes> encodings(Bytes key) {
         List<Bytes> all = new ArrayList<>(aliases.getOrDefault(key, Set.of()));
         all.add(key);
@@ -104,7 +105,7 @@ public final class MergedEntries {
         Bytes value = type == StoreType.MAP
                 ? TypedValue.read(other.value()).content()
                 : new TypedValue(type.number(), false, TypedValue.FOR_EVER, other.value()).toBytes();
-        // Each store counts its own dots, and subscribers recognize a write by its dot.
+        // Negated, because each store numbers its own dots and subscribers identify a write by its dot.
         return new Sibling(new Dot(other.dot().origin(), -other.dot().counter()), other.stamp(), value);
     }
 }

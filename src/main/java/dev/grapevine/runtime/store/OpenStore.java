@@ -8,17 +8,17 @@ import java.util.function.LongSupplier;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * A store, and what it takes to use it.
+ * An open store, with the collaborators that a {@link MapView} needs.
  *
- * @param name its name
- * @param view what it shows
- * @param writing the way in
- * @param confirming waits for other members
- * @param quorum who is present
- * @param delivery where subscribers are called
- * @param observer is told of entries that cannot be read
+ * @param name the store's name
+ * @param view its visible entries
+ * @param ingress accepts writes
+ * @param confirmations tracks calls that wait for other members
+ * @param quorum reports whether a majority is present
+ * @param delivery the scheduler on which subscribers are called
+ * @param observer notified of entries that cannot be decoded or merged
  * @param wallMillis the wall clock
- * @param failures how many the log was to be told of
+ * @param failures counts the store's failures, to throttle their logging
  */
 public record OpenStore(
         String name,
@@ -31,9 +31,9 @@ public record OpenStore(
         LongSupplier wallMillis,
         AtomicLong failures) {
 
-    /** The same for whoever writes only where a majority is present. */
+    /** Returns a copy that rejects writes unless a majority is present. */
     OpenStore majorityOnly() {
-        quorum.current(); // fails where nobody knows
+        quorum.current(); // fails fast if expectedMembers is not set
         return new OpenStore(
                 name,
                 view,

@@ -28,7 +28,7 @@ public final class PresenceTracker {
 
     /** The subscriptions of one store. */
     private static final class TrackedStore {
-        /** For each key in subscription order. */
+        /** The subscriptions of each key, in subscription order. */
         private final Map<Bytes, TreeMap<Long, Registration>> registrations = new HashMap<>();
 
         /** Keys whose entry may be out of date. */
@@ -39,7 +39,7 @@ public final class PresenceTracker {
 
     private final Map<String, TrackedStore> stores = new HashMap<>();
 
-    /** At most one per store. */
+    /** The pending batches, at most one per store. */
     private final Sinks.Many<Mono<Void>> batches = Sinks.many().unicast().onBackpressureBuffer();
 
     private long lastId;
@@ -105,7 +105,9 @@ public final class PresenceTracker {
         flush(map);
     }
 
-    /** Writes the entries from the bind on. A batch fails only when the node stops, and the entries end with the node. */
+    /**
+     * Writes the batches once the node is bound. A batch fails only when the node stops, which also ends its entries.
+     */
     public Mono<Void> run() {
         return batches.asFlux().flatMap(batch -> batch.onErrorComplete()).then();
     }
@@ -129,7 +131,7 @@ public final class PresenceTracker {
         return writes;
     }
 
-    /** The node has stopped. */
+    /** Completes all subscriptions because the node has stopped. */
     void complete() {
         List<Registration> all = new ArrayList<>();
         synchronized (this) {

@@ -16,18 +16,18 @@ import java.util.List;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** Presences: a map whose keys belong to members. The core hides those of whoever is none. */
+/** A presence, stored as a map in which each key is owned by a member. The core hides the entries of non-members. */
 public final class PresenceView<K, V> extends TypedView implements Presence<K, V> {
 
     /**
-     * What a member has entered.
+     * The stored key of a presence entry.
      *
-     * @param member its id
-     * @param key what
+     * @param member the owner's id
+     * @param key the user's key
      */
     record MemberKey<K>(MemberId member, K key) {}
 
-    /** Writes the member's id before the key. */
+    /** Encodes the member's id, followed by the user's key. */
     public record PlaceCodec<K>(Codec<K> keys) implements Codec<MemberKey<K>> {
 
         private static final int ID_BYTES = 16;
@@ -53,7 +53,8 @@ public final class PresenceView<K, V> extends TypedView implements Presence<K, V
         @Override
         public MemberKey<K> decode(Bytes bytes) {
             if (bytes.length() < ID_BYTES) {
-                throw new IllegalArgumentException("A presence without a member");
+                throw new IllegalArgumentException("A presence key must start with a member id of " + ID_BYTES
+                        + " bytes, but had only " + bytes.length());
             }
             ByteBuffer in = bytes.asByteBuffer();
             MemberId member = new MemberId(in.getLong(), in.getLong());
@@ -87,7 +88,7 @@ public final class PresenceView<K, V> extends TypedView implements Presence<K, V
         return Mono.defer(() -> tracker.track(map, map.prepare(new MemberKey<>(self, key), value)));
     }
 
-    /** Entries are ordered by member, so this takes one look-up per member that has any. */
+    /** Entries are ordered by member, so this takes one lookup per member that has entries. */
     @Override
     public List<Present<K, V>> get(K key) {
         SortedTree<Siblings> entries = map.entries();
@@ -110,7 +111,7 @@ public final class PresenceView<K, V> extends TypedView implements Presence<K, V
         return found;
     }
 
-    /** The index after a member's last entry. */
+    /** Returns the index after a member's last entry. */
     private static int endOf(MemberId member, SortedTree<Siblings> entries) {
         long low = member.low() + 1;
         long high = low == 0 ? member.high() + 1 : member.high();

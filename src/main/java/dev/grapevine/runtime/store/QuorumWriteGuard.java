@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
- * Lets writes through where a majority of the expected members is present.
+ * Rejects writes unless a majority of the expected members is present.
  *
- * @param writing the way in
- * @param quorum who is present
+ * @param delegate receives the accepted writes
+ * @param quorum reports whether a majority is present
  */
 record QuorumWriteGuard(WriteIngress delegate, QuorumView quorum) implements WriteIngress {
 

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** A register: a map of one key that shows its concurrent writes. */
+/** A multi-value register, stored as a map with a single key whose concurrent writes are exposed as siblings. */
 public final class RegisterView<V> extends TypedView implements ReplicatedRegister<V> {
 
     private final MapView<Bytes, V> value;

@@ -5,14 +5,16 @@ import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
 /**
- * Lets calls wait for each other, in the order in which they came. That keeps them from getting in each other's way; it is no lock: who
- * cancels while it waits lets the next one go on.
+ * Runs asynchronous calls one after another in subscription order, to reduce contention. It does not guarantee mutual
+ * exclusion: cancelling a waiting call starts the next one immediately.
  */
 final class SerialQueue {
 
     private final AtomicReference<Mono<Void>> last = new AtomicReference<>(Mono.empty());
 
-    /** The call, which must not end on the thread on which it is subscribed to, begun when the one before it is over. */
+    /**
+     * Subscribes to the call after the previous one has terminated. It must not terminate on the subscribing thread.
+     */
     <T> Mono<T> enqueue(Mono<T> call) {
         return Mono.defer(() -> {
             Sinks.Empty<Void> done = Sinks.empty();

@@ -7,7 +7,10 @@ import java.util.Set;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** A set: a key an element. A removal removes the additions that its member has seen, so that others win. */
+/**
+ * An add-wins observed-remove set, stored as a map with one key per element. A removal affects only the additions that
+ * its member has seen, so a concurrent addition wins.
+ */
 public final class SetView<E> extends TypedView implements ReplicatedSet<E> {
 
     private final MapView<E, Bytes> elements;

@@ -20,19 +20,20 @@ import reactor.core.CoreSubscriber;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * One watcher of a store: walks through the keys that are there, and then hands out changes, the latest of each key, in the
- * order in which keys first changed. A state that was taken in takes its turn among them: then the watcher walks through what
- * differs from the version before. A change of a key that a walk has yet to reach is told when the walk gets there.
+ * A conflating subscription to a store's changes. It scans the existing keys, and then emits the latest change of each
+ * key, in the order in which the keys first changed. A state transfer is queued like a change, and is emitted by
+ * scanning its differences from the previous version. A change to a key that a scan has not reached yet is emitted when
+ * the scan gets there.
  *
- * <p>It always knows which write of a key its subscriber was told of last, see {@link #deliveredWrite}. So no write is told twice, and no
- * removal of a key that the subscriber never saw.
+ * <p>The subscription can always determine which write of a key it delivered last, see {@link #deliveredWrite}. It
+ * therefore never emits a write twice, nor the removal of a key that the subscriber has not seen.
  *
- * <p>What waits for a slow subscriber is an object for each key that changed on its own. While it has yet to be told of a state
- * that was taken in, two earlier versions of the tree are held too, whose nodes are mostly those of the present one.
+ * <p>A slow subscriber costs one object per individually changed key. While a state transfer is undelivered, up to two
+ * earlier versions of the tree are retained as well, which share most of their nodes with the current one.
  */
 final class StoreSubscription extends StoreWatcher<Change> {
 
-    /** The differences between what the subscriber was told and what the store held when the walk began. */
+    /** Iterates over the differences between the delivered version and the store's version at the start of the scan. */
     private static final class Scan {
         private final SortedTree<Siblings> base;
         private final SortedTree<Siblings> target;
@@ -43,7 +44,10 @@ final class StoreSubscription extends StoreWatcher<Change> {
             this.target = target;
         }
 
-        /** The next difference, or null at the end; on the subscriber's thread, without the lock, since the search may take long. */
+        /**
+         * Returns the next difference, or null at the end. Runs on the subscriber's thread without the lock, because
+         * the search may be slow.
+         */
         @Nullable TreeChange<Siblings> next() {
             if (differences == null) {
                 differences = target.changesSince(base);
@@ -51,7 +55,7 @@ final class StoreSubscription extends StoreWatcher<Change> {
             return differences.hasNext() ? differences.next() : null;
         }
 
-        @SuppressWarnings("ReferenceEquality") // versions share what did not change
+        @SuppressWarnings("ReferenceEquality") // versions share unchanged values
         boolean differsAt(Bytes key) {
             return base.get(key) != target.get(key);
         }
@@ -61,37 +65,37 @@ final class StoreSubscription extends StoreWatcher<Change> {
     private final @Nullable Bytes keyFilter;
     private final boolean includeSiblings;
 
-    /** What the store holds, as of the last step that this subscription was told of. */
+    /** The store's entries as of the last step reported to this subscription. */
     private SortedTree<Siblings> entries;
 
-    /** The keys that changed on their own, each with the write of which the subscriber was told, if any. */
+    /** The keys that changed individually, each with the write that was last delivered, or null if there is none. */
     private final Map<Bytes, @Nullable Object> pending = new LinkedHashMap<>();
 
-    /** Who removed keys of which the subscriber was told. */
+    /** The member that removed each key that the subscriber still knows. */
     private final Map<Bytes, Origin> removers = new HashMap<>();
 
-    /** Who handed over the last state. */
+    /** The sender of the last state transfer. */
     private @Nullable Origin syncSource;
 
-    /** What the subscriber was told, if that is still to be compared with the store as a whole. */
+    /** The delivered version, if it has yet to be compared with the store after a state transfer. */
     private @Nullable SortedTree<Siblings> diffBase;
 
     private boolean isInitialScan = true;
     private @Nullable Scan scan;
 
-    /** The last key that the present walk has reached. */
+    /** The last key that the current scan has visited. */
     private @Nullable Bytes cursor;
 
-    /** Found when it was asked whether anything waits; on the subscriber's thread only. */
+    /** A change that {@link #isEmpty} has polled ahead. Accessed only on the subscriber's thread. */
     private @Nullable Change prefetched;
 
     /**
-     * A subscription that begins with all that is there.
+     * Creates a subscription that starts with the existing entries.
      *
-     * @param entries what the store holds
-     * @param keyFilter the one key that is wanted, or null for all
-     * @param includeSiblings whether a change of concurrent writes that are not shown is told too
-     * @param unregister called when it is over
+     * @param entries the store's current entries
+     * @param keyFilter the only key to emit, or null for all keys
+     * @param includeSiblings whether to emit a change that affects only the losing concurrent writes
+     * @param unregister called when the subscription ends
      */
     StoreSubscription(
             SortedTree<Siblings> entries,
@@ -107,7 +111,7 @@ final class StoreSubscription extends StoreWatcher<Change> {
         this.unregister = unregister;
     }
 
-    /** What this subscriber wants to see of a version. */
+    /** Restricts a version to the key that the subscriber asked for, if any. */
     private SortedTree<Siblings> filter(SortedTree<Siblings> version) {
         return keyFilter == null ? version : SortedTree.<Siblings>empty().with(keyFilter, version.get(keyFilter));
     }
@@ -147,20 +151,22 @@ final class StoreSubscription extends StoreWatcher<Change> {
         }
     }
 
-    /** A key that came and went while its subscriber was busy takes no room. */
+    /** Drops a key that was added and removed before it could be delivered, so that it takes no memory. */
     private void dropUndelivered(Bytes key) {
         if (diffBase == null && pending.containsKey(key) && pending.get(key) == null && entries.get(key) == null) {
             pending.remove(key);
         }
     }
 
-    /** Whether the present walk has yet to reach a key. */
+    /** Returns whether the current scan has yet to reach a key. */
     private boolean isAhead(Bytes key) {
         return (cursor == null || key.compareTo(cursor) > 0)
                 && (isInitialScan || (scan != null && scan.differsAt(key)));
     }
 
-    /** The write of a key of which the subscriber was told, or null if it knows of none. */
+    /**
+     * Returns the id of the write that was last delivered for a key, or null if the subscriber knows no value of it.
+     */
     private @Nullable Object deliveredWrite(Bytes key) {
         if (pending.containsKey(key)) {
             return pending.get(key);
@@ -170,7 +176,7 @@ final class StoreSubscription extends StoreWatcher<Change> {
         return writeId((diffBase == null ? entries : diffBase).get(key));
     }
 
-    /** What tells whether a subscriber knows what a key holds: the write that is shown, or all of them. */
+    /** Identifies the state of a key: by the winner's dot, or by all dots if siblings are included. */
     private @Nullable Object writeId(@Nullable Siblings siblings) {
         if (siblings == null) {
             return null;
@@ -204,7 +210,7 @@ final class StoreSubscription extends StoreWatcher<Change> {
         }
     }
 
-    /** The next key to look at when no walk goes on, or null if there is none, or another walk has begun. */
+    /** Returns the next key to visit outside a diff scan, or null if there is none or such a scan has just started. */
     private @Nullable Bytes nextKey() {
         scan = null;
         if (isInitialScan) {
@@ -238,8 +244,8 @@ final class StoreSubscription extends StoreWatcher<Change> {
         return null;
     }
 
-    /** Tells a key as it now is, unless the subscriber knows that. */
-    @SuppressWarnings("ReferenceEquality") // versions share what did not change
+    /** Returns the current state of a key as a change, or null if the subscriber already has it. */
+    @SuppressWarnings("ReferenceEquality") // versions share unchanged values
     private @Nullable Change visit(Bytes key) {
         Object delivered = deliveredWrite(key);
         if (pending.containsKey(key)) {
@@ -260,7 +266,10 @@ final class StoreSubscription extends StoreWatcher<Change> {
         return new Change(key, current, current.winner().dot().origin(), delivered == null);
     }
 
-    /** Whether the write that is shown has another value than before, as it has only where this member held a wrong one. */
+    /**
+     * Returns whether the winning write has a different value than before. Under the same dot, that happens only if
+     * this member held a wrong value that was repaired.
+     */
     private boolean isRepaired(Bytes key, @Nullable Siblings current) {
         Siblings before = scan == null ? null : scan.base.get(key);
         return before != null
@@ -271,7 +280,7 @@ final class StoreSubscription extends StoreWatcher<Change> {
     @Override
     protected boolean isEmpty() {
         if (prefetched == null) {
-            prefetched = poll(); // asked only when no more comes, so it does not grow old
+            prefetched = poll(); // called only after the last change, so this cannot become stale
         }
         return prefetched == null;
     }

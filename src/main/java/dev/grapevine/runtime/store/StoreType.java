@@ -4,7 +4,7 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.crdt.TypedValue;
 import org.jspecify.annotations.Nullable;
 
-/** As what a store is used. All but plain maps say so in each of their values. */
+/** The data type of a store. All types except plain maps record it in each value. */
 public enum StoreType {
     MAP(0, "a map"),
     EXPIRING_MAP(TypedValue.EXPIRING_MAP, "a map with a time to live"),
@@ -23,7 +23,7 @@ public enum StoreType {
         this.description = description;
     }
 
-    /** Maps with and without a TTL are interchangeable. */
+    /** Returns whether this is a map. Maps with and without a TTL are interchangeable. */
     public boolean isMap() {
         return this == MAP || this == EXPIRING_MAP;
     }
@@ -32,17 +32,17 @@ public enum StoreType {
         return number;
     }
 
-    /** The name of the store that holds what the user calls so. */
+    /** Returns the name of the store behind a user-visible name. */
     public String store(String name) {
         return this == MAP ? name : TypedValue.store(name);
     }
 
-    /** What a number in a value stands for, for people. */
+    /** Describes a type number for use in messages. */
     static String describe(int number) {
-        return number > 0 && number < values().length ? values()[number].description : "a type of a later version";
+        return number > 0 && number < values().length ? values()[number].description : "a data type of a newer version";
     }
 
-    /** The type to which a value belongs; null if this version does not know it. */
+    /** Returns the type of a value, or null if this version does not know it. */
     static @Nullable StoreType of(Bytes value) {
         int number = value.length() == 0 ? 0 : value.get(0);
         return number > 0 && number < values().length ? values()[number] : null;

@@ -25,28 +25,29 @@ import reactor.core.publisher.Flux;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * The visible values of one store, readable from any thread without the core. It holds no copy: readers look into the version
- * of the core's own tree that the last step left. Changed on the node's thread only.
+ * The visible entries of one store, readable from any thread without involving the core. Nothing is copied: readers use
+ * the immutable version of the core's tree that the last step produced. New versions are published only on the event
+ * loop.
  */
 public final class StoreView {
 
     /**
-     * A key as a subscriber is told of it.
+     * The state of a key as emitted to a subscriber.
      *
      * @param key the key
-     * @param held what it holds, or null if it is gone
-     * @param writer who wrote what is shown of it, or removed it
-     * @param isNew whether the subscriber knew of no value of it
+     * @param siblings its values, or null if it was removed
+     * @param writer the member that wrote the winning value or removed the key
+     * @param isNew whether the subscriber knew no earlier value of the key
      */
     public record Change(Bytes key, @Nullable Siblings siblings, Origin writer, boolean isNew) {
 
-        /** The value that is shown, or null if the key is gone. */
+        /** Returns the winning value, or null if the key was removed. */
         public @Nullable Bytes value() {
             return siblings == null ? null : siblings.winner().value();
         }
     }
 
-    /** The views that have something to show or somebody to tell, this one too when it has. */
+    /** The node's views that have entries or subscribers. This view adds and removes itself. */
     private final Set<StoreView> retained;
 
     private final List<StoreWatcher<?>> subscribers = new CopyOnWriteArrayList<>();
@@ -63,35 +64,35 @@ public final class StoreView {
     /** The core's version. It equals {@link #entries} unless {@link #isMerged}. */
     private volatile SortedTree<Siblings> stored = SortedTree.empty();
 
-    /** Whether it counts against the limit of stores. */
+    /** Whether this store counts toward {@code maxStores}. */
     private volatile boolean hasContent;
 
     private volatile SortedTree<Siblings> entries = SortedTree.empty();
     private final LookupCache lookups = new LookupCache(this::entries);
     private volatile boolean completed;
 
-    /** A view of a store of its own. */
+    /** Creates a standalone view. */
     public StoreView() {
         this(new HashSet<>());
     }
 
-    /** A view that is among the needed ones while it is. */
+    /** Creates a view that stays in {@code retained} while it has entries or subscribers. */
     StoreView(Set<StoreView> retained) {
         this.retained = retained;
     }
 
-    /** Whether so few stores hold something that this one may, or it does already. */
+    /** Returns whether this store already has content, or may get some without exceeding the limit. */
     boolean isWithinStoreLimit(int maxStores) {
         if (hasContent || retained.size() < maxStores) {
             return true;
         }
-        // Reset counters stay open for a while, and must never bring peers to their hard limit.
+        // Reset counters stay open for a while, and must never push peers to their hard limit.
         return retained.stream().filter(view -> view.hasContent).count() < maxStores
                 && retained.stream().filter(view -> view.stored.size() > 0).count()
                         < AntiEntropyCore.maxOpenStores(maxStores) / 2;
     }
 
-    /** Starts to merge; called when the store is first opened, before it has subscribers. */
+    /** Enables merging. Called when the store is first opened, before it has subscribers. */
     public synchronized void merge(MergedEntries newMerger, @Nullable StoreView other) {
         merger = newMerger;
         twin = other;
@@ -112,7 +113,7 @@ public final class StoreView {
         return isMerged;
     }
 
-    /** The encodings under which a key may be stored; a new value goes under the first. */
+    /** Returns the encodings under which a key may be stored. A new value is written under the first. */
     synchronized List<Bytes> encodings(Bytes key) {
         return merger == null ? List.of(key) : merger.encodings(key);
     }
@@ -121,7 +122,10 @@ public final class StoreView {
         return expiry;
     }
 
-    /** Records the options of one more user of the map; the most lenient ones hold. Returns whether they have changed. */
+    /**
+     * Adds the expiry options of another handle of the map, keeping the most lenient ones. Returns whether the
+     * effective options changed.
+     */
     public synchronized boolean expireAfter(long millis, boolean perSibling) {
         Input.Expiry before = expiry;
         Input.Expiry after = before == null
@@ -131,13 +135,13 @@ public final class StoreView {
         return !after.equals(before);
     }
 
-    /** Takes the core's new version; readers see it after {@link #changed}. */
+    /** Stages the core's new version. Readers see it after {@link #changed}. */
     void stage(SortedTree<Siblings> version) {
         stored = version;
         hasContent = version.size() > 0 && !CounterLayout.isReset(version);
     }
 
-    /** The map as which this node has opened the store; the first who asks opens it. */
+    /** Returns the map as which this node has opened the store, and creates it on the first call. */
     public synchronized MapView<?, ?> openedAs(Supplier<MapView<?, ?>> factory) {
         MapView<?, ?> opened = map == null ? factory.get() : map;
         map = opened;
@@ -145,9 +149,9 @@ public final class StoreView {
     }
 
     /**
-     * As what the store is used, or null if it is not.
+     * Returns the store's data type, or null if the store is unused or its type is unknown.
      *
-     * @param plain what it is if it holds something that does not say so
+     * @param plain the type to report for an unopened store whose values carry no type; null to read it from a value
      */
     synchronized @Nullable StoreType type(@Nullable StoreType plain) {
         Iterator<Map.Entry<Bytes, Siblings>> iterator = entries.iterator(null);
@@ -165,7 +169,7 @@ public final class StoreView {
         return map != null;
     }
 
-    /** Whether it is open here, and was not asked for before. */
+    /** Records a type conflict. Returns true only the first time for a store that is open on this node. */
     synchronized boolean markTypeConflict() {
         boolean first = map != null && !isTypeConflictReported;
         isTypeConflictReported |= first;
@@ -181,14 +185,14 @@ public final class StoreView {
     }
 
     /**
-     * A step changed the store.
+     * Publishes the version that a step produced.
      *
-     * @param now what the store holds from now on
-     * @param changes the {@link Effect.StoreChanged} and {@link Effect.StoreFilled} of the step, in their order
-     * @param given takes the subscribers that have something to tell; they begin with it once they are woken
+     * @param current the store's new entries
+     * @param changes the step's {@link Effect.StoreChanged} and {@link Effect.StoreFilled} effects, in order
+     * @param toWake collects the subscriptions, which emit the changes once the caller wakes them
      */
     void changed(SortedTree<Siblings> current, List<Effect> changes, Consumer<? super DrainSubscription<?>> toWake) {
-        synchronized (this) { // who subscribes meanwhile begins with a version of which it is told every change
+        synchronized (this) { // a concurrent subscriber must not miss a change after its initial version
             boolean wasMerged = isMerged;
             stored = current;
             SortedTree<Siblings> visible = merged();
@@ -204,45 +208,47 @@ public final class StoreView {
         subscribers.forEach(toWake);
     }
 
-    /** The core's effects name stored keys, so subscribers of merged entries compare versions instead. */
+    /**
+     * Reports changes as a state transfer. The core's effects name stored keys, so subscribers of merged entries must
+     * compare versions instead.
+     */
     private Effect asStateTransfer(Effect last, SortedTree<Siblings> visible) {
         Origin writer =
                 last instanceof Effect.StoreChanged change ? change.writer() : ((Effect.StoreFilled) last).from();
         return new Effect.StoreFilled("", entries, visible, writer);
     }
 
-    /** What the store holds now, concurrent writes that are not shown included. */
+    /** Returns the current entries, including the losing concurrent writes. */
     SortedTree<Siblings> entries() {
         return entries;
     }
 
-    /** What is remembered of reads. */
     LookupCache lookups() {
         return lookups;
     }
 
-    /** What a key holds now, or null. */
+    /** Returns the current values of a key, or null if it is absent. */
     public @Nullable Siblings get(Bytes key) {
         return lookups.get(key);
     }
 
     /**
-     * Every key that is there, then each change, see {@link StoreSubscription}.
+     * Emits the existing entries, then each change, see {@link StoreSubscription}.
      *
-     * @param only the one key that is wanted, or null for all
-     * @param ofSiblings whether a change of concurrent writes that are not shown is told too
+     * @param keyFilter the only key to emit, or null for all keys
+     * @param includeSiblings whether to emit a change that affects only the losing concurrent writes
      */
     Flux<Change> changes(@Nullable Bytes keyFilter, boolean includeSiblings, Scheduler delivery) {
         return watch(actual ->
                 new StoreSubscription(entries, keyFilter, includeSiblings, actual, delivery, this::unregister));
     }
 
-    /** Every key that is there, then each change of what is shown. */
+    /** Emits the existing entries, then each change of a winning value. */
     public Flux<Change> changes(Scheduler delivery) {
         return changes(null, false, delivery);
     }
 
-    /** The store as it is, then its latest version whenever it has changed. */
+    /** Emits the current version of the store, then the latest version after each change. */
     Flux<SortedTree<Siblings>> versions(Scheduler delivery) {
         return watch(actual -> new VersionSubscription(entries, actual, delivery, this::unregister));
     }
@@ -272,7 +278,7 @@ public final class StoreView {
         updateRetention();
     }
 
-    /** No more will come. */
+    /** Completes all current and future subscriptions. */
     void complete() {
         completed = true;
         subscribers.forEach(DrainSubscription::complete);

@@ -22,8 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The views of all stores that hold something here, have a subscriber, or whose map is in use. Others cost nothing: nobody sees
- * whether a view is the one that was there before.
+ * The registry of a node's store views. A view is retained while its store has entries or subscribers, or its map is in
+ * use. Other views are garbage-collected and recreated on demand, which callers cannot observe.
  */
 public final class StoreViews {
 
@@ -31,17 +31,17 @@ public final class StoreViews {
 
     private final WeakValueCache<StoreView> views = new WeakValueCache<>();
 
-    /** Refers to the views that have something to show or somebody to tell. */
+    /** Strongly references the views that have entries or subscribers. */
     private final Set<StoreView> retained = ConcurrentHashMap.newKeySet();
 
-    /** What the present step changes, by store; empty between steps. */
+    /** The changes of the current step by store. Empty between steps. */
     private final Map<String, List<Effect>> changes = new LinkedHashMap<>();
 
     private Function<String, SortedTree<Siblings>> core = store -> SortedTree.empty();
     private final PresenceTracker tracker = new PresenceTracker();
     private volatile boolean completed;
 
-    /** Whom to ask what a store holds. */
+    /** Sets the function that reads a store's entries from the core. */
     public void consult(Function<String, SortedTree<Siblings>> entries) {
         this.core = entries;
     }
@@ -50,7 +50,7 @@ public final class StoreViews {
         return tracker;
     }
 
-    /** The view of a store. From any thread. */
+    /** Returns the view of a store, creating it if necessary. Thread-safe. */
     public StoreView of(String store) {
         StoreView view = views.of(store, () -> new StoreView(retained));
         if (completed) {
@@ -59,24 +59,27 @@ public final class StoreViews {
         return view;
     }
 
-    /** As what a name is used, here or by others as far as this member holds what they wrote; null if it is not. */
+    /**
+     * Returns the data type under which a name is used on this node or in entries replicated from other members, or
+     * null if it is unused.
+     */
     public @Nullable StoreType type(String name) {
         StoreView plain = views.find(StoreType.MAP.store(name));
         StoreView typed = views.find(StoreType.SET.store(name));
         if (typed != null && typed.isOpened() && (plain == null || !plain.isOpened())) {
-            return typed.type(null); // whatever others have written under this name
+            return typed.type(null); // the local type takes precedence over what others wrote
         }
         StoreType type = plain == null ? null : plain.type(StoreType.MAP);
         return type != null || typed == null ? type : typed.type(null);
     }
 
-    /** Whether a store is open as a map here. */
+    /** Returns whether a store is open on this node. */
     public boolean isOpened(String store) {
         StoreView view = views.find(store);
         return view != null && view.isOpened();
     }
 
-    /** Names of the stores that are open as maps here. */
+    /** Returns the names of the stores that are open on this node. */
     public Set<String> opened() {
         Set<String> names = new TreeSet<>();
         views.forEach((store, view) -> {
@@ -88,10 +91,10 @@ public final class StoreViews {
     }
 
     /**
-     * Shows readers what a step has made of the stores: each store's new version at once.
+     * Publishes the result of a step to readers. Each store switches to its new version atomically.
      *
      * @param effects the effects of the step
-     * @param given takes the subscribers that have to be woken
+     * @param toWake collects the subscriptions that the caller must wake
      */
     public void show(List<Effect.OfStore> effects, Consumer<? super DrainSubscription<?>> toWake) {
         for (int i = 0; i < effects.size(); i++) {
@@ -127,11 +130,15 @@ public final class StoreViews {
         }
     }
 
-    /** Maps and the other types do not share a store, so who mixes them up would see nothing of each other, and no error. */
+    /**
+     * Warns once about a name that is used both for a map and for another type. These use separate stores, so the
+     * members would otherwise silently miss each other's writes.
+     */
     private static void warnOfTypeConflict(String name, StoreView view, StoreView twin) {
         if (!view.isOpened() && twin.markTypeConflict()) {
             log.warn(
-                    "'{}' is {} here, and something else at another member: they do not see each other",
+                    "'{}' is open as {} on this member, but as a different data type on another; neither sees the"
+                            + " other's writes. Use the same type on all members",
                     name,
                     twin.type(null));
         }
@@ -144,7 +151,7 @@ public final class StoreViews {
         return effect instanceof Effect.StoreFilled filled ? filled.store() : null;
     }
 
-    /** No more will come. */
+    /** Completes all current and future subscriptions. */
     public void complete() {
         completed = true;
         tracker.complete();

@@ -8,7 +8,7 @@ import java.util.List;
 import reactor.core.CoreSubscriber;
 import reactor.core.scheduler.Scheduler;
 
-/** A subscription that is told what each step has made of a store. */
+/** A subscription that is notified of each step that changes a store. */
 abstract class StoreWatcher<T> extends DrainSubscription<T> {
 
     StoreWatcher(CoreSubscriber<? super T> actual, Scheduler delivery) {
@@ -16,10 +16,10 @@ abstract class StoreWatcher<T> extends DrainSubscription<T> {
     }
 
     /**
-     * Notes what a step changed; on the node's thread.
+     * Records the changes of a step. Called on the event loop.
      *
-     * @param now what the store shows from now on
-     * @param changes the effects of the step that changed the store
+     * @param current the store's new visible entries
+     * @param changes the step's effects on this store
      */
     abstract void changed(SortedTree<Siblings> current, List<Effect> changes);
 }

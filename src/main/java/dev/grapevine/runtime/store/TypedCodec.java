@@ -5,11 +5,11 @@ import dev.grapevine.codec.Codec;
 import dev.grapevine.crdt.TypedValue;
 
 /**
- * Writes values with their type and time to live.
+ * A codec that prefixes each value with its data type and time to live.
  *
- * @param type the type, which is expected of each value that is read
+ * @param type the data type, which every decoded value must have
  * @param timeToLive in milliseconds, or {@link TypedValue#FOR_EVER}
- * @param content how the values themselves become bytes
+ * @param content the codec of the values themselves
  */
 record TypedCodec<V>(StoreType type, long timeToLive, Codec<V> content) implements Codec<V> {
 
@@ -27,8 +27,8 @@ record TypedCodec<V>(StoreType type, long timeToLive, Codec<V> content) implemen
     public V decode(Bytes bytes) {
         TypedValue value = TypedValue.read(bytes);
         if (value.type() != type.number()) {
-            throw new IllegalArgumentException(
-                    "This belongs to " + StoreType.describe(value.type()) + ", and was opened here as " + type);
+            throw new IllegalArgumentException("The value belongs to " + StoreType.describe(value.type())
+                    + ", but the store is open on this member as " + type);
         }
         return content.decode(value.content());
     }

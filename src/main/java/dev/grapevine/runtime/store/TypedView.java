@@ -5,7 +5,7 @@ import dev.grapevine.replicated.Replicated;
 import java.time.Duration;
 import reactor.core.publisher.Mono;
 
-/** A data type as a view over a map. */
+/** The base class of data types that are built on a {@link MapView}. */
 abstract class TypedView implements Replicated {
 
     private final MapView<?, ?> entries;

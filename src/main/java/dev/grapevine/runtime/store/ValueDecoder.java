@@ -18,20 +18,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes values of what a store holds, by the user's rule for conflicts. What cannot be read is counted.
+ * Decodes a store's values and resolves concurrent writes with the user's conflict rule. Failures are counted and
+ * logged instead of thrown.
  *
- * @param name what the user calls the store
- * @param values how values become bytes
- * @param conflicts the rule
- * @param observer is told what cannot be read
- * @param failures how many there were with this store
+ * @param name the store's user-visible name
+ * @param values the value codec
+ * @param conflicts the conflict rule
+ * @param observer notified of decoding and merge failures
+ * @param failures the number of failures in this store
  */
 record ValueDecoder<V>(
         String name, Codec<V> values, Conflicts<V> conflicts, GrapevineObserver observer, AtomicLong failures) {
 
     private static final Logger log = LoggerFactory.getLogger(ValueDecoder.class);
 
-    /** What is shown of a key, or null if it cannot be read. */
+    /** Returns the value of a key after conflict resolution, or null if it cannot be decoded. */
     @Nullable V visibleValue(Siblings siblings) {
         BinaryOperator<V> merge = conflicts.merge();
         return merge == null || siblings instanceof Sibling
@@ -54,7 +55,7 @@ record ValueDecoder<V>(
             DecodingErrors.throwIfOutOfMemory(error);
             reportFailure(
                     RejectReason.MERGE_FAILED,
-                    "Values of '" + name + "' could not be merged, and the latest is shown: " + error);
+                    "Failed to merge concurrent values of '" + name + "'; using the latest value: " + error);
             return all.get(0);
         }
     }
@@ -66,9 +67,9 @@ record ValueDecoder<V>(
         if (!values.encode(reordered.stream().reduce(merge).orElseThrow()).equals(values.encode(merged))) {
             reportFailure(
                     RejectReason.MERGE_FAILED,
-                    "The function that merges values of '" + name
-                            + "' gives another result in another order: members that use it "
-                            + "may show different values");
+                    "The merge function of '" + name
+                            + "' depends on the order of its arguments, so members may read different values."
+                            + " It must be commutative, associative and idempotent");
         }
     }
 
@@ -77,7 +78,7 @@ record ValueDecoder<V>(
         warn(message);
     }
 
-    /** Logs the first failure, the second, the fourth and so on: the same entry may be read a million times a second. */
+    /** Logs the 1st, 2nd, 4th, 8th failure and so on, because the same entry may be read a million times a second. */
     void warn(String message) {
         long count = failures.incrementAndGet();
         if (Long.bitCount(count) == 1) {
@@ -85,7 +86,7 @@ record ValueDecoder<V>(
         }
     }
 
-    /** All values of a key that can be read, the latest first. */
+    /** Returns all decodable values of a key, the latest first. */
     List<V> all(Siblings siblings) {
         List<V> all = new ArrayList<>(siblings.all().size());
         for (Sibling sibling : siblings.latestFirst()) {
@@ -97,7 +98,7 @@ record ValueDecoder<V>(
         return all;
     }
 
-    /** Reads a key or value, or gives null if that is not possible. */
+    /** Decodes a key or value, or returns null if that fails. */
     <T> @Nullable T decode(Codec<T> codec, Bytes bytes) {
         try {
             return codec.decode(bytes);

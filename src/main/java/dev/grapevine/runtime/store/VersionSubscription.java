@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.CoreSubscriber;
 import reactor.core.scheduler.Scheduler;
 
-/** One watcher of a store as a whole: is given the store as it is, and then its latest version whenever it has changed. */
+/** A conflating subscription that emits the current version of a store, then the latest version after each change. */
 final class VersionSubscription extends StoreWatcher<SortedTree<Siblings>> {
 
     private final Consumer<StoreWatcher<?>> unregister;

@@ -116,7 +116,7 @@ class DataTypeInputTest {
         other.made.forEach(replica::receive);
         assertThatThrownBy(counter::value)
                 .isInstanceOf(ArithmeticException.class)
-                .hasMessage("Counter 'x' has run over");
+                .hasMessage("Counter 'x' overflowed the range of a long");
         counter.reset().block();
         assertThat(counter.value()).isZero();
     }
@@ -184,7 +184,8 @@ class DataTypeInputTest {
         map.putAll(Map.of("a", "1", "b", "1")).block();
         assertThatThrownBy(() -> map.put("c", "1").block())
                 .isInstanceOf(IllegalStateException.class)
-                .hasMessage("Map 'x' holds 2 entries, and its limit at this member is 2 (maxEntries)");
+                .hasMessage(
+                        "Cannot add a key to map 'x': it holds 2 entries, and its limit at this member is 2 (maxEntries)");
         assertThatThrownBy(() -> map.update("c", value -> "1").block()).hasMessageContaining("(maxEntries)");
         map.put("a", "2").block();
         map.remove("b").block();
@@ -199,7 +200,8 @@ class DataTypeInputTest {
         map.put("b", "12345").block();
         assertThatThrownBy(() -> map.put("c", "12345").block())
                 .isInstanceOf(IllegalStateException.class)
-                .hasMessage("Map 'x' would hold 24 bytes, and its limit at this member is 20 (maxBytes)");
+                .hasMessage(
+                        "Cannot write to map 'x': it would hold 24 bytes, and its limit at this member is 20 (maxBytes)");
         map.put("a", "1").block();
         map.put("c", "1").block();
         for (String key : List.of("a", "b", "c")) {
@@ -215,8 +217,8 @@ class DataTypeInputTest {
         replica.put(Bytes.utf8("k"), value(99, Bytes.utf8("of a later version")));
         assertThatThrownBy(() -> map.update("k", value -> "new").block())
                 .isInstanceOf(IllegalStateException.class)
-                .hasMessage(
-                        "The value in map 'x' cannot be read as utf8, and stays as it is; put(key, value) replaces it");
+                .hasMessage("Cannot update map 'x': the current value cannot be decoded as utf8 and was left unchanged."
+                        + " Use put(key, value) to replace it");
         map.put("k", "new").block();
         assertThat(map.update("k", value -> value + "er").block()).isEqualTo("newer");
     }
@@ -230,7 +232,7 @@ class DataTypeInputTest {
                             })
                             .block())
                     .isInstanceOf(IllegalStateException.class)
-                    .hasMessage("The function that updates map 'x' failed: " + error)
+                    .hasMessage("The update function of map 'x' failed: " + error)
                     .hasCause(error);
         }
     }
