@@ -167,12 +167,9 @@ class LinkRenewalTest extends SecureNodes {
         watched(Certificates.tls(own, ROOT, old), address(first));
         awaitSizes(nodes, 3);
         trusting.set(material(own, ROOT));
-        await(
-                "a refusal",
-                () -> refused.stream()
-                        .anyMatch(
-                                detail -> detail.startsWith(
-                                        "NOT_TRUSTED the authority of its certificate is not trusted here any more: a link from /127")));
+        await("a refusal", () -> refused.stream()
+                .anyMatch(detail -> detail.startsWith(
+                        "NOT_TRUSTED the CA of its certificate is no longer trusted; closing the link from /127")));
         assertThat(refused)
                 .as("those of the other authority stay")
                 .filteredOn(detail -> detail.contains("any more"))
@@ -182,7 +179,7 @@ class LinkRenewalTest extends SecureNodes {
     @Test
     @Tag("full")
     void filesThatCannotBeUsedAreWarnedOfOnceAndThoseFromBeforeStayInUse(@TempDir Path folder) throws IOException {
-        try (Log log = new Log("dev.grapevine.transport.rsocket.TlsUpkeep", Level.INFO)) {
+        try (Log log = new Log("dev.grapevine.transport.rsocket.TlsRotator", Level.INFO)) {
             Path certificate = folder.resolve("tls.crt");
             Path key = folder.resolve("tls.key");
             Path trusted = Files.writeString(folder.resolve("ca.crt"), ROOT.getCertificatePEM());
@@ -206,7 +203,7 @@ class LinkRenewalTest extends SecureNodes {
                     .satisfiesExactly(
                             warning -> assertThat(warning)
                                     .startsWith("[WARN] " + node + ": TLS: " + certificate + " has no PEM block")
-                                    .endsWith("The key and certificates from before stay in use"),
+                                    .endsWith("Continuing with the previous key and certificates"),
                             news -> assertThat(news)
                                     .startsWith("[INFO] " + node
                                             + ": TLS: new links use the changed certificates: TlsMaterial[CN=all"));

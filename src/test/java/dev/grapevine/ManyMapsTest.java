@@ -75,7 +75,7 @@ class ManyMapsTest extends LoopbackNodes {
                 third.majorityOnly().put("k", "v"))) {
             assertThatThrownBy(() -> tooMany.block(PATIENCE))
                     .isInstanceOf(IllegalStateException.class)
-                    .hasMessageContaining("At most 2 maps");
+                    .hasMessageContaining("the limit of 2 non-empty maps");
         }
         node.map("a", Codecs.utf8()).put("k2", "v").block(PATIENCE);
         node.map("b", Codecs.utf8()).remove("k").block(PATIENCE);

@@ -41,7 +41,7 @@ class RefusedReadinessTest extends SecureNodes {
         Grapevine first = start(named("orders").withAdmission((names, member) -> admitted.get()));
         first.map("m", Codecs.utf8()).put("k", "v").block(PATIENCE);
         Grapevine second = start(named("orders"), address(first));
-        assertRefused(second, "the rule of this cluster");
+        assertRefused(second, "rejected by the admission rule");
         admitted.set(true);
         second.ready().block(PATIENCE);
         assertThat(second.map("m", Codecs.utf8()).get("k")).isEqualTo("v");

@@ -62,7 +62,7 @@ class SecureLinksTest extends SecureNodes {
     void whoIsNotTrustedIsNotLetIn() {
         Grapevine first = start(named("orders"));
         start(null, address(first));
-        awaitRefusal("begins without TLS");
+        awaitRefusal("connected without TLS");
         start(named("stock"), address(first));
         awaitRefusal("its certificate is for [stock]");
         X509Bundle stranger = Certificates.authority("stranger");
@@ -86,7 +86,7 @@ class SecureLinksTest extends SecureNodes {
                 .withAdmission((names, member) ->
                         names.contains("orders") && !member.name().startsWith("127")));
         start(named("orders"), address(first));
-        awaitRefusal("the rule of this cluster does not let it in");
+        awaitRefusal("rejected by the admission rule");
         awaitStatus(first, status -> status.refused().containsKey(Distrust.RULE));
         assertThat(first.members()).hasSize(1);
     }

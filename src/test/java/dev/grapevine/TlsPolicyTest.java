@@ -117,13 +117,13 @@ class TlsPolicyTest extends SecureNodes {
     @ParameterizedTest
     @CsvSource({
         "plain, without TLS, without TLS",
-        "optional, finds fault, the issuer CN=root is",
+        "optional, the peer rejected the certificate, the issuer CN=root is",
         "name, is for [stock], is for [orders]",
-        "expired, has expired, finds fault",
-        "no intermediate, the issuer CN=issuing is, finds fault",
-        "expired intermediate, CN=issuing has expired, finds fault",
-        "new CA key, authority, finds fault",
-        "rule, the rule of this cluster, no stage at dev.grapevine.TlsPolicyTest"
+        "expired, has expired, the peer rejected the certificate",
+        "no intermediate, the issuer CN=issuing is, the peer rejected the certificate",
+        "expired intermediate, CN=issuing has expired, the peer rejected the certificate",
+        "new CA key, has the name of a trusted CA, the peer rejected the certificate",
+        "rule, rejected by the admission rule, no stage at dev.grapevine.TlsPolicyTest"
     })
     void bothSidesLogARefusalAndTheDiallerReportsIt(String fault, String atSeed, String atDialler) {
         Grapevine seed = start(orders());
@@ -186,8 +186,9 @@ class TlsPolicyTest extends SecureNodes {
             material.set(faulty(fault).material());
         }
         assertThat(warnings("same configuration refuse this member")).hasSize(3);
-        await("warnings", () -> warnings("stay in use").size() == 5);
-        assertThat(warnings("stay in use").toString()).contains("has expired", "clientAuth", "CN=issuing");
+        await("warnings", () -> warnings("Continuing with the previous").size() == 5);
+        assertThat(warnings("Continuing with the previous").toString())
+                .contains("has expired", "clientAuth", "CN=issuing");
         start(orders(), renewing.stream().map(node -> address(node)).toArray(String[]::new));
         awaitSizes(renewing, 6);
     }

@@ -21,7 +21,7 @@ public final class ChurnBenchmark {
     private static final List<String> SHOWN = List.of(
             "Roster.entries",
             "LostMembers.lost",
-            "Targets.byAddress",
+            "DialTargets.byAddress",
             "RumorQueue.bySubject",
             "ProbeRing.ring",
             "HealthCore.watched",

@@ -93,6 +93,6 @@ abstract class SimulatedMember {
 
     /** Returns a label for the current run, used in messages and as a key by checkers. */
     final String life() {
-        return name + (lives > 1 ? " in life " + lives : "");
+        return name + (lives > 1 ? " (start " + lives + ")" : "");
     }
 }

@@ -46,11 +46,11 @@ class ChurnTest {
         assertThat(greatest.get("Roster.entries"))
                 .isLessThanOrEqualTo(MEMBERS + 1 + churn.endedWithin(RETENTION.multipliedBy(2)));
         assertThat(greatest.get("LostMembers.lost")).isLessThanOrEqualTo(went + 1);
-        assertThat(greatest.get("Targets.byAddress")).isLessThanOrEqualTo(MEMBERS + 1 + went);
+        assertThat(greatest.get("DialTargets.byAddress")).isLessThanOrEqualTo(MEMBERS + 1 + went);
         assertThat(greatest.get("HealthCore.watched")).isLessThanOrEqualTo(2 * MEMBERS);
         assertThat(greatest.get("ProbeRing.ring")).as("two rings").isLessThanOrEqualTo(4 * MEMBERS);
         assertThat(greatest.get("InboundTable.gone")).isLessThanOrEqualTo(256);
-        assertThat(greatest.get("Departed.members")).isLessThanOrEqualTo(256);
+        assertThat(greatest.get("DepartedMembers.members")).isLessThanOrEqualTo(256);
         assertThat(greatest.get("Absentees.lost")).isLessThanOrEqualTo(256);
     }
 }

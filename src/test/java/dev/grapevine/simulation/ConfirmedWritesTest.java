@@ -94,7 +94,7 @@ class ConfirmedWritesTest {
         assertThat(error.needed()).isEqualTo(3);
         assertThat(error)
                 .hasMessageMatching(
-                        "The write to map '\\w+' stands and will spread, but was not confirmed in time\\. Members required: 3; confirmed: 2 \\(this member, node-1\\)");
+                        "The write to map '\\w+' was applied locally and will replicate, but was not confirmed in time\\. Members required: 3; confirmed: 2 \\(this member, node-1\\)");
 
         End.of(cluster, map(cluster, 2).put("b", "2", Replicas.majority(), LIMIT))
                 .isDoneWithin(Duration.ofMillis(4));

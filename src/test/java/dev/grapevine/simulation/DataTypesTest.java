@@ -314,7 +314,8 @@ class DataTypesTest {
         });
         assertThat(cluster.node(0).set("x", Codecs.utf8()).snapshot()).containsExactly("e");
         assertThat(log)
-                .containsExactly("'x' is a set here, and something else at another member: they do not see each other");
+                .containsExactly("'x' is open as a set on this member, but as a different data type on another;"
+                        + " neither sees the other's writes. Use the same type on all members");
     }
 
     @ParameterizedTest
@@ -355,7 +356,7 @@ class DataTypesTest {
                 node.register("register", Codecs.utf8()).set("v"),
                 node.presence("presence", Codecs.utf8(), Codecs.utf8()).enter("k", "v"))) {
             assertThatThrownBy(() -> cluster.await(second, PATIENCE))
-                    .hasMessageStartingWith("At most 1 maps can hold something");
+                    .hasMessageMatching("Cannot write to '[^']+': the limit of 1 non-empty maps is reached.*");
         }
     }
 

@@ -102,9 +102,9 @@ class GrapevineAutoConfigurationTest {
         "grapevine.maps.ready-timeout, 0s, must be positive",
         "grapevine.maps.ready-grace-period, -1s, at least PT0S",
         "grapevine.maps.hand-over-timeout, -1s, at least PT0S",
-        "grapevine.expected-members, 0, at least one member",
-        "grapevine.seeds, host:0, Not a port",
-        "grapevine.seeds, host:79:46, Not a host"
+        "grapevine.expected-members, 0, at least 1",
+        "grapevine.seeds, host:0, The port of a seed must be between 1 and 65535",
+        "grapevine.seeds, host:79:46, host must be a host name"
     })
     void aValueOutsideItsRangeFailsTheStartUnderThePropertysName(String property, String value, String message) {
         assertFails(property, value, message);

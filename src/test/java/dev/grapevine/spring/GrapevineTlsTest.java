@@ -119,11 +119,11 @@ class GrapevineTlsTest {
                         awaitMembers(second.getBean(Grapevine.class), 2);
                         assertThat(refused).isEmpty();
                         secured(stranger).withPropertyValues(seeds(one)).run(third -> {
-                            awaitRefusal("its certificate is of no authority that is trusted here");
+                            awaitRefusal("its certificate is not signed by a trusted CA");
                             assertThat(third.getBean(Grapevine.class).members()).hasSize(1);
                         });
                         plain.withPropertyValues(seeds(one)).run(fourth -> {
-                            awaitRefusal("begins without TLS");
+                            awaitRefusal("connected without TLS");
                             assertThat(fourth.getBean(Grapevine.class).members())
                                     .hasSize(1);
                         });
@@ -146,7 +146,7 @@ class GrapevineTlsTest {
                     secured(Certificates.signed(other, "orders"))
                             .withPropertyValues(seeds(one))
                             .run(second -> {
-                                awaitRefusal("its certificate is of no authority that is trusted here");
+                                awaitRefusal("its certificate is not signed by a trusted CA");
                                 assertThat(one.members()).hasSize(1);
                                 file("trusted.crt", ROOT.getCertificatePEM() + other.getCertificatePEM());
                                 awaitMembers(one, 2);
@@ -192,7 +192,7 @@ class GrapevineTlsTest {
                 .run(first -> {
                     Grapevine one = first.getBean(Grapevine.class);
                     secured(own).withPropertyValues(seeds(one)).run(trial -> {
-                        awaitRefusal("the rule of this cluster does not let it in");
+                        awaitRefusal("rejected by the admission rule");
                         assertThat(one.members()).hasSize(1);
                     });
                     secured(own)
@@ -306,7 +306,7 @@ class GrapevineTlsTest {
             Grapevine one = first.getBean(Grapevine.class);
             restricted
                     .withPropertyValues(seeds(one), PEM + "options." + option + "=" + other)
-                    .run(second -> awaitRefusal("finds fault with the " + cause));
+                    .run(second -> awaitRefusal("the peer rejected the " + cause));
             restricted.withPropertyValues(seeds(one)).run(second -> awaitMembers(one, 2));
         });
     }

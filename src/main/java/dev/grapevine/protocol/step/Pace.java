@@ -90,6 +90,6 @@ public record Pace(int fanout, Duration interval, int batchBytes, long bytesPerS
     public String toString() {
         return fanout + (fanout == 1 ? " peer" : " peers") + " every " + interval.toMillis() + " ms, " + batchBytes
                 + " bytes each"
-                + (reasons.isEmpty() ? ", as set" : ", for " + reasons);
+                + (reasons.isEmpty() ? ", as configured" : ", adapted for " + reasons);
     }
 }

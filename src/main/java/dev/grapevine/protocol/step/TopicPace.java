@@ -61,10 +61,10 @@ public record TopicPace(
     public String toString() {
         String limits = repairBytesPerSecond == 0
                 ? ""
-                : ", " + digestBytesPerSecond + " bytes a second of digests and " + repairBytesPerSecond
-                        + " of repairs, " + repairBytesAtOnce + " at once";
-        return "digests every " + digestInterval.toMillis() + " ms, asked again after " + pullRetry.toMillis() + " ms"
+                : ", " + digestBytesPerSecond + " B/s of digests and " + repairBytesPerSecond
+                        + " B/s of repairs, bursts of " + repairBytesAtOnce + " B";
+        return "digests every " + digestInterval.toMillis() + " ms, repair retry after " + pullRetry.toMillis() + " ms"
                 + limits
-                + (reasons.isEmpty() ? ", as set" : ", for " + reasons);
+                + (reasons.isEmpty() ? ", as configured" : ", adapted for " + reasons);
     }
 }

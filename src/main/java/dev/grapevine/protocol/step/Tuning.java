@@ -33,11 +33,11 @@ public record Tuning(
     public String explanation() {
         return String.format(
                 Locale.ROOT,
-                "%d members, %.0f %% lost, answers within %.1f ms, %s: membership to %s; writes to %s; topics: %s",
+                "%d members, %.0f %% loss, round trip %.1f ms, %s; membership: %s; writes: %s; topics: %s",
                 members,
                 loss * 100,
                 roundTrip.toNanos() / 1e6,
-                bytesPerSecond == 0 ? "no byte budget" : bytesPerSecond + " bytes a second",
+                bytesPerSecond == 0 ? "no byte budget" : "budget " + bytesPerSecond + " B/s",
                 membership,
                 writes,
                 topics);

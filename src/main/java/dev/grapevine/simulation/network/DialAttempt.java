@@ -117,7 +117,7 @@ public final class DialAttempt {
 
     private void refusedByHost(SimulatedHost to) {
         if (!network.isBlocked(to, from)) {
-            fail(DialFailure.CONNECTION_REFUSED, "nothing listens there");
+            fail(DialFailure.CONNECTION_REFUSED, "no process listens at the address");
         }
     }
 

@@ -88,7 +88,7 @@ final class SimulatedEndpoint implements Endpoint, Acceptor {
         if (accepted.currentSubscriberCount() == 0) {
             rejected(
                     RejectReason.NOT_READY,
-                    "nobody takes the link of " + end.remote().member());
+                    "no subscriber for the link to " + end.remote().member());
             return false;
         }
         return accepted.tryEmitNext(new SimulatedLink(network, end)).isSuccess();

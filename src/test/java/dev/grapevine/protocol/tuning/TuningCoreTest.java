@@ -205,11 +205,10 @@ class TuningCoreTest {
         answers(core, 12, 8);
         core.roundTrip(1_000_000);
         assertThat(lookAfter(5, core).explanation())
-                .isEqualTo(
-                        "8 members, 40 % lost, answers within 3.0 ms, 1024 bytes a second: membership to 1 peer every"
-                                + " 5000 ms, 1400 bytes each, for [LOSS, BUDGET]; writes to 1 peer every 5000 ms, 1400 bytes"
-                                + " each, for [LOSS, BUDGET]; topics: digests every 176 ms, asked again after 176 ms, for"
-                                + " [LOSS]");
+                .isEqualTo("8 members, 40 % loss, round trip 3.0 ms, budget 1024 B/s; membership: 1 peer every"
+                        + " 5000 ms, 1400 bytes each, adapted for [LOSS, BUDGET]; writes: 1 peer every 5000 ms,"
+                        + " 1400 bytes each, adapted for [LOSS, BUDGET]; topics: digests every 176 ms,"
+                        + " repair retry after 176 ms, adapted for" + " [LOSS]");
     }
 
     @Test
@@ -333,9 +332,8 @@ class TuningCoreTest {
     @Test
     void theBudgetOfTopicsIsExplainedToo() {
         assertThat(topics(7, 0, 80_000))
-                .hasToString(
-                        "digests every 500 ms, asked again after 500 ms, 10000 bytes a second of digests and 70000 of"
-                                + " repairs, 65536 at once, for [BUDGET]");
+                .hasToString("digests every 500 ms, repair retry after 500 ms, 10000 B/s of digests and 70000 B/s of"
+                        + " repairs, bursts of 65536 B, adapted for [BUDGET]");
     }
 
     @Test

@@ -191,7 +191,8 @@ class HandleTest {
                 .then(() -> after(1))
                 .then(() -> assertThat(calls).containsExactly("a", "a cancelled", "a"))
                 .then(() -> List.of(10, 1, 10).forEach(this::after))
-                .expectNext("a " + new TimeoutException("The handler was not done in time"))
+                .expectNext(
+                        "a " + new TimeoutException("The handler did not complete within the acknowledgement timeout"))
                 .then(() -> assertThat(calls).endsWith("a cancelled", "b"))
                 .thenCancel()
                 .verify();
