@@ -13,7 +13,7 @@ import java.util.List;
  *     next one or to its origin's run
  * @param forgotten the pruned origins, whose operations count as applied although they are not listed
  */
-public record CausalContext(VersionVector runs, List<DotRange> cloud, Forgotten forgotten) {
+public record CausalContext(VersionVector runs, List<DotRange> cloud, PrunedOrigins forgotten) {
 
     /** The empty set. */
     public static final CausalContext EMPTY = new CausalContext(VersionVector.EMPTY, List.of());
@@ -25,6 +25,6 @@ public record CausalContext(VersionVector runs, List<DotRange> cloud, Forgotten 
 
     /** Creates a context without pruned origins. */
     public CausalContext(VersionVector runs, List<DotRange> cloud) {
-        this(runs, cloud, Forgotten.NOTHING);
+        this(runs, cloud, PrunedOrigins.NOTHING);
     }
 }

@@ -64,7 +64,7 @@ public final class DotSet {
     /**
      * Returns whether an origin is pruned, that is, unlisted and below the floor. The set then contains all its dots.
      */
-    public boolean hasForgotten(Origin origin) {
+    public boolean hasPruned(Origin origin) {
         return isBelowFloor(origin) && !origins.containsKey(origin);
     }
 
@@ -159,7 +159,7 @@ public final class DotSet {
             return false;
         }
         other.origins.keySet().stream().filter(other::isBelowFloor).forEach(this::spare);
-        gone.forEach(this::forget);
+        gone.forEach(this::prune);
         floor = Math.max(floor, other.floor);
         return true;
     }
@@ -181,7 +181,7 @@ public final class DotSet {
     public List<Origin> forgottenBy(DotSet other) {
         return other.floor == 0
                 ? List.of()
-                : origins.keySet().stream().filter(other::hasForgotten).toList();
+                : origins.keySet().stream().filter(other::hasPruned).toList();
     }
 
     /** Returns a hash of the whole set, which is equal for sets with the same applied operations and pruned origins. */
@@ -207,7 +207,7 @@ public final class DotSet {
      *
      * @param origin the origin, which must not issue further operations
      */
-    public void forget(Origin origin) {
+    public void prune(Origin origin) {
         forgottenSum += hash(List.of(origin));
         CounterRanges spans = origins.remove(origin);
         ahead -= spans == null ? 0 : spans.ahead();
@@ -232,7 +232,7 @@ public final class DotSet {
      * origin is already pruned.
      */
     public void spare(Origin origin) {
-        if (!hasForgotten(origin)) {
+        if (!hasPruned(origin)) {
             origins.computeIfAbsent(origin, none -> new CounterRanges());
         }
     }
@@ -263,7 +263,7 @@ public final class DotSet {
         List<DotRange> rest = new ArrayList<>();
         CounterRanges nothing = new CounterRanges();
         origins.forEach((origin, spans) -> {
-            if (other.hasForgotten(origin)) {
+            if (other.hasPruned(origin)) {
                 return;
             }
             for (long[] span : spans.minus(other.origins.getOrDefault(origin, nothing))) {
@@ -294,6 +294,6 @@ public final class DotSet {
         }
         return runs.isEmpty() && cloud.isEmpty() && floor == 0
                 ? CausalContext.EMPTY
-                : new CausalContext(VersionVector.of(runs), cloud, new Forgotten(floor, forgottenSum, spared));
+                : new CausalContext(VersionVector.of(runs), cloud, new PrunedOrigins(floor, forgottenSum, spared));
     }
 }

@@ -42,7 +42,7 @@ public record Rewrite(Bytes key, @Nullable Sibling lost, List<Dot> superseded) {
             for (Sibling sibling : entry.getValue().all()) {
                 Dot dot = sibling.dot();
                 boolean unheard = dot.origin().equals(heard.origin()) && dot.counter() > heard.counter();
-                if (unheard && theirs.hasForgotten(dot.origin()) && !holds(held, dot)) {
+                if (unheard && theirs.hasPruned(dot.origin()) && !holds(held, dot)) {
                     all.add(new Rewrite(entry.getKey(), sibling, List.of()));
                 }
             }
@@ -55,7 +55,7 @@ public record Rewrite(Bytes key, @Nullable Sibling lost, List<Dot> superseded) {
             for (Sibling sibling : entry.getValue().all()) {
                 Dot dot = sibling.dot();
                 boolean applied = here.context().contains(dot)
-                        || (DotSet.isBelow(floor, dot.origin()) && theirs.hasForgotten(dot.origin()));
+                        || (DotSet.isBelow(floor, dot.origin()) && theirs.hasPruned(dot.origin()));
                 if (applied && !holds(held, dot)) {
                     gone.add(dot);
                 }

@@ -30,7 +30,7 @@ public final class Sibling extends Siblings {
         this.counter = dot.counter();
         this.stampMillis = stamp.millis();
         this.stampCounter = stamp.counter();
-        this.value = KeptBytes.of(value);
+        this.value = ByteArrays.of(value);
         this.hash = ContentHash.of(dot, stamp, value);
     }
 

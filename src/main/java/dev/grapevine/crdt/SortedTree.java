@@ -71,7 +71,7 @@ public final class SortedTree<V> {
 
     /** Returns the value of a key, or null if there is none. */
     public @Nullable V get(Bytes key) {
-        byte[] wanted = KeptBytes.of(key);
+        byte[] wanted = ByteArrays.of(key);
         TreeNode<V> leaf = leafOf(wanted);
         int index = leaf.indexOf(wanted, 0);
         return index < 0 ? null : leaf.value(index);
@@ -79,7 +79,7 @@ public final class SortedTree<V> {
 
     /** Returns the entry of a key, with the key instance that this map stores, or null if there is none. */
     public Map.@Nullable Entry<Bytes, V> entry(Bytes key) {
-        byte[] wanted = KeptBytes.of(key);
+        byte[] wanted = ByteArrays.of(key);
         TreeNode<V> leaf = leafOf(wanted);
         int index = leaf.indexOf(wanted, 0);
         return index < 0 ? null : Map.entry(Bytes.wrap(leaf.keys[index]), leaf.value(index));
@@ -99,7 +99,7 @@ public final class SortedTree<V> {
         if (value == null && get(key) == null) {
             return this;
         }
-        TreeNode<V> changed = value == null ? null : new TreeEditor<>(measure).put(root, KeptBytes.of(key), value);
+        TreeNode<V> changed = value == null ? null : new TreeEditor<>(measure).put(root, ByteArrays.of(key), value);
         return changed == null
                 ? withAll(List.of(new TreeChange<>(key, null, value)))
                 : new SortedTree<>(changed, measure);
@@ -126,7 +126,7 @@ public final class SortedTree<V> {
 
     /** Returns the rank of a key, which is the number of smaller keys. The key need not be present. */
     public int indexOf(Bytes key) {
-        byte[] wanted = KeptBytes.of(key);
+        byte[] wanted = ByteArrays.of(key);
         int before = 0;
         TreeNode<V> node = root;
         while (!node.isLeaf()) {

@@ -38,7 +38,7 @@ final class TreeCursor<V> implements Iterator<Map.Entry<Bytes, V>> {
         this.position = new Position<>(above, root.size == 0 ? 1 : 0);
         path.add(position);
         if (from != null) {
-            byte[] first = KeptBytes.of(from);
+            byte[] first = ByteArrays.of(from);
             for (TreeNode<V> next = subtree(); next != null; next = subtree()) {
                 open(next);
                 int index = next.isLeaf() ? next.indexOf(first, 0) : next.childOf(first);

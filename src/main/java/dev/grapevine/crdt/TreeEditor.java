@@ -52,7 +52,7 @@ final class TreeEditor<V> {
         TreeLevel<V> below = new TreeLevel<>(measure);
         int done = 0;
         for (int next = from; next < to; ) {
-            int index = node.childOf(KeptBytes.of(changes.get(next).key()));
+            int index = node.childOf(ByteArrays.of(changes.get(next).key()));
             int end = index + 1 < node.width() ? firstFrom(node.keys[index + 1], changes, next + 1, to) : to;
             TreeNode<V> child = node.child(index);
             TreeLevel<V> changed = new TreeLevel<>(measure);
@@ -89,7 +89,7 @@ final class TreeEditor<V> {
         // A single change avoids rebuilding the leaf's heads and sum from all its keys, which are scattered in memory.
         V only = to - from == 1 ? changes.get(from).after() : null;
         TreeNode<V> changed =
-                only == null ? null : put(leaf, KeptBytes.of(changes.get(from).key()), only);
+                only == null ? null : put(leaf, ByteArrays.of(changes.get(from).key()), only);
         if (changed != null) {
             out.add(changed);
             return;
@@ -101,7 +101,7 @@ final class TreeEditor<V> {
         for (int i = from; i < to; i++) {
             TreeChange<V> change = changes.get(i);
             V value = change.after();
-            byte[] key = KeptBytes.of(change.key());
+            byte[] key = ByteArrays.of(change.key());
             int found = leaf.indexOf(key, read);
             int place = found < 0 ? -found - 1 : found;
             leaf.copy(read, place, keys, values, count);

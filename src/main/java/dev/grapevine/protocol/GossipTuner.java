@@ -22,8 +22,8 @@ final class GossipTuner {
     GossipTuner(NodeSettings settings, SwimCore swim, StoreRumors rumors, DisseminationCore topics, Time now) {
         this.tuning = new TuningCore(
                 settings.tuning(),
-                RumorCore.setPace(settings.rumors()),
-                DisseminationCore.setPace(settings.dissemination()),
+                RumorCore.configuredPace(settings.rumors()),
+                DisseminationCore.configuredPace(settings.dissemination()),
                 now);
         this.swim = swim;
         this.rumors = rumors;
@@ -43,7 +43,7 @@ final class GossipTuner {
 
     @SuppressWarnings("ReferenceEquality") // an unchanged decision is the same object, and equals() is slower
     void tick(int links, Time now, Effects out) {
-        Tuning tuned = tuning.tick(swim.present().size(), links, swim.setPace(), now, out);
+        Tuning tuned = tuning.tick(swim.present().size(), links, swim.configuredPace(), now, out);
         if (tuned != pace) {
             pace = tuned;
             swim.pace(tuned.membership());

@@ -77,13 +77,13 @@ final class LeaveCoordinator {
     }
 
     /** Returns whether a leave or handover is in progress. */
-    boolean isUnderWay() {
+    boolean isInProgress() {
         return leaving || handingOver;
     }
 
     /** Returns whether the input can cause progress. Only leave confirmations and store digests matter among frames. */
     boolean waitsFor(Input input) {
-        return isUnderWay()
+        return isInProgress()
                 && ((announced && confirmed)
                         || !(input instanceof Input.Received received)
                         || received.frames().stream().anyMatch(AntiEntropyFrame.StoreDigest.class::isInstance));
@@ -128,8 +128,8 @@ final class LeaveCoordinator {
      * @param now the current time
      * @param out receives the effects
      */
-    void look(boolean seeking, boolean linked, Time now, Effects out) {
-        if (!isUnderWay()) {
+    void advance(boolean seeking, boolean linked, Time now, Effects out) {
+        if (!isInProgress()) {
             return;
         }
         if (leaving && !announced) {

@@ -26,7 +26,7 @@ import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.LinkLoss;
 import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.ProtocolEvent;
-import dev.grapevine.protocol.step.PublishRoom;
+import dev.grapevine.protocol.step.PublishCapacity;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.AntiEntropyCore;
@@ -144,7 +144,7 @@ public final class NodeCore {
         notifyNeighbours(now);
         topics.settle(overlay::isSeeking, now, out);
         if (departure.waitsFor(input)) {
-            departure.look(overlay.isSeeking(), linked.stream().anyMatch(swim.present()::containsKey), now, out);
+            departure.advance(overlay.isSeeking(), linked.stream().anyMatch(swim.present()::containsKey), now, out);
         }
         joins.settle();
         health.settle(swim.healthScore(), Math.max(0, swim.present().size() - 1), now, out);
@@ -213,7 +213,7 @@ public final class NodeCore {
             joins.begin(now.nanos());
             stores.join(now);
             topics.join(now);
-            swim.initialSync(stores.isFilling());
+            swim.initialSync(stores.isInInitialSync());
             swim.join(now, fromSwim(now));
             overlay.join(join.seeds(), join.more(), now, out);
         } else if (input instanceof Input.UpdateMetadata update) {
@@ -240,8 +240,8 @@ public final class NodeCore {
             receive(peer, frame, now);
             String offence = monitor.ends(now);
             if (offence != null) {
-                step.tell(new Effect.Rejected(RejectReason.MISBEHAVED, peer, offence));
-                step.tell(new Effect.Close(peer));
+                step.emit(new Effect.Rejected(RejectReason.MISBEHAVED, peer, offence));
+                step.emit(new Effect.Close(peer));
                 return; // the peer's remaining frames are ignored
             }
         }
@@ -257,7 +257,7 @@ public final class NodeCore {
             stores.receive(peer, answer, swim.present().keySet(), now, out);
         } else if (frame instanceof AntiEntropyFrame store) {
             stores.receive(peer, store, now, out);
-            stores.lookForConfirmations(swim.present().keySet(), now, out);
+            stores.checkConfirmations(swim.present().keySet(), now, out);
             if (store instanceof Operations operations && overlay.isPartial()) {
                 rumors.received(peer, operations, out);
             }
@@ -298,7 +298,7 @@ public final class NodeCore {
      * @return the positive time in nanoseconds until the next tick, unless another input comes first
      */
     public long planTick(Time now) {
-        long wait = joins.isHolding() || departure.isUnderWay() ? tickNanos : Math.max(tickNanos, untilDue(now));
+        long wait = joins.isHolding() || departure.isInProgress() ? tickNanos : Math.max(tickNanos, untilDue(now));
         swim.resting(now, wait - tickNanos);
         return wait;
     }
@@ -313,7 +313,7 @@ public final class NodeCore {
     }
 
     /** Returns a live view of the remaining capacity for publishing. */
-    public PublishRoom publishRoom() {
+    public PublishCapacity publishCapacity() {
         return topics;
     }
 
@@ -338,12 +338,12 @@ public final class NodeCore {
         overlay.tick(now, out);
         topics.tick(now, out);
         topics.rest(swim.isCalm(), now);
-        tailLoss.look(swim.present().keySet(), linked, now.nanos());
+        tailLoss.check(swim.present().keySet(), linked, now.nanos());
         health.relayed(relays.tick(overlay.isPartial() ? Map.of() : swim.present(), now, out));
         stores.tick(now, out);
-        stores.lookForConfirmations(swim.present().keySet(), now, out);
+        stores.checkConfirmations(swim.present().keySet(), now, out);
         if (!overlay.isPartial()) {
-            stores.forget(swim.present().keySet(), now, out);
+            stores.pruneOrigins(swim.present().keySet(), now, out);
         }
         health.diverged(stores.diverged());
         health.clocksAhead(stores.clocksAhead(now).stream()
@@ -357,15 +357,15 @@ public final class NodeCore {
     }
 
     private void checkReadiness(Time now) {
-        if (!stores.isFilling()) {
+        if (!stores.isInInitialSync()) {
             return;
         }
-        stores.fill(
+        stores.advanceInitialSync(
                 overlay.search(),
                 peer -> swim.knowsMembersOf(peer, now, fromSwim(now)) && !joins.isHolding(),
                 now,
                 out);
-        if (!stores.isFilling()) {
+        if (!stores.isInInitialSync()) {
             swim.initialSync(false);
         } else if (stores.isInGracePeriod()) {
             overlay.retrySoon(now, out);
@@ -386,7 +386,7 @@ public final class NodeCore {
         departure.linkUp();
         rumors.linkUp(peer);
         if (monitor.isBanned(peer.id(), now)) {
-            step.tell(new Effect.Close(peer)); // admitted just before it was banned on another link
+            step.emit(new Effect.Close(peer)); // admitted just before it was banned on another link
         }
     }
 
@@ -445,7 +445,7 @@ public final class NodeCore {
                 memberChanged(changed, now);
             } else {
                 measure(effect);
-                step.tell(effect);
+                step.emit(effect);
             }
         };
     }
@@ -483,7 +483,7 @@ public final class NodeCore {
     }
 
     /** Returns the reason to refuse a link to a peer, based on its id and address, or null to admit it. */
-    public @Nullable DialFailure judge(Member peer) {
+    public @Nullable DialFailure refusalOf(Member peer) {
         return monitor.isBanned(peer.id(), latest) ? DialFailure.NOT_READY : swim.judge(peer);
     }
 

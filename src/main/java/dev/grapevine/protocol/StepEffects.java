@@ -50,7 +50,7 @@ final class StepEffects {
     }
 
     /** Adds an effect that no other core needs to observe. */
-    void tell(Effect effect) {
+    void emit(Effect effect) {
         effects.add(effect);
     }
 

@@ -9,9 +9,9 @@ import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.Pace;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.AntiEntropyCore;
-import dev.grapevine.protocol.writes.Partners;
+import dev.grapevine.protocol.writes.PartnerSelector;
 import dev.grapevine.protocol.writes.RumorCore;
-import dev.grapevine.protocol.writes.RumorHearer;
+import dev.grapevine.protocol.writes.RumorListener;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -80,12 +80,12 @@ final class StoreRumors {
         rumors.receive(from, frame, now, out);
     }
 
-    private RumorHearer.Reception heard(Origin from, String store, Operation operation, Time now, Effects out) {
+    private RumorListener.Reception heard(Origin from, String store, Operation operation, Time now, Effects out) {
         if (stores.holds(store, operation.dot())) {
-            return RumorHearer.Reception.KNOWN;
+            return RumorListener.Reception.KNOWN;
         }
         stores.receive(from, new Operations(store, List.of(operation)), now, out);
-        return stores.holds(store, operation.dot()) ? RumorHearer.Reception.NEW : RumorHearer.Reception.REFUSED;
+        return stores.holds(store, operation.dot()) ? RumorListener.Reception.NEW : RumorListener.Reception.REFUSED;
     }
 
     /** Returns the maximum delay until the next tick, in nanoseconds. */
@@ -109,7 +109,7 @@ final class StoreRumors {
     }
 
     /** The linked peers, sorted by origin so that a sample depends only on the set of peers and the random source. */
-    private static final class Links implements Partners {
+    private static final class Links implements PartnerSelector {
         private final List<Origin> peers = new ArrayList<>();
         private final IntSupplier members;
         private final RandomGenerator random;

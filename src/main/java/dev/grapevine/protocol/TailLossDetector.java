@@ -154,7 +154,7 @@ final class TailLossDetector {
     }
 
     /** Checks which lost links are restored, and whether their peers had removed this node in the meantime. */
-    void look(Set<Origin> present, Set<Origin> linked, long now) {
+    void check(Set<Origin> present, Set<Origin> linked, long now) {
         Iterator<Map.Entry<Origin, Loss>> all = lost.entrySet().iterator();
         while (all.hasNext()) {
             Map.Entry<Origin, Loss> entry = all.next();

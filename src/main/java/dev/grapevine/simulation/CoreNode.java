@@ -187,7 +187,7 @@ final class CoreNode extends SimulatedMember implements Acceptor {
 
     @Override
     public @Nullable DialFailure judge(Hello remote, boolean dialled) {
-        DialFailure refusal = core().judge(remote.member());
+        DialFailure refusal = core().refusalOf(remote.member());
         if (refusal != null) {
             return refusal;
         }

@@ -148,7 +148,7 @@ public final class CoreSimulation {
             workload.deliveries().gap(node.life(), gap.topic(), gap.origin().toString(), gap.from(), gap.to());
         } else if (effect instanceof Effect.StoreChanged changed) {
             sees(node, changed.store(), changed.key(), changed.value());
-        } else if (effect instanceof Effect.StoreFilled filled) {
+        } else if (effect instanceof Effect.StateMerged filled) {
             filled.entries().changesSince(filled.before()).forEachRemaining(change -> {
                 Siblings held = change.after();
                 sees(

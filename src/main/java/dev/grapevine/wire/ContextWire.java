@@ -3,7 +3,7 @@ package dev.grapevine.wire;
 import dev.grapevine.clock.VersionVector;
 import dev.grapevine.crdt.CausalContext;
 import dev.grapevine.crdt.DotRange;
-import dev.grapevine.crdt.Forgotten;
+import dev.grapevine.crdt.PrunedOrigins;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.AntiEntropyFrame;
 import java.util.ArrayList;
@@ -80,8 +80,8 @@ final class ContextWire {
      * are usable without it.
      */
     static void writeForgotten(WireWriter out, CausalContext context) {
-        Forgotten forgotten = context.forgotten();
-        if (!forgotten.equals(Forgotten.NOTHING)) {
+        PrunedOrigins forgotten = context.forgotten();
+        if (!forgotten.equals(PrunedOrigins.NOTHING)) {
             out.writeVarint(forgotten.floor(), "floor");
             out.writeLong(forgotten.sum());
             out.writeCount(forgotten.spared().size(), AntiEntropyFrame.MAX_ORIGINS, "spared origins");
@@ -101,7 +101,8 @@ final class ContextWire {
         for (int i = 0; i < spared.length; i++) {
             spared[i] = in.readOrigin();
         }
-        return new CausalContext(context.runs(), context.cloud(), new Forgotten(floor, sum, ValueWire.listOf(spared)));
+        return new CausalContext(
+                context.runs(), context.cloud(), new PrunedOrigins(floor, sum, ValueWire.listOf(spared)));
     }
 
     private static Origin readOriginAfter(@Nullable Origin before, WireReader in) {

@@ -17,7 +17,7 @@ import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamQuery;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
 import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
-import dev.grapevine.protocol.frame.Way;
+import dev.grapevine.protocol.frame.PathMetrics;
 import java.util.List;
 
 /** Encodes and decodes the bodies of topic frames. */
@@ -199,15 +199,15 @@ final class DisseminationWire {
         return new StreamState(origin, topic, start, retained, last, begin, readWay(in));
     }
 
-    private static void writeWay(WireWriter out, Way way) {
-        out.writeCount(way.hops(), Way.MAX_HOPS, "hops");
-        out.writeCount(way.micros(), Way.MAX_MICROS, "path latency");
+    private static void writeWay(WireWriter out, PathMetrics way) {
+        out.writeCount(way.hops(), PathMetrics.MAX_HOPS, "hops");
+        out.writeCount(way.micros(), PathMetrics.MAX_MICROS, "path latency");
     }
 
-    private static Way readWay(WireReader in) {
-        int hops = in.remaining() > 0 ? in.readInt(Way.MAX_HOPS, "hops") : 0;
-        int micros = in.remaining() > 0 ? in.readInt(Way.MAX_MICROS, "path latency") : 0;
-        return hops == 0 && micros == 0 ? Way.NONE : new Way(hops, micros);
+    private static PathMetrics readWay(WireReader in) {
+        int hops = in.remaining() > 0 ? in.readInt(PathMetrics.MAX_HOPS, "hops") : 0;
+        int micros = in.remaining() > 0 ? in.readInt(PathMetrics.MAX_MICROS, "path latency") : 0;
+        return hops == 0 && micros == 0 ? PathMetrics.NONE : new PathMetrics(hops, micros);
     }
 
     static Graft readGraft(WireReader in) {

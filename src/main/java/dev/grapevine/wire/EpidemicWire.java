@@ -4,7 +4,7 @@ import dev.grapevine.protocol.frame.EpidemicFrame;
 import dev.grapevine.protocol.frame.EpidemicFrame.Answer;
 import dev.grapevine.protocol.frame.EpidemicFrame.Name;
 import dev.grapevine.protocol.frame.EpidemicFrame.Offer;
-import dev.grapevine.protocol.frame.EpidemicFrame.Told;
+import dev.grapevine.protocol.frame.EpidemicFrame.Rumor;
 import dev.grapevine.protocol.frame.EpidemicFrame.Verdict;
 import dev.grapevine.protocol.frame.EpidemicFrame.Verdicts;
 import java.util.List;
@@ -48,7 +48,7 @@ final class EpidemicWire {
 
     static Answer readAnswer(WireReader in) {
         boolean judges = in.readBoolean("judges");
-        List<Told> rumors = readRumors(in);
+        List<Rumor> rumors = readRumors(in);
         return new Answer(rumors, readVerdictList(in), judges);
     }
 
@@ -56,9 +56,9 @@ final class EpidemicWire {
         return new Verdicts(readVerdictList(in));
     }
 
-    private static void writeRumors(WireWriter out, List<Told> rumors) {
+    private static void writeRumors(WireWriter out, List<Rumor> rumors) {
         out.writeCount(rumors.size(), EpidemicFrame.MAX_RUMORS, "rumors");
-        for (Told told : rumors) {
+        for (Rumor told : rumors) {
             int block = out.open();
             ValueWire.writeName(out, told.store());
             out.writeCount(told.count(), EpidemicFrame.MAX_COUNT, "count");
@@ -67,13 +67,13 @@ final class EpidemicWire {
         }
     }
 
-    private static List<Told> readRumors(WireReader in) {
-        Told[] rumors = new Told[in.readCount(EpidemicFrame.MAX_RUMORS, MIN_TOLD_BYTES, "rumors")];
+    private static List<Rumor> readRumors(WireReader in) {
+        Rumor[] rumors = new Rumor[in.readCount(EpidemicFrame.MAX_RUMORS, MIN_TOLD_BYTES, "rumors")];
         for (int i = 0; i < rumors.length; i++) {
             int block = in.open("rumor");
             String store = ValueWire.readName(in);
             int count = in.readInt(EpidemicFrame.MAX_COUNT, "count");
-            rumors[i] = new Told(store, AntiEntropyWire.readOperation(in), count);
+            rumors[i] = new Rumor(store, AntiEntropyWire.readOperation(in), count);
             in.close(block);
         }
         return ValueWire.listOf(rumors);

@@ -80,7 +80,7 @@ class DotSetTest {
         set.add(new Dot(OLD, 1));
         set.add(new Dot(OLD, 3));
         set.add(new Dot(NEW, 1));
-        set.forget(OLD);
+        set.prune(OLD);
         assertThat(set.named()).containsExactly(NEW);
         assertThat(set.ahead()).isZero();
         assertThat(set.contains(new Dot(OLD, 2))).isTrue();
@@ -96,7 +96,7 @@ class DotSetTest {
         one.add(new Dot(OLD, 1));
         one.add(new Dot(NEW, 1));
         DotSet other = DotSet.of(one.toContext());
-        one.forget(OLD);
+        one.prune(OLD);
         assertThat(one.past(other)).isEqualTo(DotSet.Past.SHARED);
         assertThat(other.past(one)).isEqualTo(DotSet.Past.SHARED);
         assertThat(one.minus(other)).isEmpty();
@@ -119,10 +119,10 @@ class DotSetTest {
         DotSet other = DotSet.of(one.toContext());
         one.add(new Dot(OLD, 1));
         one.spare(IDLE);
-        one.forget(NEW);
+        one.prune(NEW);
         assertThat(other.forgetWith(one)).isTrue();
         assertThat(other.forgetWith(one)).isFalse();
-        assertThat(other.hasForgotten(NEW)).isTrue();
+        assertThat(other.hasPruned(NEW)).isTrue();
         assertThat(other.contains(new Dot(OLD, 1))).isFalse();
         assertThat(other.contains(new Dot(IDLE, 1))).isFalse();
         assertThat(one.minus(other)).containsExactly(new DotRange(OLD, 1, 1));
@@ -132,8 +132,8 @@ class DotSetTest {
     void aMemberWhoseOriginIsForgottenTakesOneThatIsNot() {
         DotSet set = new DotSet();
         set.add(new Dot(new Origin(OLD.id(), TIME + 90), 1));
-        set.forget(NEW);
-        assertThat(set.hasForgotten(OLD)).isTrue();
+        set.prune(NEW);
+        assertThat(set.hasPruned(OLD)).isTrue();
         assertThat(set.successor(OLD, TIME)).isEqualTo(new Origin(OLD.id(), TIME + 91));
         assertThat(set.successor(OLD, TIME + 500)).isEqualTo(new Origin(OLD.id(), TIME + 500));
     }

@@ -100,9 +100,9 @@ class LeaveCoordinatorTest {
     void whoHasNoLinkYetWaitsForOneBeforeItAnnouncesThatItGoes() {
         write();
         departure.leave(now);
-        departure.look(true, false, now, effects::add);
+        departure.advance(true, false, now, effects::add);
         assertThat(effects).isEmpty();
-        departure.look(false, false, now, effects::add); // nobody is to be found any more
+        departure.advance(false, false, now, effects::add); // nobody is to be found any more
         assertThat(effects).hasSize(1);
     }
 
@@ -134,7 +134,7 @@ class LeaveCoordinatorTest {
     }
 
     private void look(boolean linked) {
-        departure.look(false, linked, now, effects::add);
+        departure.advance(false, linked, now, effects::add);
     }
 
     private void pass(long millis) {

@@ -18,7 +18,7 @@ import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
 import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.MemberRumor;
 import dev.grapevine.protocol.frame.MembershipFrame;
-import dev.grapevine.protocol.frame.Way;
+import dev.grapevine.protocol.frame.PathMetrics;
 import dev.grapevine.protocol.step.Capability;
 import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.Effect;
@@ -153,7 +153,9 @@ class MisbehaviourTest {
             now += SECOND;
             step(new Input.Tick());
             assertThat(receive(
-                            EVE, new Announcement(EVE.origin(), NEWS, 2, 100_000, Way.NONE), run(EVE, 3 + seconds, 1)))
+                            EVE,
+                            new Announcement(EVE.origin(), NEWS, 2, 100_000, PathMetrics.NONE),
+                            run(EVE, 3 + seconds, 1)))
                     .isFalse();
         }
     }
@@ -185,18 +187,18 @@ class MisbehaviourTest {
     void itIsGivenNoLinkForAMinuteThenForTwo() {
         framesUntilClosed(5_000, i -> run(EVE, (1L << 61) + i, 1));
         assertThat(receive(EVE, run(EVE, 1, 1))).isFalse();
-        assertThat(core.judge(EVE)).isEqualTo(DialFailure.NOT_READY);
-        assertThat(core.judge(ANN)).isNull();
+        assertThat(core.refusalOf(EVE)).isEqualTo(DialFailure.NOT_READY);
+        assertThat(core.refusalOf(ANN)).isNull();
         step(new Input.LinkDown(EVE.origin(), LinkLoss.LOCAL));
         assertThat(core.present()).as("it is a member as before").containsKey(EVE.origin());
         now += 60 * SECOND;
         step(new Input.Tick());
-        assertThat(core.judge(EVE)).isNull();
+        assertThat(core.refusalOf(EVE)).isNull();
         step(new Input.LinkUp(EVE, null, Capability.LATEST_VERSION));
         framesUntilClosed(5_000, i -> run(EVE, (1L << 61) + i, 1));
         now += 61 * SECOND;
         step(new Input.Tick());
-        assertThat(core.judge(EVE)).isEqualTo(DialFailure.NOT_READY);
+        assertThat(core.refusalOf(EVE)).isEqualTo(DialFailure.NOT_READY);
     }
 
     @Test

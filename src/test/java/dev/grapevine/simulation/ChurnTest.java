@@ -15,7 +15,7 @@ class ChurnTest {
     private static final Duration RETENTION = Duration.ofMinutes(15);
 
     /** Remembered by number and not by time: the 256 members that went last, and their streams. */
-    private static final String OF_THE_GONE = "Inbound[ST].*|Absentees.*|Departed.*"
+    private static final String OF_THE_GONE = "Inbound[ST].*|DeadMembers.*|Departed.*"
             + "|new (InboundS.*|Holes|ReorderBuffer|RepairRound|RetainedRuns|TreeEdges|BitSet|Origin)";
 
     private final ChurnSimulation churn = new ChurnSimulation(
@@ -51,6 +51,6 @@ class ChurnTest {
         assertThat(greatest.get("ProbeRing.ring")).as("two rings").isLessThanOrEqualTo(4 * MEMBERS);
         assertThat(greatest.get("InboundTable.gone")).isLessThanOrEqualTo(256);
         assertThat(greatest.get("DepartedMembers.members")).isLessThanOrEqualTo(256);
-        assertThat(greatest.get("Absentees.lost")).isLessThanOrEqualTo(256);
+        assertThat(greatest.get("DeadMembers.lost")).isLessThanOrEqualTo(256);
     }
 }

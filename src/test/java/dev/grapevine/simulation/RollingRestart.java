@@ -80,7 +80,7 @@ final class RollingRestart {
     private void told(CoreNode node, Effect effect) {
         if (effect instanceof Effect.StoreChanged changed && changed.value() != null) {
             applied(node, changed.key());
-        } else if (effect instanceof Effect.StoreFilled filled) {
+        } else if (effect instanceof Effect.StateMerged filled) {
             filled.entries().changesSince(filled.before()).forEachRemaining(change -> applied(node, change.key()));
         } else if (effect instanceof Effect.FillingChanged changed
                 && changed.filling().isReady()) {

@@ -8,7 +8,7 @@ import dev.grapevine.clock.HybridTimestamp;
 import dev.grapevine.clock.VersionVector;
 import dev.grapevine.crdt.CausalContext;
 import dev.grapevine.crdt.DotRange;
-import dev.grapevine.crdt.Forgotten;
+import dev.grapevine.crdt.PrunedOrigins;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
@@ -48,7 +48,7 @@ import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
 import dev.grapevine.protocol.frame.EpidemicFrame.Answer;
 import dev.grapevine.protocol.frame.EpidemicFrame.Name;
 import dev.grapevine.protocol.frame.EpidemicFrame.Offer;
-import dev.grapevine.protocol.frame.EpidemicFrame.Told;
+import dev.grapevine.protocol.frame.EpidemicFrame.Rumor;
 import dev.grapevine.protocol.frame.EpidemicFrame.Verdict;
 import dev.grapevine.protocol.frame.EpidemicFrame.Verdicts;
 import dev.grapevine.protocol.frame.Frame;
@@ -71,9 +71,9 @@ import dev.grapevine.protocol.frame.MembershipFrame.SyncHashes;
 import dev.grapevine.protocol.frame.MembershipFrame.SyncRequest;
 import dev.grapevine.protocol.frame.Operation;
 import dev.grapevine.protocol.frame.OverlayFrame;
+import dev.grapevine.protocol.frame.PathMetrics;
 import dev.grapevine.protocol.frame.Relayed;
 import dev.grapevine.protocol.frame.StoreList;
-import dev.grapevine.protocol.frame.Way;
 import dev.grapevine.protocol.step.DialFailure;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -119,7 +119,7 @@ class GoldenFramesTest {
             }));
     private static final HybridTimestamp STAMP = new HybridTimestamp(1_760_000_000_123L, 2);
 
-    private static final Told TOLD = new Told(
+    private static final Rumor TOLD = new Rumor(
             "flags",
             new Operation(new Dot(A, 12), STAMP, Bytes.utf8("dark"), Bytes.utf8("on"), List.of(new Dot(B, 3))),
             300);
@@ -194,10 +194,10 @@ class GoldenFramesTest {
                         "chat",
                         128,
                         List.of(Bytes.utf8("hello"), Bytes.EMPTY, Bytes.utf8("world")),
-                        new Way(3, 1_500)),
+                        new PathMetrics(3, 1_500)),
                 new StreamDigest(List.of(
                         new StreamState(A, "chat", 1, 100, 130),
-                        new StreamState(B, "Bücher", 9, 9, 8, 2, new Way(4, 70_000)))),
+                        new StreamState(B, "Bücher", 9, 9, 8, 2, new PathMetrics(4, 70_000)))),
                 new StreamQuery(B, "chat"),
                 new Pull(A, "chat", 129, 16_384),
                 new Unavailable(A, "chat", 1, Long.MAX_VALUE),
@@ -205,7 +205,7 @@ class GoldenFramesTest {
                 new Prune(B),
                 new Credit("chat", 130, new Demand(65_536, 30_000, true)),
                 new CreditRequest("chat"),
-                new Announcement(A, "chat", 7, 4 << 20, new Way(2, 900)),
+                new Announcement(A, "chat", 7, 4 << 20, new PathMetrics(2, 900)),
                 new ChunkRequest(A, "chat", 7, 49_152, 49_152),
                 new Chunk(A, "chat", 7, 98_304, Bytes.utf8("the end")),
                 new Relayed(A, List.of(B), Lane.BULK, new Pull(A, "chat", 129, 16_384)),
@@ -255,7 +255,7 @@ class GoldenFramesTest {
         CausalContext forgetful = new CausalContext(
                 CONTEXT.runs(),
                 CONTEXT.cloud(),
-                new Forgotten(1_760_000_000_000L, -3, List.of(new Origin(new MemberId(3, 4), 1_750_000_000_000L))));
+                new PrunedOrigins(1_760_000_000_000L, -3, List.of(new Origin(new MemberId(3, 4), 1_750_000_000_000L))));
         frames.put("store-digest-that-has-forgotten", List.of(new StoreDigest("flags", forgetful, false, -2L)));
         frames.put(
                 "state-chunk-that-has-forgotten",

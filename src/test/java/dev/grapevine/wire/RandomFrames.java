@@ -6,7 +6,7 @@ import dev.grapevine.clock.HybridTimestamp;
 import dev.grapevine.clock.VersionVector;
 import dev.grapevine.crdt.CausalContext;
 import dev.grapevine.crdt.DotRange;
-import dev.grapevine.crdt.Forgotten;
+import dev.grapevine.crdt.PrunedOrigins;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
@@ -23,9 +23,9 @@ import dev.grapevine.protocol.frame.MemberRumor;
 import dev.grapevine.protocol.frame.MembershipFrame;
 import dev.grapevine.protocol.frame.Operation;
 import dev.grapevine.protocol.frame.OverlayFrame;
+import dev.grapevine.protocol.frame.PathMetrics;
 import dev.grapevine.protocol.frame.Relayed;
 import dev.grapevine.protocol.frame.StoreList;
-import dev.grapevine.protocol.frame.Way;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -182,16 +182,16 @@ final class RandomFrames {
         return new DisseminationFrame.StreamState(origin(), name(), number(), number(), number(), number(), way());
     }
 
-    private Way way() {
-        return new Way(random.nextInt(Way.MAX_HOPS + 1), random.nextInt(Way.MAX_MICROS + 1));
+    private PathMetrics way() {
+        return new PathMetrics(random.nextInt(PathMetrics.MAX_HOPS + 1), random.nextInt(PathMetrics.MAX_MICROS + 1));
     }
 
     private Operation operation() {
         return new Operation(dot(), stamp(), bytes(30), optional(), listOf(this::dot));
     }
 
-    private EpidemicFrame.Told told() {
-        return new EpidemicFrame.Told(name(), operation(), random.nextInt(EpidemicFrame.MAX_COUNT + 1));
+    private EpidemicFrame.Rumor told() {
+        return new EpidemicFrame.Rumor(name(), operation(), random.nextInt(EpidemicFrame.MAX_COUNT + 1));
     }
 
     private EpidemicFrame.Verdict verdict() {
@@ -232,7 +232,7 @@ final class RandomFrames {
                 new VersionVector(runs),
                 ahead.values().stream().flatMap(List::stream).toList(),
                 // Never left out: what a later version appends would stand behind it.
-                new Forgotten(1 + (number() >>> 1), random.nextLong(), List.copyOf(runs.keySet())));
+                new PrunedOrigins(1 + (number() >>> 1), random.nextLong(), List.copyOf(runs.keySet())));
     }
 
     private List<DotRange> ranges(Origin origin, long run) {

@@ -46,10 +46,10 @@ public sealed interface DisseminationFrame extends Frame {
         long last();
 
         /**
-         * Returns the path metrics from the publisher to the sender, or {@link Way#NONE} if the sender is the
+         * Returns the path metrics from the publisher to the sender, or {@link PathMetrics#NONE} if the sender is the
          * publisher.
          */
-        Way way();
+        PathMetrics way();
 
         /**
          * Returns this frame with the given path metrics, for forwarding.
@@ -57,7 +57,7 @@ public sealed interface DisseminationFrame extends Frame {
          * @param longer the metrics of the path so far
          * @return this instance if it already has these metrics, otherwise a copy
          */
-        Pushed withWay(Way longer);
+        Pushed withWay(PathMetrics longer);
     }
 
     /**
@@ -69,10 +69,11 @@ public sealed interface DisseminationFrame extends Frame {
      * @param payloads one or more consecutive messages
      * @param way the path metrics from the publisher to the sender
      */
-    record Publications(Origin origin, String topic, long first, List<Bytes> payloads, Way way) implements Pushed {
+    record Publications(Origin origin, String topic, long first, List<Bytes> payloads, PathMetrics way)
+            implements Pushed {
         /** Creates a run as its publisher sends it. */
         public Publications(Origin origin, String topic, long first, List<Bytes> payloads) {
-            this(origin, topic, first, payloads, Way.NONE);
+            this(origin, topic, first, payloads, PathMetrics.NONE);
         }
 
         @Override
@@ -81,7 +82,7 @@ public sealed interface DisseminationFrame extends Frame {
         }
 
         @Override
-        public Publications withWay(Way longer) {
+        public Publications withWay(PathMetrics longer) {
             return longer.equals(way) ? this : new Publications(origin, topic, first, payloads, longer);
         }
 
@@ -134,10 +135,10 @@ public sealed interface DisseminationFrame extends Frame {
      *     receiver that is still in full-mesh mode uses this value
      * @param way the path metrics from the publisher to the sender
      */
-    record StreamState(Origin origin, String topic, long start, long retained, long last, long begin, Way way) {
+    record StreamState(Origin origin, String topic, long start, long retained, long last, long begin, PathMetrics way) {
         /** Creates the state that a publisher reports for its own stream. */
         public StreamState(Origin origin, String topic, long start, long retained, long last) {
-            this(origin, topic, start, retained, last, 1, Way.NONE);
+            this(origin, topic, start, retained, last, 1, PathMetrics.NONE);
         }
     }
 
@@ -219,7 +220,7 @@ public sealed interface DisseminationFrame extends Frame {
      * @param length the message size in bytes, above {@value #MAX_CHUNK_BYTES}
      * @param way the path metrics from the publisher to the sender
      */
-    record Announcement(Origin origin, String topic, long sequence, int length, Way way) implements Pushed {
+    record Announcement(Origin origin, String topic, long sequence, int length, PathMetrics way) implements Pushed {
         @Override
         public long first() {
             return sequence;
@@ -231,7 +232,7 @@ public sealed interface DisseminationFrame extends Frame {
         }
 
         @Override
-        public Announcement withWay(Way longer) {
+        public Announcement withWay(PathMetrics longer) {
             return longer.equals(way) ? this : new Announcement(origin, topic, sequence, length, longer);
         }
 

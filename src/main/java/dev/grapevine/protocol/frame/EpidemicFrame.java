@@ -32,7 +32,7 @@ public sealed interface EpidemicFrame extends Frame {
      * @param count the rumor's age in rounds if the stop rule uses age, otherwise the sender's contact counter; 0 to
      *     {@value #MAX_COUNT}
      */
-    record Told(String store, Operation operation, int count) {
+    record Rumor(String store, Operation operation, int count) {
         /** Returns the identity of the rumor. */
         public Name name() {
             return new Name(store, operation.dot());
@@ -55,7 +55,7 @@ public sealed interface EpidemicFrame extends Frame {
      * @param asks whether the sender pulls the receiver's active rumors
      * @param judges whether the sender requests feedback
      */
-    record Offer(List<Told> rumors, boolean asks, boolean judges) implements EpidemicFrame {
+    record Offer(List<Rumor> rumors, boolean asks, boolean judges) implements EpidemicFrame {
         @Override
         public int size() {
             return 16 + sizeOf(rumors);
@@ -69,7 +69,7 @@ public sealed interface EpidemicFrame extends Frame {
      * @param verdicts the feedback on the rumors that it received, at most {@value #MAX_RUMORS}
      * @param judges whether the sender requests feedback
      */
-    record Answer(List<Told> rumors, List<Verdict> verdicts, boolean judges) implements EpidemicFrame {
+    record Answer(List<Rumor> rumors, List<Verdict> verdicts, boolean judges) implements EpidemicFrame {
         @Override
         public int size() {
             int size = 16 + sizeOf(rumors);
@@ -96,9 +96,9 @@ public sealed interface EpidemicFrame extends Frame {
         }
     }
 
-    private static int sizeOf(List<Told> rumors) {
+    private static int sizeOf(List<Rumor> rumors) {
         int size = 0;
-        for (Told told : rumors) {
+        for (Rumor told : rumors) {
             size += 8 + SizeBounds.text(told.store()) + told.operation().size();
         }
         return size;

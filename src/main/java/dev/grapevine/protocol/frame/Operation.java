@@ -3,7 +3,7 @@ package dev.grapevine.protocol.frame;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.clock.Dot;
 import dev.grapevine.clock.HybridTimestamp;
-import dev.grapevine.crdt.KeptBytes;
+import dev.grapevine.crdt.ByteArrays;
 import dev.grapevine.membership.Origin;
 import java.util.List;
 import java.util.Objects;
@@ -39,8 +39,8 @@ public final class Operation {
         this.counter = dot.counter();
         this.stampMillis = stamp.millis();
         this.stampCounter = stamp.counter();
-        this.key = KeptBytes.of(key);
-        this.value = value == null ? null : KeptBytes.of(value);
+        this.key = ByteArrays.of(key);
+        this.value = value == null ? null : ByteArrays.of(value);
         this.superseded = superseded;
     }
 

@@ -104,7 +104,7 @@ final class GossipSender {
     }
 
     /** Returns the configured gossip rate for the current cluster size. */
-    Pace setPace() {
+    Pace configuredPace() {
         int fanout = Math.max(settings.gossipFanout(), rounds());
         if (configuredPace == null || configuredPace.fanout() != fanout) {
             Set<Pace.Reason> reasons = fanout > settings.gossipFanout() ? Set.of(Pace.Reason.SIZE) : Set.of();
@@ -114,7 +114,7 @@ final class GossipSender {
     }
 
     private Pace pace() {
-        return pace == null ? setPace() : pace;
+        return pace == null ? configuredPace() : pace;
     }
 
     void linkUp(Origin peer) {

@@ -151,8 +151,8 @@ public final class SwimCore {
      *
      * @return the rate that applies until {@link #pace} overrides it
      */
-    public Pace setPace() {
-        return sender.setPace();
+    public Pace configuredPace() {
+        return sender.configuredPace();
     }
 
     /**

@@ -98,7 +98,7 @@ public sealed interface Effect {
      * @param entries the entries after the merge
      * @param from the peer that sent the state; counts as the remover of removed keys
      */
-    record StoreFilled(String store, SortedTree<Siblings> before, SortedTree<Siblings> entries, Origin from)
+    record StateMerged(String store, SortedTree<Siblings> before, SortedTree<Siblings> entries, Origin from)
             implements OfStore {}
 
     /**
@@ -189,7 +189,7 @@ public sealed interface Effect {
      *     here; 0 if the stream has pending deliveries, after which the loss is reported
      * @param wasAway whether this member was partitioned from the publisher, which may then have started other streams
      */
-    record Unheard(Origin publisher, Map<String, Long> next, boolean wasAway) implements OfTopic {
+    record TailLoss(Origin publisher, Map<String, Long> next, boolean wasAway) implements OfTopic {
 
         /**
          * Returns the first sequence number of a stream that may be missing, or null if none is. After a partition,
@@ -202,7 +202,7 @@ public sealed interface Effect {
         }
     }
 
-    /** Publishers that wait for {@linkplain PublishRoom#credit credit} on a stream may have some again. */
+    /** Publishers that wait for {@linkplain PublishCapacity#credit credit} on a stream may have some again. */
     record CreditAvailable(String stream) implements OfTopic {}
 
     /**
@@ -227,11 +227,11 @@ public sealed interface Effect {
     record ReplayGap(long subscription, Gap gap) implements OfTopic {}
 
     /**
-     * More retained messages are available. Answered by {@link Input.ReplayRoom} when the subscription has demand.
+     * More retained messages are available. Answered by {@link Input.ReplayDemand} when the subscription has demand.
      *
      * @param subscription the id from {@link Input.Replay}
      */
-    record ReplayWaits(long subscription) implements OfTopic {}
+    record ReplayAvailable(long subscription) implements OfTopic {}
 
     /**
      * Input from outside was rejected.

@@ -127,11 +127,11 @@ public sealed interface Input {
     record Replay(long subscription, String topic) implements OfReplay {}
 
     /**
-     * Requests more retained messages, in response to {@link Effect.ReplayWaits}.
+     * Requests more retained messages, in response to {@link Effect.ReplayAvailable}.
      *
-     * @param messages the maximum to deliver before the next {@link Effect.ReplayWaits}; at least 1
+     * @param messages the maximum to deliver before the next {@link Effect.ReplayAvailable}; at least 1
      */
-    record ReplayRoom(long subscription, int messages) implements OfReplay {}
+    record ReplayDemand(long subscription, int messages) implements OfReplay {}
 
     /** Ends a replaying subscription. */
     record ReplayEnd(long subscription) implements OfReplay {}

@@ -24,7 +24,7 @@ import dev.grapevine.protocol.step.PeerSearch;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.StoreRegistry.Store;
-import dev.grapevine.protocol.stores.replica.Absentees;
+import dev.grapevine.protocol.stores.replica.DeadMembers;
 import dev.grapevine.protocol.stores.replica.WriterRegistry;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -61,7 +61,7 @@ public final class AntiEntropyCore {
     private final ConfirmationCoordinator confirmations;
     private final ClockSkewDetector clocks;
     private final LocalWriter own;
-    private final Absentees absentees = new Absentees();
+    private final DeadMembers absentees = new DeadMembers();
     private final WriterRegistry writers;
     private final RecoveryTracker recovery;
     private final InventorySync inventories;
@@ -301,7 +301,7 @@ public final class AntiEntropyCore {
      *
      * @param members all members, including this one
      */
-    public void lookForConfirmations(Set<Origin> members, Time now, Effects out) {
+    public void checkConfirmations(Set<Origin> members, Time now, Effects out) {
         if (!confirmations.isEmpty()) {
             confirmations.check(members, now, out);
         }
@@ -355,11 +355,11 @@ public final class AntiEntropyCore {
     }
 
     /** Returns whether the initial sync is in progress: this member has joined but is not ready yet. */
-    public boolean isFilling() {
+    public boolean isInInitialSync() {
         return readiness.isInProgress();
     }
 
-    /** Returns whether readiness is waiting for unreached peers, as of the latest {@link #fill}. */
+    /** Returns whether readiness is waiting for unreached peers, as of the latest {@link #advanceInitialSync}. */
     public boolean isInGracePeriod() {
         return readiness.isInGracePeriod();
     }
@@ -369,7 +369,7 @@ public final class AntiEntropyCore {
      *
      * @param knowsMembers tests whether all members that a peer knows are known locally
      */
-    public void fill(PeerSearch search, Predicate<Origin> knowsMembers, Time now, Effects out) {
+    public void advanceInitialSync(PeerSearch search, Predicate<Origin> knowsMembers, Time now, Effects out) {
         boolean wasRefused = readiness.isRefused();
         if (readiness.evaluate(
                 search,
@@ -412,7 +412,7 @@ public final class AntiEntropyCore {
      *
      * @param members all members, including this one
      */
-    public void forget(Set<Origin> members, Time now, Effects out) {
+    public void pruneOrigins(Set<Origin> members, Time now, Effects out) {
         boolean decides = members.stream().findFirst().filter(self::equals).isPresent();
         if (now.nanos() - prunedAt < PRUNE_INTERVAL_NANOS || !decides) {
             return;

@@ -4,7 +4,7 @@ import dev.grapevine.clock.VersionVector;
 import dev.grapevine.crdt.CausalContext;
 import dev.grapevine.crdt.DotMap;
 import dev.grapevine.crdt.DotSet;
-import dev.grapevine.crdt.Forgotten;
+import dev.grapevine.crdt.PrunedOrigins;
 import dev.grapevine.crdt.Sibling;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
@@ -20,7 +20,7 @@ import java.util.TreeSet;
  */
 final class LegacyContextAdapter {
 
-    private Forgotten forgotten = Forgotten.NOTHING;
+    private PrunedOrigins forgotten = PrunedOrigins.NOTHING;
     private final TreeSet<Origin> writers = new TreeSet<>();
     private boolean whole = true;
 
@@ -33,7 +33,7 @@ final class LegacyContextAdapter {
      *     {@value AntiEntropyFrame#MAX_ORIGINS} origins
      */
     CausalContext of(DotMap map, CausalContext context) {
-        if (context.forgotten().equals(Forgotten.NOTHING)) {
+        if (context.forgotten().equals(PrunedOrigins.NOTHING)) {
             whole = true;
             return context;
         }
@@ -59,7 +59,7 @@ final class LegacyContextAdapter {
         entries.iterator(null).forEachRemaining(entry -> {
             for (Sibling sibling : entry.getValue().all()) {
                 Origin writer = sibling.dot().origin();
-                if (context.hasForgotten(writer)) {
+                if (context.hasPruned(writer)) {
                     writers.add(writer);
                 }
             }

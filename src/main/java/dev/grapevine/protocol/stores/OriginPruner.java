@@ -102,7 +102,7 @@ final class OriginPruner {
             }
         }
         there.forEach(context::spare);
-        chosen.forEach(context::forget);
+        chosen.forEach(context::prune);
         chosen = Set.of();
         return null;
     }

@@ -3,7 +3,7 @@ package dev.grapevine.protocol.stores;
 import dev.grapevine.crdt.CausalContext;
 import dev.grapevine.crdt.DotSet;
 import dev.grapevine.protocol.step.Time;
-import dev.grapevine.protocol.stores.replica.Absentees;
+import dev.grapevine.protocol.stores.replica.DeadMembers;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.TreeMap;
@@ -49,7 +49,7 @@ final class StoreTombstones {
         }
     }
 
-    private final Absentees absentees;
+    private final DeadMembers absentees;
     private final int maxNames;
     private final TreeMap<String, Store> stores = new TreeMap<>();
     private final TreeSet<Store> byAge =
@@ -59,7 +59,7 @@ final class StoreTombstones {
     private CausalContext last = CausalContext.EMPTY;
 
     /** Creates an empty table that holds up to {@code maxNames} store names and origins in total. */
-    StoreTombstones(Absentees absentees, int maxNames) {
+    StoreTombstones(DeadMembers absentees, int maxNames) {
         this.absentees = absentees;
         this.maxNames = maxNames;
     }

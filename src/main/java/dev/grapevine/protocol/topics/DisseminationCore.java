@@ -23,8 +23,8 @@ import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.PeerCapabilities;
+import dev.grapevine.protocol.step.PublishCapacity;
 import dev.grapevine.protocol.step.PublishFlow;
-import dev.grapevine.protocol.step.PublishRoom;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.step.TopicPace;
 import dev.grapevine.protocol.topics.backpressure.CreditIssuer;
@@ -80,7 +80,7 @@ import java.util.stream.Stream;
  * throws; invalid input yields an {@link Effect.Rejected}. The bounds are those of {@link DisseminationSettings} and
  * {@link Limits}.
  */
-public final class DisseminationCore implements PublishRoom {
+public final class DisseminationCore implements PublishCapacity {
 
     private final Origin self;
     private final Pacer pacer;
@@ -141,7 +141,7 @@ public final class DisseminationCore implements PublishRoom {
      * @param settings the configured intervals
      * @return the rates that apply until {@link #pace} is called
      */
-    public static TopicPace setPace(DisseminationSettings settings) {
+    public static TopicPace configuredPace(DisseminationSettings settings) {
         return Pacer.configured(settings);
     }
 
@@ -260,7 +260,7 @@ public final class DisseminationCore implements PublishRoom {
     public void replay(Input.OfReplay input, Time now, Effects out) {
         if (input instanceof Input.Replay replay) {
             replays.begin(replay.subscription(), replay.topic());
-        } else if (input instanceof Input.ReplayRoom room) {
+        } else if (input instanceof Input.ReplayDemand room) {
             replays.demand(room.subscription(), room.messages());
         } else if (input instanceof Input.ReplayEnd end) {
             replays.end(end.subscription());
@@ -383,7 +383,7 @@ public final class DisseminationCore implements PublishRoom {
      */
     public void unheard(Origin member, boolean wasAway, Effects out) {
         departed.unheard(member);
-        observed(out).add(new Effect.Unheard(member, order.unheard(member, inbound.next(member)), wasAway));
+        observed(out).add(new Effect.TailLoss(member, order.unheard(member, inbound.next(member)), wasAway));
     }
 
     /**

@@ -5,7 +5,7 @@ import dev.grapevine.protocol.frame.EpidemicFrame;
 import dev.grapevine.protocol.frame.EpidemicFrame.Answer;
 import dev.grapevine.protocol.frame.EpidemicFrame.Name;
 import dev.grapevine.protocol.frame.EpidemicFrame.Offer;
-import dev.grapevine.protocol.frame.EpidemicFrame.Told;
+import dev.grapevine.protocol.frame.EpidemicFrame.Rumor;
 import dev.grapevine.protocol.frame.EpidemicFrame.Verdict;
 import dev.grapevine.protocol.frame.EpidemicFrame.Verdicts;
 import dev.grapevine.protocol.frame.Lane;
@@ -21,7 +21,7 @@ import dev.grapevine.protocol.step.Pace;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Time;
-import dev.grapevine.protocol.writes.RumorHearer.Reception;
+import dev.grapevine.protocol.writes.RumorListener.Reception;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -53,8 +53,8 @@ public final class RumorCore {
 
     private final Strategy strategy;
     private final RumorSettings settings;
-    private final Partners partners;
-    private final RumorHearer listener;
+    private final PartnerSelector partners;
+    private final RumorListener listener;
     private final RandomGenerator random;
     private final RumorStore store;
     private final ContactLimiter contacts = new ContactLimiter();
@@ -76,14 +76,18 @@ public final class RumorCore {
      * @param now the current time
      */
     public RumorCore(
-            RumorSettings settings, Partners partners, RumorHearer listener, RandomGenerator random, Time now) {
+            RumorSettings settings,
+            PartnerSelector partners,
+            RumorListener listener,
+            RandomGenerator random,
+            Time now) {
         this.strategy = settings.strategy();
         this.settings = settings;
         this.partners = partners;
         this.listener = listener;
         this.random = random;
         this.store = new RumorStore(settings);
-        this.pace = setPace(settings);
+        this.pace = configuredPace(settings);
         this.nextRound = now.nanos();
         this.nextPull = now.nanos();
     }
@@ -94,7 +98,7 @@ public final class RumorCore {
      * @param settings the source of fanout and interval
      * @return the rate that applies until {@link #pace} is called
      */
-    public static Pace setPace(RumorSettings settings) {
+    public static Pace configuredPace(RumorSettings settings) {
         return Pace.of(settings.fanout(), settings.interval(), MESSAGE_BYTES);
     }
 
@@ -170,7 +174,7 @@ public final class RumorCore {
             return;
         }
         for (Origin partner : partners.draw(pace.fanout())) {
-            List<Told> rumors = strategy.direction().pushes() ? selectRumors(Set.of(), partner) : List.of();
+            List<Rumor> rumors = strategy.direction().pushes() ? selectRumors(Set.of(), partner) : List.of();
             if (asks) {
                 contacts.ask(partner);
             }
@@ -207,7 +211,8 @@ public final class RumorCore {
             }
             return;
         }
-        List<Told> rumors = selectRumors(offer.rumors().stream().map(Told::name).collect(Collectors.toSet()), from);
+        List<Rumor> rumors =
+                selectRumors(offer.rumors().stream().map(Rumor::name).collect(Collectors.toSet()), from);
         if (!rumors.isEmpty() || !shown.isEmpty()) {
             send(from, new Answer(rumors, shown, judges()), out);
         }
@@ -233,7 +238,7 @@ public final class RumorCore {
     }
 
     /** Selects the active rumors of earlier rounds, other than the excluded ones, and records a contact for each. */
-    private List<Told> selectRumors(Set<Name> except, Origin to) {
+    private List<Rumor> selectRumors(Set<Name> except, Origin to) {
         if (store.hot() == 0) {
             return List.of();
         }
@@ -241,10 +246,10 @@ public final class RumorCore {
                 EpidemicFrame.MAX_RUMORS,
                 pace.batchBytes(),
                 rumor -> rumor.heardIn < round && !except.contains(rumor.name));
-        List<Told> told = new ArrayList<>(taken.size());
+        List<Rumor> told = new ArrayList<>(taken.size());
         for (HotRumor rumor : taken) {
             rumor.recordContact();
-            told.add(new Told(rumor.name.store(), rumor.operation, Math.min(rumor.count(), EpidemicFrame.MAX_COUNT)));
+            told.add(new Rumor(rumor.name.store(), rumor.operation, Math.min(rumor.count(), EpidemicFrame.MAX_COUNT)));
         }
         if (judges()) {
             contacts.expectFeedback(to, told.size());
@@ -252,12 +257,12 @@ public final class RumorCore {
         return told;
     }
 
-    private List<Verdict> receiveRumors(List<Told> rumors, Origin from, Time now, Effects out) {
+    private List<Verdict> receiveRumors(List<Rumor> rumors, Origin from, Time now, Effects out) {
         if (rumors.isEmpty()) {
             return List.of();
         }
         List<Verdict> verdicts = new ArrayList<>(rumors.size());
-        for (Told told : rumors) {
+        for (Rumor told : rumors) {
             Verdict verdict = receiveRumor(told, from, now, out);
             if (verdict != null) {
                 verdicts.add(verdict);
@@ -266,7 +271,7 @@ public final class RumorCore {
         return verdicts;
     }
 
-    private @Nullable Verdict receiveRumor(Told told, Origin from, Time now, Effects out) {
+    private @Nullable Verdict receiveRumor(Rumor told, Origin from, Time now, Effects out) {
         if (told.count() < 0 || told.count() > EpidemicFrame.MAX_COUNT) {
             reject(RejectReason.INVALID_RANGE, from, "rumor count out of range: " + told.count(), out);
             return null;
@@ -282,7 +287,7 @@ public final class RumorCore {
         return fits(told.operation(), from, out) ? receiveNew(told, from, now, out) : null;
     }
 
-    private @Nullable Verdict receiveNew(Told told, Origin from, Time now, Effects out) {
+    private @Nullable Verdict receiveNew(Rumor told, Origin from, Time now, Effects out) {
         Name name = told.name();
         Reception reception = listener.heard(from, told.store(), told.operation(), now, out);
         if (reception == Reception.NEW) {
@@ -296,7 +301,7 @@ public final class RumorCore {
         return null;
     }
 
-    private Verdict receiveDuplicate(HotRumor held, Told told) {
+    private Verdict receiveDuplicate(HotRumor held, Rumor told) {
         if (strategy.stop() instanceof Age) {
             held.learnAge(told.count());
         }

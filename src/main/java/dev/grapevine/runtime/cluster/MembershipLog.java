@@ -57,7 +57,7 @@ public final class MembershipLog {
     }
 
     /** Records that another member joined, left or died. Other events are ignored. */
-    public void happened(MembershipEvent event) {
+    public void onEvent(MembershipEvent event) {
         switch (event.type()) {
             case JOINED -> add(Kind.JOINED, event.member());
             case LEFT -> add(Kind.LEFT, event.member());
@@ -73,29 +73,29 @@ public final class MembershipLog {
         Summary summary = pending.computeIfAbsent(kind, first -> new Summary());
         summary.count++;
         if (summary.named.size() < MAX_NAMED) {
-            summary.named.add(described(member));
+            summary.named.add(describe(member));
         }
     }
 
     /** Formats a member for the log: its name and address, or only the address if they are equal. */
-    public static String described(Member member) {
+    public static String describe(Member member) {
         String address = member.address().toString();
         return member.name().equals(address) ? address : member.name() + " (" + address + ")";
     }
 
-    public boolean isGathering() {
+    public boolean hasPending() {
         return !pending.isEmpty();
     }
 
     /** Logs the pending events if their window has elapsed. */
     public void tick() {
         if (!pending.isEmpty() && nanos.getAsLong() - windowStart >= WINDOW.toNanos()) {
-            tell();
+            flush();
         }
     }
 
     /** Logs the pending events immediately. */
-    public void tell() {
+    public void flush() {
         if (!pending.isEmpty()) {
             lines.accept(pending.entrySet().stream()
                     .map(summary -> line(summary.getKey(), summary.getValue()))

@@ -87,8 +87,8 @@ public final class MembershipView {
             Map<MemberId, MemberState> seen = new HashMap<>();
             return members.changes(delivery).handle((change, sink) -> {
                 MemberState now = change.state();
-                MemberState before = change.gone() ? seen.remove(change.key()) : seen.put(change.key(), now);
-                MembershipEvent.Type type = type(before, now, change.gone());
+                MemberState before = change.removed() ? seen.remove(change.key()) : seen.put(change.key(), now);
+                MembershipEvent.Type type = type(before, now, change.removed());
                 if (type != null) {
                     sink.next(new MembershipEvent(type, now.member()));
                 }

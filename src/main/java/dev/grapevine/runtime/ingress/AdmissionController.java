@@ -64,7 +64,7 @@ public final class AdmissionController {
             return true;
         }
 
-        /** See {@link dev.grapevine.protocol.step.PublishRoom#credit}. */
+        /** See {@link dev.grapevine.protocol.step.PublishCapacity#credit}. */
         default long credit(PublishFlow flow) {
             return Long.MAX_VALUE;
         }

@@ -213,7 +213,7 @@ public final class Ingress implements PublishIngress, WriteIngress {
     }
 
     @Override
-    public Mono<Void> onNode(Mono<Void> action) {
+    public Mono<Void> onEventLoop(Mono<Void> action) {
         checkBound();
         return whenOpen(open -> open.writes.runInOrder(action));
     }
@@ -244,7 +244,7 @@ public final class Ingress implements PublishIngress, WriteIngress {
     }
 
     @Override
-    public int mostStores() {
+    public int maxStores() {
         return settings.antiEntropy().maxStores();
     }
 

@@ -80,7 +80,7 @@ public interface WriteIngress {
     }
 
     /** Returns the maximum number of non-empty stores. Peers refuse more. */
-    default int mostStores() {
+    default int maxStores() {
         return Integer.MAX_VALUE;
     }
 
@@ -91,5 +91,5 @@ public interface WriteIngress {
      * @return completes as the action does, on an answer thread
      * @throws IllegalStateException if the node is not bound
      */
-    Mono<Void> onNode(Mono<Void> action);
+    Mono<Void> onEventLoop(Mono<Void> action);
 }

@@ -49,12 +49,12 @@ public final class NodeHandshake implements Handshake {
     }
 
     /** Sets the membership check that detects conflicting ids and addresses. */
-    public void consult(Function<Member, @Nullable DialFailure> membership) {
+    public void setMembershipCheck(Function<Member, @Nullable DialFailure> membership) {
         membershipCheck = membership;
     }
 
     /** Updates the description of the local member that is sent in hellos. */
-    public void describe(Member member) {
+    public void updateSelf(Member member) {
         self = member;
     }
 
@@ -78,7 +78,7 @@ public final class NodeHandshake implements Handshake {
             refusals.refused(
                     remote.member().address(),
                     failure,
-                    "refused a connection from " + MembershipLog.described(remote.member()) + " of cluster '"
+                    "refused a connection from " + MembershipLog.describe(remote.member()) + " of cluster '"
                             + remote.cluster()
                             + "', protocol versions " + remote.minVersion() + " to " + remote.version() + ": "
                             + failure);

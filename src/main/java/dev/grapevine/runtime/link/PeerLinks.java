@@ -13,8 +13,8 @@ import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.overlay.LinkChoice;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.LinkLoss;
+import dev.grapevine.protocol.step.PublishCapacity;
 import dev.grapevine.protocol.step.PublishFlow;
-import dev.grapevine.protocol.step.PublishRoom;
 import dev.grapevine.runtime.ingress.AdmissionController;
 import dev.grapevine.topic.Priority;
 import dev.grapevine.transport.Link;
@@ -77,7 +77,7 @@ public final class PeerLinks implements AdmissionController.Room {
     private final Map<Lane, Long> reportedBytes = new EnumMap<>(Lane.class);
     private Outbox.@Nullable SizedFrame lastSent;
     private Runnable onDrained = () -> {};
-    private @Nullable PublishRoom core;
+    private @Nullable PublishCapacity core;
 
     /**
      * Creates an instance without links.
@@ -98,7 +98,7 @@ public final class PeerLinks implements AdmissionController.Room {
     }
 
     /** Sets the core's view of the capacity for publishing. */
-    public void consult(PublishRoom publishRoom) {
+    public void setPublishCapacity(PublishCapacity publishRoom) {
         this.core = publishRoom;
     }
 
@@ -333,7 +333,7 @@ public final class PeerLinks implements AdmissionController.Room {
     }
 
     /** Reports the queued bytes of each lane to the observer, if they have changed. */
-    public void tellBytes() {
+    public void reportQueuedBytes() {
         for (Lane lane : Lane.values()) {
             long bytes = 0;
             for (PeerLink peer : links.values()) {

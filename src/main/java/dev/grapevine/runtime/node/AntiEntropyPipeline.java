@@ -44,7 +44,7 @@ final class AntiEntropyPipeline {
 
     private void report(Effect.OfStore effect) {
         if (effect instanceof Effect.StoreChanged
-                || effect instanceof Effect.StoreFilled
+                || effect instanceof Effect.StateMerged
                 || effect instanceof Effect.Unfinished) {
             return; // handled once per diff by the other stages
         }

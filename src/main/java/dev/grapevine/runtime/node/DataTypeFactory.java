@@ -80,7 +80,7 @@ public final class DataTypeFactory {
 
     public <K, V> Presence<K, V> presence(String name, Codec<K> keys, Codec<V> values) {
         return new PresenceView<>(
-                open(StoreType.PRESENCE, name, new PresenceView.PlaceCodec<>(keys), values, MapOptions.defaults()),
+                open(StoreType.PRESENCE, name, new PresenceView.MemberKeyCodec<>(keys), values, MapOptions.defaults()),
                 node.config().id(),
                 node.views().stores().tracker());
     }

@@ -97,7 +97,7 @@ final class EffectDispatcher {
         } else if (effect instanceof Effect.Gap gap) {
             observer.lost(StreamName.topic(gap.topic()), gap.to() - gap.from() + 1);
             views.offer(gap.topic(), MessageBatch.lost(gap));
-        } else if (effect instanceof Effect.Unheard unheard) {
+        } else if (effect instanceof Effect.TailLoss unheard) {
             views.offer(unheard);
         } else if (effect instanceof Effect.CreditAvailable credit) {
             admission.creditAvailable(credit.stream());
@@ -105,8 +105,8 @@ final class EffectDispatcher {
             views.topics().bypassed(bypass);
         } else if (effect instanceof Effect.Replayed
                 || effect instanceof Effect.ReplayGap
-                || effect instanceof Effect.ReplayWaits) {
-            replays.carryOut(effect);
+                || effect instanceof Effect.ReplayAvailable) {
+            replays.apply(effect);
         } else {
             throw Step.unhandled(effect);
         }

@@ -10,7 +10,7 @@ import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.ingress.Ingress;
 import dev.grapevine.runtime.store.MapView;
 import dev.grapevine.runtime.store.MergedEntries;
-import dev.grapevine.runtime.store.OpenStore;
+import dev.grapevine.runtime.store.StoreContext;
 import dev.grapevine.runtime.store.StoreType;
 import dev.grapevine.runtime.store.StoreView;
 import dev.grapevine.runtime.support.DecodingErrors;
@@ -104,7 +104,7 @@ public final class HandleRegistry {
                     twin);
             return new MapView<>(
                     type,
-                    new OpenStore(
+                    new StoreContext(
                             type.store(name),
                             view,
                             ingress,

@@ -101,7 +101,7 @@ public final class JoinLeaveCoordinator {
         if (status.state() == NodeState.LEFT || status.isStopRequested()) {
             return Mono.error(new IllegalStateException("Cannot update the metadata: the node has left its cluster"));
         }
-        node.handshake().describe(self.updateMetadata(metadata));
+        node.handshake().updateSelf(self.updateMetadata(metadata));
         node.commands().accept(new Input.UpdateMetadata(metadata));
         return Mono.empty();
     }

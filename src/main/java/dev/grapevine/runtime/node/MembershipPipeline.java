@@ -38,7 +38,7 @@ final class MembershipPipeline {
             return;
         }
         changes.stream().filter(change -> !change.status().isPresent()).forEach(change -> views.comparisons()
-                .memberGone(change.member().origin()));
+                .removeMember(change.member().origin()));
         log.membersChanged(views.members().changed(changes), self);
         views.quorum().present(views.members().answering());
     }

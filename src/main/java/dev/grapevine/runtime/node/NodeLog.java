@@ -70,14 +70,14 @@ final class NodeLog {
         for (MembershipEvent event : events) {
             log.debug("{}: {} {}", node, event.type(), event.member());
             if (!event.member().origin().equals(self)) {
-                membership.happened(event);
+                membership.onEvent(event);
             }
         }
     }
 
     /** Flushes the batched membership lines. */
     void end() {
-        membership.tell();
+        membership.flush();
     }
 
     RefusalLog refusals() {
@@ -118,19 +118,19 @@ final class NodeLog {
             log.info(
                     "{}: flapping members: {}",
                     node,
-                    changed.flapping().stream().map(MembershipLog::described).toList());
+                    changed.flapping().stream().map(MembershipLog::describe).toList());
         }
         if (!changed.relayed().equals(health.relayed())) {
             log.info(
                     "{}: members without a direct link, reached through a relay: {}",
                     node,
-                    changed.relayed().stream().map(MembershipLog::described).toList());
+                    changed.relayed().stream().map(MembershipLog::describe).toList());
         }
         if (!health.clocksAhead().containsAll(changed.clocksAhead())) {
             log.warn(
                     "{}: clocks of {} are more than a minute ahead of the local clock; check time synchronization",
                     node,
-                    changed.clocksAhead().stream().map(MembershipLog::described).toList());
+                    changed.clocksAhead().stream().map(MembershipLog::describe).toList());
         }
         divergedChanged(changed.diverged(), health.diverged());
         health = changed;
@@ -215,7 +215,7 @@ final class NodeLog {
 
     /** Returns whether a line is waiting for a tick. */
     boolean isTimed() {
-        return seekingSince != null || membership.isGathering();
+        return seekingSince != null || membership.hasPending();
     }
 
     void tick() {

@@ -62,9 +62,9 @@ final class NodeLoop {
         this.antiEntropy =
                 new AntiEntropyPipeline(node.views(), node.log(), node.observer(), node.commands(), eventLoop);
         this.dispatcher = new EffectDispatcher(self.origin(), node, eventLoop, links, admission);
-        node.handshake().consult(core::judge);
-        links.consult(core.publishRoom());
-        node.views().stores().consult(core::entries);
+        node.handshake().setMembershipCheck(core::refusalOf);
+        links.setPublishCapacity(core.publishCapacity());
+        node.views().stores().setEntriesSource(core::entries);
     }
 
     /** Runs the node until the subscription is cancelled or a step fails. Allows one subscriber. */

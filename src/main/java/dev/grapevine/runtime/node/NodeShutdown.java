@@ -24,7 +24,7 @@ public final class NodeShutdown {
 
     /**
      * The limit for peers to fetch large messages. Stalled peers are not awaited; see
-     * {@link dev.grapevine.protocol.step.PublishRoom#isLargeFetched}.
+     * {@link dev.grapevine.protocol.step.PublishCapacity#isLargeFetched}.
      */
     private static final Duration FETCH_LIMIT = Duration.ofSeconds(10);
 

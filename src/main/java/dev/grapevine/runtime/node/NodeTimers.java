@@ -29,12 +29,13 @@ final class NodeTimers {
         acknowledgements.tick();
         backlog.tick();
         log.tick();
-        links.tellBytes();
+        links.reportQueuedBytes();
     }
 
     /** Returns the nanoseconds until this work needs the next tick; not positive if it is overdue. */
     long untilTick(Time now) {
-        boolean isPending = acknowledgements.isAny() || backlog.needsTicks() || log.isTimed() || links.isAnyFull();
+        boolean isPending =
+                acknowledgements.hasSubscriptions() || backlog.needsTicks() || log.isTimed() || links.isAnyFull();
         return isPending ? lastTick + MAX_DELAY_NANOS - now.nanos() : Long.MAX_VALUE;
     }
 }

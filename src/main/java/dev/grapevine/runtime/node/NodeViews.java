@@ -89,13 +89,13 @@ public final class NodeViews {
     }
 
     /** Queues a notice of possible tail loss for the subscribers of all topics. */
-    void offer(Effect.Unheard unheard) {
+    void offer(Effect.TailLoss unheard) {
         topics.offer(unheard, pending::add);
     }
 
     /** Makes a diff visible to readers immediately, and to subscribers after {@link #wake()}. */
     void updateStores(List<Effect.OfStore> diff) {
-        stores.show(diff, pending::add);
+        stores.publish(diff, pending::add);
     }
 
     boolean hasPendingSubscribers() {

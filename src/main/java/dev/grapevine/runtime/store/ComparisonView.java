@@ -52,7 +52,7 @@ public final class ComparisonView {
     }
 
     /** Discards the comparisons with a member that was removed. */
-    public void memberGone(Origin member) {
+    public void removeMember(Origin member) {
         synchronized (latest) {
             latest.keySet().removeIf(key -> key.peer.equals(member));
         }

@@ -1,7 +1,7 @@
 package dev.grapevine.runtime.store;
 
 import dev.grapevine.bytes.Bytes;
-import dev.grapevine.crdt.KeptBytes;
+import dev.grapevine.crdt.ByteArrays;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.protocol.step.Effect;
@@ -42,7 +42,7 @@ final class LookupCache {
 
     /** Returns the values of a key, or null if it is absent. */
     @Nullable Siblings get(Bytes key) {
-        byte[] keyBytes = KeptBytes.of(key);
+        byte[] keyBytes = ByteArrays.of(key);
         int hash = hash(keyBytes);
         Table current = table;
         int slot = current.find(keyBytes, hash);
@@ -55,7 +55,7 @@ final class LookupCache {
         if (found == null) {
             return null;
         }
-        int slot = current.claim(KeptBytes.of(found.getKey()), hash); // shares the tree's array
+        int slot = current.claim(ByteArrays.of(found.getKey()), hash); // shares the tree's array
         if (slot >= 0) {
             Object before = current.get(slot + 1);
             // A change from here on writes a marker to the slot, which makes the compare-and-set fail.
@@ -94,7 +94,7 @@ final class LookupCache {
         }
         Object marker = new Object(); // unique, since a reader may still expect the marker of an earlier change
         for (Effect change : changes) {
-            byte[] key = KeptBytes.of(((Effect.StoreChanged) change).key());
+            byte[] key = ByteArrays.of(((Effect.StoreChanged) change).key());
             int slot = current.find(key, hash(key));
             if (slot >= 0) {
                 current.setRelease(slot + 1, marker);

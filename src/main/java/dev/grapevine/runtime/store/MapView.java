@@ -51,7 +51,7 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
     }
 
     private final StoreType type;
-    private final OpenStore store;
+    private final StoreContext store;
     private final Codec<K> keys;
     private final Codec<K> canonicalKeys;
     private final Codec<V> content;
@@ -64,13 +64,13 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
     private final MapQuota quota;
     private final SerialQueue updates;
 
-    public MapView(StoreType type, OpenStore store, Codec<K> keys, Codec<V> content, MapOptions<V> options) {
+    public MapView(StoreType type, StoreContext store, Codec<K> keys, Codec<V> content, MapOptions<V> options) {
         this(type, store, keys, content, options, new SerialQueue());
     }
 
     private MapView(
             StoreType type,
-            OpenStore store,
+            StoreContext store,
             Codec<K> keys,
             Codec<V> content,
             MapOptions<V> options,
@@ -316,7 +316,7 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
 
     /** Fails if writing to this store would exceed the limit of non-empty stores. */
     void checkStoreLimit() {
-        int maxStores = store.ingress().mostStores();
+        int maxStores = store.ingress().maxStores();
         if (!store.view().isWithinStoreLimit(maxStores)) {
             throw new IllegalStateException("Cannot write to '" + name() + "': the limit of " + maxStores
                     + " non-empty maps is reached (maxStores, grapevine.maps.max-maps)."
@@ -443,14 +443,14 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
 
     @Override
     public Mono<Void> caughtUp(Replicas replicas, Duration timeout) {
-        return Mono.defer(() ->
-                store.ingress().onNode(store.confirmations().await(store.name(), replicas, timeout, What.CAUGHT_UP)));
+        return Mono.defer(() -> store.ingress()
+                .onEventLoop(store.confirmations().await(store.name(), replicas, timeout, What.CAUGHT_UP)));
     }
 
     @Override
     public Mono<Void> awaitConverged(Duration timeout) {
         return Mono.defer(() -> store.ingress()
-                .onNode(store.confirmations().await(store.name(), Replicas.all(), timeout, What.CONVERGED)));
+                .onEventLoop(store.confirmations().await(store.name(), Replicas.all(), timeout, What.CONVERGED)));
     }
 
     @Override

@@ -28,7 +28,7 @@ public final class PresenceView<K, V> extends TypedView implements Presence<K, V
     record MemberKey<K>(MemberId member, K key) {}
 
     /** Encodes the member's id, followed by the user's key. */
-    public record PlaceCodec<K>(Codec<K> keys) implements Codec<MemberKey<K>> {
+    public record MemberKeyCodec<K>(Codec<K> keys) implements Codec<MemberKey<K>> {
 
         private static final int ID_BYTES = 16;
 
@@ -39,7 +39,7 @@ public final class PresenceView<K, V> extends TypedView implements Presence<K, V
 
         @Override
         public Codec<MemberKey<K>> forKeys() {
-            return new PlaceCodec<>(keys.forKeys());
+            return new MemberKeyCodec<>(keys.forKeys());
         }
 
         @Override
@@ -96,7 +96,7 @@ public final class PresenceView<K, V> extends TypedView implements Presence<K, V
         List<Present<K, V>> found = new ArrayList<>(1);
         for (int index = 0; index < entries.size(); index++) {
             ByteBuffer first = entries.at(index).getKey().asByteBuffer();
-            if (first.remaining() < PlaceCodec.ID_BYTES) {
+            if (first.remaining() < MemberKeyCodec.ID_BYTES) {
                 continue;
             }
             MemberId member = new MemberId(first.getLong(), first.getLong());
@@ -115,7 +115,8 @@ public final class PresenceView<K, V> extends TypedView implements Presence<K, V
     private static int endOf(MemberId member, SortedTree<Siblings> entries) {
         long low = member.low() + 1;
         long high = low == 0 ? member.high() + 1 : member.high();
-        ByteBuffer next = ByteBuffer.allocate(PlaceCodec.ID_BYTES).putLong(high).putLong(low);
+        ByteBuffer next =
+                ByteBuffer.allocate(MemberKeyCodec.ID_BYTES).putLong(high).putLong(low);
         return high == 0 && low == 0 ? entries.size() : entries.indexOf(Bytes.wrap(next.array()));
     }
 

@@ -47,8 +47,8 @@ record QuorumWriteGuard(WriteIngress delegate, QuorumView quorum) implements Wri
     }
 
     @Override
-    public int mostStores() {
-        return delegate.mostStores();
+    public int maxStores() {
+        return delegate.maxStores();
     }
 
     @Override
@@ -57,8 +57,8 @@ record QuorumWriteGuard(WriteIngress delegate, QuorumView quorum) implements Wri
     }
 
     @Override
-    public Mono<Void> onNode(Mono<Void> action) {
-        return delegate.onNode(action);
+    public Mono<Void> onEventLoop(Mono<Void> action) {
+        return delegate.onEventLoop(action);
     }
 
     @Override

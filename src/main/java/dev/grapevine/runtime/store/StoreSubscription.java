@@ -124,7 +124,7 @@ final class StoreSubscription extends StoreWatcher<Change> {
                 if (keyFilter == null || keyFilter.equals(single.key())) {
                     changed(single.key(), single.value() == null ? single.writer() : null);
                 }
-            } else if (change instanceof Effect.StoreFilled filled) {
+            } else if (change instanceof Effect.StateMerged filled) {
                 syncSource = filled.from();
                 boolean isAllAhead = isInitialScan && cursor == null;
                 if (diffBase == null && !isAllAhead) {

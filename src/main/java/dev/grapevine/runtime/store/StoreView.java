@@ -188,7 +188,7 @@ public final class StoreView {
      * Publishes the version that a step produced.
      *
      * @param current the store's new entries
-     * @param changes the step's {@link Effect.StoreChanged} and {@link Effect.StoreFilled} effects, in order
+     * @param changes the step's {@link Effect.StoreChanged} and {@link Effect.StateMerged} effects, in order
      * @param toWake collects the subscriptions, which emit the changes once the caller wakes them
      */
     void changed(SortedTree<Siblings> current, List<Effect> changes, Consumer<? super DrainSubscription<?>> toWake) {
@@ -214,8 +214,8 @@ public final class StoreView {
      */
     private Effect asStateTransfer(Effect last, SortedTree<Siblings> visible) {
         Origin writer =
-                last instanceof Effect.StoreChanged change ? change.writer() : ((Effect.StoreFilled) last).from();
-        return new Effect.StoreFilled("", entries, visible, writer);
+                last instanceof Effect.StoreChanged change ? change.writer() : ((Effect.StateMerged) last).from();
+        return new Effect.StateMerged("", entries, visible, writer);
     }
 
     /** Returns the current entries, including the losing concurrent writes. */

@@ -42,7 +42,7 @@ public final class StoreViews {
     private volatile boolean completed;
 
     /** Sets the function that reads a store's entries from the core. */
-    public void consult(Function<String, SortedTree<Siblings>> entries) {
+    public void setEntriesSource(Function<String, SortedTree<Siblings>> entries) {
         this.core = entries;
     }
 
@@ -96,7 +96,7 @@ public final class StoreViews {
      * @param effects the effects of the step
      * @param toWake collects the subscriptions that the caller must wake
      */
-    public void show(List<Effect.OfStore> effects, Consumer<? super DrainSubscription<?>> toWake) {
+    public void publish(List<Effect.OfStore> effects, Consumer<? super DrainSubscription<?>> toWake) {
         for (int i = 0; i < effects.size(); i++) {
             String store = changedStore(effects.get(i));
             if (store != null) {
@@ -109,12 +109,12 @@ public final class StoreViews {
             changes.keySet()
                     .forEach(store -> staged.computeIfAbsent(store, this::of).stage(core.apply(store)));
             changes.forEach((store, storeChanges) ->
-                    show(store, Objects.requireNonNull(staged.get(store)), storeChanges, toWake));
+                    publish(store, Objects.requireNonNull(staged.get(store)), storeChanges, toWake));
             changes.clear();
         }
     }
 
-    private void show(
+    private void publish(
             String store, StoreView view, List<Effect> storeChanges, Consumer<? super DrainSubscription<?>> toWake) {
         view.changed(core.apply(store), storeChanges, toWake);
         StoreView twin = views.find(TypedValue.twin(store));
@@ -148,7 +148,7 @@ public final class StoreViews {
         if (effect instanceof Effect.StoreChanged changed) {
             return changed.store();
         }
-        return effect instanceof Effect.StoreFilled filled ? filled.store() : null;
+        return effect instanceof Effect.StateMerged filled ? filled.store() : null;
     }
 
     /** Completes all current and future subscriptions. */

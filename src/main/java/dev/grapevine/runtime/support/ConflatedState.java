@@ -26,9 +26,9 @@ public final class ConflatedState<K extends Comparable<K>, S> {
      *
      * @param key the key
      * @param state its state, or its final state if the key was removed
-     * @param gone whether the key was removed
+     * @param removed whether the key was removed
      */
-    public record Change<K, S>(K key, S state, boolean gone) {}
+    public record Change<K, S>(K key, S state, boolean removed) {}
 
     private final ConcurrentSkipListMap<K, S> states = new ConcurrentSkipListMap<>();
     private final List<StateSubscription<K, S>> subscribers = new CopyOnWriteArrayList<>();
@@ -73,7 +73,7 @@ public final class ConflatedState<K extends Comparable<K>, S> {
     }
 
     private void apply(Change<K, S> change) {
-        if (!change.gone()) {
+        if (!change.removed()) {
             changed(change, states.put(change.key(), change.state()) == null);
         } else if (states.remove(change.key()) != null) {
             changed(change, false);

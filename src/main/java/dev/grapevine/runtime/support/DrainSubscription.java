@@ -201,7 +201,7 @@ public abstract class DrainSubscription<T> implements Subscription, Runnable, Fe
         do {
             try {
                 if (drain() >= YIELD_THRESHOLD) {
-                    giveWay();
+                    yieldToProducer();
                 }
             } catch (Throwable error) {
                 abort(error);
@@ -219,7 +219,7 @@ public abstract class DrainSubscription<T> implements Subscription, Runnable, Fe
      * other work is waiting.
      */
     @SuppressWarnings("ThreadPriorityCheck") // only a hint: if ignored, there are more context switches
-    private static void giveWay() {
+    private static void yieldToProducer() {
         if (!Schedulers.isInNonBlockingThread()) {
             Thread.yield();
         }

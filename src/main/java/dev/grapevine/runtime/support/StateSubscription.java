@@ -45,7 +45,7 @@ final class StateSubscription<K extends Comparable<K>, S> extends DrainSubscript
         }
         Pending<K, S> before = pending.get(change.key());
         boolean unseen = before == null ? appeared : before.unseen();
-        if (change.gone() && unseen) {
+        if (change.removed() && unseen) {
             pending.remove(change.key());
         } else {
             pending.put(change.key(), new Pending<>(change, unseen));

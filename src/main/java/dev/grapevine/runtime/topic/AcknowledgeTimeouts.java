@@ -49,7 +49,7 @@ public final class AcknowledgeTimeouts {
     }
 
     /** Returns whether there is any acknowledging subscription. */
-    public boolean isAny() {
+    public boolean hasSubscriptions() {
         return !subscriptions.isEmpty();
     }
 

@@ -51,7 +51,7 @@ public final class ReplayRegistry {
 
     /** Grants a subscription's replay credit for more messages. */
     void grant(long subscription, int messages) {
-        submit(new Input.ReplayRoom(subscription, messages));
+        submit(new Input.ReplayDemand(subscription, messages));
     }
 
     /** Unregisters a subscription and ends its replay. */
@@ -78,7 +78,7 @@ public final class ReplayRegistry {
     }
 
     /** Applies a replay effect: delivers messages or a gap, or requests credit. Called on the event loop. */
-    public void carryOut(Effect effect) {
+    public void apply(Effect effect) {
         if (effect instanceof Effect.Replayed replayed) {
             DeliverySubscription<?> subscription = subscriptions.get(replayed.subscription());
             if (subscription != null) {
@@ -94,7 +94,7 @@ public final class ReplayRegistry {
                 subscription.offer(TopicChannel.priority(replayed.gap().topic()), MessageBatch.lost(replayed.gap()));
                 subscription.wake();
             }
-        } else if (effect instanceof Effect.ReplayWaits waits) {
+        } else if (effect instanceof Effect.ReplayAvailable waits) {
             DeliverySubscription<?> subscription = subscriptions.get(waits.subscription());
             if (subscription != null) {
                 subscription.onReplayPending();

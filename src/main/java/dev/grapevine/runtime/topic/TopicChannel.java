@@ -42,7 +42,7 @@ import reactor.core.scheduler.Scheduler;
  *
  * @param <T> the type of the values
  */
-public final class TopicChannel<T> implements AbstractTopic<T> {
+public final class TopicChannel<T> implements BaseTopic<T> {
 
     private static final Logger log = LoggerFactory.getLogger(TopicChannel.class);
 
@@ -362,7 +362,7 @@ public final class TopicChannel<T> implements AbstractTopic<T> {
      * Notifies the live subscribers that a publisher's last messages may be missing. Called on the event loop. The core
      * notifies replaying subscribers itself, because they may still have earlier messages to receive.
      */
-    void offer(Effect.Unheard unheard, Consumer<? super DrainSubscription<?>> toWake) {
+    void offer(Effect.TailLoss unheard, Consumer<? super DrainSubscription<?>> toWake) {
         offer(Priority.NORMAL, unheard.nextOf(stream()), unheard.publisher(), toWake);
         offer(Priority.CRITICAL, unheard.nextOf(StreamName.critical(name)), unheard.publisher(), toWake);
     }

@@ -12,7 +12,7 @@ import reactor.core.publisher.Mono;
  * @param options the options for new subscriptions
  * @param <T> the type of the values
  */
-record TopicView<T>(TopicChannel<T> channel, SubscriberOptions options) implements AbstractTopic<T> {
+record TopicView<T>(TopicChannel<T> channel, SubscriberOptions options) implements BaseTopic<T> {
 
     @Override
     public String name() {

@@ -45,7 +45,7 @@ public final class TopicViews {
     }
 
     /** Notifies all subscribers that a publisher's last messages may be missing. Called on the event loop. */
-    public void offer(Effect.Unheard unheard, Consumer<? super DrainSubscription<?>> toWake) {
+    public void offer(Effect.TailLoss unheard, Consumer<? super DrainSubscription<?>> toWake) {
         subscribed.forEach(topic -> topic.offer(unheard, toWake));
     }
 

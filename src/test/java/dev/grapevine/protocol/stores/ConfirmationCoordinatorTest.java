@@ -100,7 +100,7 @@ class ConfirmationCoordinatorTest {
         answer(THIRD, STORE, number(questions, THIRD), context(Map.of(SELF, 1L)));
         List<Effect> effects = new ArrayList<>();
         at.pass(Duration.ofSeconds(6));
-        at.core.lookForConfirmations(MEMBERS, at.now, effects::add);
+        at.core.checkConfirmations(MEMBERS, at.now, effects::add);
         assertThat(effects).contains(new Confirmed(1, Confirmed.Verdict.LATE, Set.of(THIRD), 3));
         assertThat(at.entries()).containsExactly("k=v");
     }

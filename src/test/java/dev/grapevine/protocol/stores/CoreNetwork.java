@@ -176,7 +176,7 @@ final class CoreNetwork {
                     int at = i;
                     Member member = members.get(i);
                     step(i, out -> member.core.tick(time(), out::add));
-                    step(i, out -> member.core.forget(present(at), time(), out::add));
+                    step(i, out -> member.core.pruneOrigins(present(at), time(), out::add));
                 }
             }
         }
@@ -212,7 +212,7 @@ final class CoreNetwork {
                 send(at, send);
             } else if (effect instanceof Effect.StoreChanged changed) {
                 show(members.get(at), changed.key(), changed.value());
-            } else if (effect instanceof Effect.StoreFilled filled) {
+            } else if (effect instanceof Effect.StateMerged filled) {
                 filled.entries().changesSince(filled.before()).forEachRemaining(change -> {
                     Siblings held = change.after();
                     show(

@@ -106,7 +106,7 @@ final class ForgettingReplica {
     }
 
     private void takeNewOriginIfForgotten() {
-        if (map.context().hasForgotten(writer)) {
+        if (map.context().hasPruned(writer)) {
             writer = map.context().successor(writer, world.now + world.random.nextInt(1 << 10));
             counter = 0;
             heard = 0;

@@ -83,7 +83,7 @@ class RangeExchangeTest {
                 .contains(
                         new Effect.Noted(ProtocolEvent.STATE_COMPARED, 1),
                         new Effect.Noted(ProtocolEvent.STATE_TRANSFERRED, 1))
-                .hasAtLeastOneElementOfType(Effect.StoreFilled.class);
+                .hasAtLeastOneElementOfType(Effect.StateMerged.class);
         assertThat(away.core.digest(STORE)).isEqualTo(peer.core.digest(STORE));
     }
 

@@ -219,7 +219,7 @@ class StateTransferTest {
 
         assertThat(effects)
                 .containsExactly(
-                        new Effect.StoreFilled(STORE, before, receiver.core.entries(STORE), PEER),
+                        new Effect.StateMerged(STORE, before, receiver.core.entries(STORE), PEER),
                         new Effect.Noted(ProtocolEvent.STATE_TRANSFERRED, 1));
         assertThat(receiver.entries()).containsExactly("a=v1", "b=v2");
         // What was removed there does not come back by its operation.
@@ -251,7 +251,7 @@ class StateTransferTest {
             steps++;
         }
         assertThat(steps).isEqualTo(3);
-        assertThat(effects).hasAtLeastOneElementOfType(Effect.StoreFilled.class);
+        assertThat(effects).hasAtLeastOneElementOfType(Effect.StateMerged.class);
         assertThat(to.entries()).hasSize(count + steps).contains("k1=later", "k2=later", "k3=v", "mine=1");
     }
 

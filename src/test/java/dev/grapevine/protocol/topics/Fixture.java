@@ -131,7 +131,7 @@ public final class Fixture {
 
     public List<Effect> room(long subscription, int messages) {
         effects.clear();
-        core.replay(new Input.ReplayRoom(subscription, messages), now(), effects::add);
+        core.replay(new Input.ReplayDemand(subscription, messages), now(), effects::add);
         return List.copyOf(effects);
     }
 

@@ -149,7 +149,7 @@ public final class LossyMesh {
         Duration retry = Duration.ofMillis(random.nextLong(150, 1_500));
         boolean hasBudget = random.nextBoolean();
         return random.nextBoolean()
-                ? DisseminationCore.setPace(settings)
+                ? DisseminationCore.configuredPace(settings)
                 : new TopicPace(
                         digests,
                         retry,
@@ -415,10 +415,10 @@ public final class LossyMesh {
             carryOut(null);
         }
 
-        private void takeMore(Effect.ReplayWaits waits) {
+        private void takeMore(Effect.ReplayAvailable waits) {
             int room = random.nextInt(1, 40);
             time.after(random.nextLong(30 * MILLI), () -> {
-                core.replay(new Input.ReplayRoom(waits.subscription(), room), time(), effects::add);
+                core.replay(new Input.ReplayDemand(waits.subscription(), room), time(), effects::add);
                 carryOut(null);
             });
         }
@@ -464,7 +464,7 @@ public final class LossyMesh {
                     if (link != null) {
                         link.carry(this, to, send.lane(), (DisseminationFrame) send.frame());
                     }
-                } else if (effect instanceof Effect.ReplayWaits waits) {
+                } else if (effect instanceof Effect.ReplayAvailable waits) {
                     takeMore(waits);
                 } else {
                     record.seen(origin, effect, ended(effect, ended));

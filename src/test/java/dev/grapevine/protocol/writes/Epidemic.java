@@ -154,10 +154,10 @@ public final class Epidemic {
         return new Time(at * settings.interval().toNanos(), 0);
     }
 
-    private RumorHearer.Reception heard(Origin from, String store, Operation operation, Time now, Effects out) {
+    private RumorListener.Reception heard(Origin from, String store, Operation operation, Time now, Effects out) {
         knowing++;
         lastCycle = cycle;
-        return RumorHearer.Reception.NEW;
+        return RumorListener.Reception.NEW;
     }
 
     private void carryOut(Effect effect) {
@@ -177,7 +177,7 @@ public final class Epidemic {
     }
 
     /** All but one, drawn without copying them. */
-    private final class Others implements Partners {
+    private final class Others implements PartnerSelector {
         private final int self;
 
         Others(int self) {

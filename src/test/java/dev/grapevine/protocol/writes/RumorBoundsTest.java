@@ -15,7 +15,7 @@ import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.EpidemicFrame;
 import dev.grapevine.protocol.frame.EpidemicFrame.Offer;
-import dev.grapevine.protocol.frame.EpidemicFrame.Told;
+import dev.grapevine.protocol.frame.EpidemicFrame.Rumor;
 import dev.grapevine.protocol.rumor.Direction;
 import dev.grapevine.protocol.rumor.RumorSettings;
 import dev.grapevine.protocol.rumor.StopRule;
@@ -48,7 +48,7 @@ class RumorBoundsTest {
 
     private static List<String> idsOf(Object sent) {
         Offer offer = (Offer) ((Sent) sent).frame();
-        return offer.rumors().stream().map(Told::store).toList();
+        return offer.rumors().stream().map(Rumor::store).toList();
     }
 
     @Test
@@ -190,7 +190,7 @@ class RumorBoundsTest {
     @Test
     void aMessageOfMoreRumorsThanMayBeIsRefusedWhole() {
         RumorScript script = new RumorScript(Strategy.PULL);
-        List<Told> many = Collections.nCopies(EpidemicFrame.MAX_RUMORS + 1, told("a", 0));
+        List<Rumor> many = Collections.nCopies(EpidemicFrame.MAX_RUMORS + 1, told("a", 0));
         assertRejected(script.receive(ANN, new Offer(many, true, true)), RejectReason.INVALID_RANGE);
         script.round(ANN);
         assertRejected(

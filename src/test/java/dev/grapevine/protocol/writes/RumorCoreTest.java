@@ -25,7 +25,7 @@ import dev.grapevine.protocol.rumor.StopRule.Coin;
 import dev.grapevine.protocol.rumor.StopRule.Counter;
 import dev.grapevine.protocol.rumor.Strategy;
 import dev.grapevine.protocol.rumor.Strategy.Judgement;
-import dev.grapevine.protocol.writes.RumorHearer.Reception;
+import dev.grapevine.protocol.writes.RumorListener.Reception;
 import dev.grapevine.protocol.writes.RumorScript.Heard;
 import dev.grapevine.protocol.writes.RumorScript.Sent;
 import java.util.List;

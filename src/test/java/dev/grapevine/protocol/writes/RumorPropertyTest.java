@@ -7,7 +7,7 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.EpidemicFrame;
 import dev.grapevine.protocol.frame.EpidemicFrame.Answer;
 import dev.grapevine.protocol.frame.EpidemicFrame.Offer;
-import dev.grapevine.protocol.frame.EpidemicFrame.Told;
+import dev.grapevine.protocol.frame.EpidemicFrame.Rumor;
 import dev.grapevine.protocol.frame.EpidemicFrame.Verdict;
 import dev.grapevine.protocol.frame.EpidemicFrame.Verdicts;
 import dev.grapevine.protocol.frame.Operation;
@@ -76,7 +76,7 @@ class RumorPropertyTest {
             if (random.nextInt(4) == 0) {
                 script.round(RumorScript.ANN, RumorScript.BEN);
             }
-            List<Told> rumors = new ArrayList<>();
+            List<Rumor> rumors = new ArrayList<>();
             List<Verdict> verdicts = new ArrayList<>();
             for (int j = random.nextInt(80); j > 0; j--) {
                 String id = "r" + random.nextInt(200);
@@ -178,7 +178,7 @@ class RumorPropertyTest {
             return new Time(now, 0);
         }
 
-        final class Member implements Effects, Partners {
+        final class Member implements Effects, PartnerSelector {
             final RumorCore core;
             final Set<String> known = new HashSet<>();
             private final int index;
@@ -230,10 +230,10 @@ class RumorPropertyTest {
                 }
             }
 
-            private RumorHearer.Reception heard(
+            private RumorListener.Reception heard(
                     Origin from, String store, Operation operation, Time when, Effects out) {
                 assertThat(known.add(store)).as("%s is new to %s", store, index).isTrue();
-                return RumorHearer.Reception.NEW;
+                return RumorListener.Reception.NEW;
             }
 
             @Override

@@ -11,7 +11,7 @@ import dev.grapevine.protocol.frame.EpidemicFrame;
 import dev.grapevine.protocol.frame.EpidemicFrame.Answer;
 import dev.grapevine.protocol.frame.EpidemicFrame.Name;
 import dev.grapevine.protocol.frame.EpidemicFrame.Offer;
-import dev.grapevine.protocol.frame.EpidemicFrame.Told;
+import dev.grapevine.protocol.frame.EpidemicFrame.Rumor;
 import dev.grapevine.protocol.frame.EpidemicFrame.Verdict;
 import dev.grapevine.protocol.frame.EpidemicFrame.Verdicts;
 import dev.grapevine.protocol.frame.Lane;
@@ -48,7 +48,7 @@ final class RumorScript {
     private long now;
 
     /** What becomes of what is heard. */
-    RumorHearer.Reception reception = RumorHearer.Reception.NEW;
+    RumorListener.Reception reception = RumorListener.Reception.NEW;
 
     private final Effects output = effect -> done.add(effect instanceof Effect.Send send ? sent(send) : effect);
 
@@ -57,12 +57,12 @@ final class RumorScript {
         return new Sent(send.to(), (EpidemicFrame) send.frame());
     }
 
-    private RumorHearer.Reception heard(Origin from, String store, Operation operation, Time now, Effects out) {
+    private RumorListener.Reception heard(Origin from, String store, Operation operation, Time now, Effects out) {
         done.add(new Heard(store));
         return reception;
     }
 
-    private static final class Others implements Partners {
+    private static final class Others implements PartnerSelector {
         int members = 100;
         List<Origin> next = List.of();
 
@@ -146,12 +146,12 @@ final class RumorScript {
         return new Operation(DOT, new HybridTimestamp(0, 0), Bytes.EMPTY, Bytes.wrap(new byte[bytes]), List.of());
     }
 
-    static Told told(String id, int count) {
+    static Rumor told(String id, int count) {
         return told(id, count, 1);
     }
 
-    static Told told(String id, int count, int bytes) {
-        return new Told(id, write(bytes), count);
+    static Rumor told(String id, int count, int bytes) {
+        return new Rumor(id, write(bytes), count);
     }
 
     static Verdict verdict(String id, boolean useful, int count) {

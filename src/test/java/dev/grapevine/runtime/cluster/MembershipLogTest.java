@@ -37,7 +37,7 @@ class MembershipLogTest {
         } else if (type != Type.SUSPECTED && type != Type.RECOVERED) {
             present.remove(member);
         }
-        news.happened(new MembershipEvent(type, member));
+        news.onEvent(new MembershipEvent(type, member));
     }
 
     private void aSecondPasses() {

@@ -340,7 +340,7 @@ class PeerLinksTest {
         assertThat(links.isThere(Priority.CRITICAL, false)).isTrue();
         now = PeerLinks.LAG_GRACE.toNanos() + 1;
         assertThat(links.isThere(Priority.NORMAL, false)).isTrue();
-        links.tellBytes();
+        links.reportQueuedBytes();
         long before = waiting.get(Lane.DATA);
 
         for (int i = 0; i < 1000; i++) {
@@ -348,13 +348,13 @@ class PeerLinksTest {
         }
         links.send(PEER.origin(), Lane.DATA, new EpidemicFrame.Offer(List.of(), true, true));
         assertThat(dropped).hasSize(1001).containsOnly("LAGGING DATA");
-        links.tellBytes();
+        links.reportQueuedBytes();
         assertThat(waiting).containsOnly(Map.entry(Lane.DATA, before));
 
         links.send(PEER.origin(), Lane.DATA, new StreamDigest(List.of()));
         links.send(PEER.origin(), Lane.CRITICAL, payload(1000));
         links.send(PEER.origin(), Lane.BULK, payload(1000));
-        links.tellBytes();
+        links.reportQueuedBytes();
         assertThat(waiting.get(Lane.DATA)).isBetween(before + 1, before + 100);
         assertThat(waiting).containsKeys(Lane.CRITICAL, Lane.BULK);
         assertThat(dropped).hasSize(1001);

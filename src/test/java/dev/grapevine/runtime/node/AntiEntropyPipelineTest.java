@@ -43,7 +43,7 @@ class AntiEntropyPipelineTest {
 
     @Test
     void aRepairBecomesReadableBeforeTheNodeReportsReady() {
-        views.stores().consult(store -> SortedTree.<Siblings>empty().with(KEY, Siblings.of(List.of(WRITE))));
+        views.stores().setEntriesSource(store -> SortedTree.<Siblings>empty().with(KEY, Siblings.of(List.of(WRITE))));
         StoreView view = views.stores().of("s");
         List<Siblings> readWhenReady = new ArrayList<>();
         views.filling(Schedulers.immediate())

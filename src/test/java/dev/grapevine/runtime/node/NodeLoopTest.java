@@ -115,7 +115,7 @@ class NodeLoopTest {
         NodeViews views = fixture.node.views();
         Bytes key = Bytes.utf8("k");
         Sibling write = new Sibling(new Dot(PEER.origin(), 1), new HybridTimestamp(1, 0), Bytes.utf8("v"));
-        views.stores().consult(store -> SortedTree.<Siblings>empty().with(key, Siblings.of(List.of(write))));
+        views.stores().setEntriesSource(store -> SortedTree.<Siblings>empty().with(key, Siblings.of(List.of(write))));
         StoreView view = views.stores().of("s");
         List<Object> seen = new ArrayList<>();
         view.changes(Schedulers.immediate()).subscribe(change -> seen.add(change.value()));
@@ -137,7 +137,7 @@ class NodeLoopTest {
 
     @Test
     void aFatalErrorInAPipelineEndsTheLoop() {
-        fixture.node.views().stores().consult(store -> {
+        fixture.node.views().stores().setEntriesSource(store -> {
             throw new NoClassDefFoundError("on purpose");
         });
         Input write = new Input.Write("s", Bytes.utf8("k"), Bytes.utf8("v"));

@@ -55,7 +55,7 @@ class LookupCacheTest {
         for (int i = 0; i < count; i++) {
             entries = entries.with(keys.apply(i), write());
         }
-        view.changed(entries, List.of(new Effect.StoreFilled("s", before, entries, WRITER)), woken -> {});
+        view.changed(entries, List.of(new Effect.StateMerged("s", before, entries, WRITER)), woken -> {});
     }
 
     @Test

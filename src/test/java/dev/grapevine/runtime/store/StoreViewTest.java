@@ -46,7 +46,7 @@ class StoreViewTest {
         private long writes;
 
         Core() {
-            views.consult(store -> entries);
+            views.setEntriesSource(store -> entries);
         }
 
         static Origin origin(int number) {
@@ -95,12 +95,12 @@ class StoreViewTest {
             step = new ArrayList<>();
             changes.run();
             step = told;
-            step.add(new Effect.StoreFilled("m", before, entries, origin(from)));
+            step.add(new Effect.StateMerged("m", before, entries, origin(from)));
         }
 
         void show() {
             List<DrainSubscription<?>> given = new ArrayList<>();
-            views.show(step, given::add);
+            views.publish(step, given::add);
             step = new ArrayList<>();
             given.forEach(DrainSubscription::wake);
         }

@@ -51,7 +51,7 @@ final class TypeReplica implements WriteIngress {
     }
 
     <K, V> MapView<K, V> open(StoreType type, Codec<K> keys, Codec<V> values, MapOptions<V> options) {
-        OpenStore store = new OpenStore(
+        StoreContext store = new StoreContext(
                 TypedValue.store("x"),
                 view,
                 this,
@@ -117,7 +117,7 @@ final class TypeReplica implements WriteIngress {
     }
 
     @Override
-    public Mono<Void> onNode(Mono<Void> action) {
+    public Mono<Void> onEventLoop(Mono<Void> action) {
         return action;
     }
 }

@@ -23,7 +23,7 @@ class ConflatedStateTest {
     }
 
     private static String tell(Change<String, Integer> change) {
-        return change.gone() ? "-" + change.key() : change.key() + change.state();
+        return change.removed() ? "-" + change.key() : change.key() + change.state();
     }
 
     @Test
@@ -145,7 +145,7 @@ class ConflatedStateTest {
     }
 
     private static void apply(Change<String, Integer> change, TreeMap<String, Integer> seen) {
-        if (change.gone()) {
+        if (change.removed()) {
             seen.remove(change.key());
         } else {
             seen.put(change.key(), change.state());

@@ -323,7 +323,7 @@ class AcknowledgeTest {
                 .then(() -> isClockBroken = true)
                 .then(() -> after(1))
                 .verifyError(NoClassDefFoundError.class);
-        assertThat(acknowledging.isAny()).isFalse();
+        assertThat(acknowledging.hasSubscriptions()).isFalse();
     }
 
     @Test

@@ -221,7 +221,7 @@ class HandleTest {
         waiting.dispose();
         after(100);
         assertThat(calls).containsExactly("a", "a cancelled", "b");
-        assertThat(acknowledging.isAny()).isFalse();
+        assertThat(acknowledging.hasSubscriptions()).isFalse();
     }
 
     @Test

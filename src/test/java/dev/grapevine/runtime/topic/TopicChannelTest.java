@@ -17,7 +17,7 @@ import dev.grapevine.runtime.ingress.PublishIngress;
 import dev.grapevine.runtime.ingress.WriteIngress;
 import dev.grapevine.runtime.store.ConfirmationTracker;
 import dev.grapevine.runtime.store.MapView;
-import dev.grapevine.runtime.store.OpenStore;
+import dev.grapevine.runtime.store.StoreContext;
 import dev.grapevine.runtime.store.StoreType;
 import dev.grapevine.runtime.store.StoreView;
 import dev.grapevine.runtime.support.CommandQueue;
@@ -287,7 +287,7 @@ class TopicChannelTest {
             }
 
             @Override
-            public Mono<Void> onNode(Mono<Void> action) {
+            public Mono<Void> onEventLoop(Mono<Void> action) {
                 throw new AssertionError("asked");
             }
         };
@@ -296,7 +296,7 @@ class TopicChannelTest {
     @ParameterizedTest
     @MethodSource("errorsThatReactorThrowsOn")
     void aFatalErrorOfACodecEndsAWriteToAMapWithIt(Throwable thrown) {
-        OpenStore store = new OpenStore(
+        StoreContext store = new StoreContext(
                 "m",
                 new StoreView(),
                 unasked(),

@@ -45,7 +45,7 @@ public final class DotGenerator {
     }
 
     Dot next(HybridClock clock, Time now) {
-        if (context.hasForgotten(writer)) {
+        if (context.hasPruned(writer)) {
             writer = context.successor(writer, clock.now(now.wallMillis()).millis());
             counter = 0;
             replicated = 0;

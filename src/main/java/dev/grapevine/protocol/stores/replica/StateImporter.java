@@ -94,7 +94,7 @@ final class StateImporter {
             shown.merged(held);
         }
         reissue(rewrites, now, out);
-        out.add(new Effect.StoreFilled(replica.name(), before, replica.shown(), current.from));
+        out.add(new Effect.StateMerged(replica.name(), before, replica.shown(), current.from));
         out.note(ProtocolEvent.STATE_TRANSFERRED);
         replica.filled();
     }

@@ -208,7 +208,7 @@ public final class StoreReplica {
         Origin by = operation.dot().origin();
         wallMillis = now.wallMillis();
         if (map.context().contains(operation.dot()) || pending.contains(operation.dot())) {
-            if (by.equals(from) && map.context().hasForgotten(by)) {
+            if (by.equals(from) && map.context().hasPruned(by)) {
                 out.add(new Effect.Rejected(
                         RejectReason.FORGOTTEN_ORIGIN,
                         from,
@@ -348,7 +348,7 @@ public final class StoreReplica {
         if (shown != null) {
             changes.forEach(change -> shown.applied(change.key(), change.before(), from, wallMillis));
         }
-        out.add(new Effect.StoreFilled(name, before, shown(), from));
+        out.add(new Effect.StateMerged(name, before, shown(), from));
         out.note(ProtocolEvent.STATE_HEALED);
     }
 

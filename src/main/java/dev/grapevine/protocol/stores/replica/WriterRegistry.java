@@ -19,7 +19,7 @@ public final class WriterRegistry {
     private static final long HOUR_MILLIS = 3_600_000;
 
     private final Origin self;
-    private final Absentees absentees;
+    private final DeadMembers absentees;
     private final long startedAt;
     private final TreeMap<MemberId, Origin> present = new TreeMap<>();
 
@@ -33,7 +33,7 @@ public final class WriterRegistry {
     private long minorityFrom;
     private long minorityUntil = Long.MIN_VALUE;
 
-    public WriterRegistry(Origin self, Absentees absentees, Time now) {
+    public WriterRegistry(Origin self, DeadMembers absentees, Time now) {
         this.absentees = absentees;
         this.now = now;
         this.startedAt = now.nanos();

@@ -247,7 +247,7 @@ final class CausalTopic {
         deliver(stream, part, out);
         if (stream.isUnheard() && stream.isEmpty()) {
             stream.unheard(false);
-            out.add(new Effect.Unheard(stream.origin(), Map.of(name, part.last() + 1), false));
+            out.add(new Effect.TailLoss(stream.origin(), Map.of(name, part.last() + 1), false));
         }
     }
 

@@ -92,14 +92,14 @@ public final class DepartedMembers {
     /**
      * Returns the reports to repeat. Late messages are batched briefly, and not reported if their publisher returns.
      */
-    public List<Effect.Unheard> tick(long now) {
+    public List<Effect.TailLoss> tick(long now) {
         late.keySet().removeIf(isPresent);
         if (late.isEmpty() || now - nothingLateAt < Limits.LATE_NANOS) {
             nothingLateAt = late.isEmpty() ? now : nothingLateAt;
             return List.of();
         }
-        List<Effect.Unheard> again = late.entrySet().stream()
-                .map(entry -> new Effect.Unheard(entry.getKey(), entry.getValue(), false))
+        List<Effect.TailLoss> again = late.entrySet().stream()
+                .map(entry -> new Effect.TailLoss(entry.getKey(), entry.getValue(), false))
                 .toList();
         late.clear();
         return again;

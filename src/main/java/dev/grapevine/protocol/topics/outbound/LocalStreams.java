@@ -11,7 +11,7 @@ import dev.grapevine.protocol.frame.DisseminationFrame.Pull;
 import dev.grapevine.protocol.frame.DisseminationFrame.Pushed;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamQuery;
 import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
-import dev.grapevine.protocol.frame.Way;
+import dev.grapevine.protocol.frame.PathMetrics;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.RejectReason;
@@ -176,7 +176,7 @@ public final class LocalStreams {
             lagCheckedAt = now;
         }
         int length = run.payloads().get(0).length();
-        send(stream, new Announcement(self, stream.topic(), run.first(), length, Way.NONE), now, out);
+        send(stream, new Announcement(self, stream.topic(), run.first(), length, PathMetrics.NONE), now, out);
         for (RemoteReader peer : readers.linked()) {
             if (!topology.isPartial() || tree.isPushed(stream, peer.origin())) {
                 peer.unfetched().announced(stream, run.first(), length, now);

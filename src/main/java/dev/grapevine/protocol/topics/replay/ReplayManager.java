@@ -82,7 +82,7 @@ public final class ReplayManager {
             of(StreamName.topic(messages.topic())).forEach(replay -> replay.delivered(messages, out));
         } else if (effect instanceof Effect.Gap gap) {
             of(StreamName.topic(gap.topic())).forEach(replay -> replay.lost(gap, out));
-        } else if (effect instanceof Effect.Unheard unheard) {
+        } else if (effect instanceof Effect.TailLoss unheard) {
             unheard(unheard, out);
         }
     }
@@ -146,7 +146,7 @@ public final class ReplayManager {
     }
 
     /** Passes a publisher's possible tail loss to the sessions. */
-    private void unheard(Effect.Unheard unheard, Effects out) {
+    private void unheard(Effect.TailLoss unheard, Effects out) {
         for (ReplaySession replay : replays.values()) {
             for (String name : List.of(StreamName.critical(replay.topic()), replay.topic())) {
                 Long next = unheard.nextOf(name);

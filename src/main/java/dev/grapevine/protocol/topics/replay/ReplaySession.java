@@ -157,7 +157,7 @@ final class ReplaySession {
     void awaitDemand(Effects out) {
         if (!awaitsDemand) {
             awaitsDemand = true;
-            out.add(new Effect.ReplayWaits(subscription));
+            out.add(new Effect.ReplayAvailable(subscription));
         }
     }
 

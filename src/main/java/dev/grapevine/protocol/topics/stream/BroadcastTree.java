@@ -5,7 +5,7 @@ import dev.grapevine.protocol.frame.DisseminationFrame.Graft;
 import dev.grapevine.protocol.frame.DisseminationFrame.Prune;
 import dev.grapevine.protocol.frame.DisseminationFrame.Pushed;
 import dev.grapevine.protocol.frame.Lane;
-import dev.grapevine.protocol.frame.Way;
+import dev.grapevine.protocol.frame.PathMetrics;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * prunes its link, a missing message grafts the link to the neighbour that advertised it, and the parent is swapped for
  * a neighbour with a shorter path (section 3.8, which counts hops).
  *
- * <p>The length of a path ({@link Way}) is the one-way latency of its links, as probes measured it, plus
+ * <p>The length of a path ({@link PathMetrics}) is the one-way latency of its links, as probes measured it, plus
  * {@link Limits#HOP_MICROS} for each forwarding member. Hops therefore dominate within a site, and latency between
  * sites. A swap grafts the neighbour first and prunes the parent only once the neighbour has pushed. Nothing is lost in
  * between, and a neighbour that claims a short path but pushes nothing never becomes a parent.
@@ -62,7 +62,7 @@ public final class BroadcastTree {
 
     /** Forwards a run with new messages. If nothing newer is known, its sender becomes the parent. */
     public void fresh(KnownStream stream, Neighbour sender, Pushed run, boolean isNewest, Effects out) {
-        Way way = run.way().on(sender.micros());
+        PathMetrics way = run.way().on(sender.micros());
         if (isNewest && !stream.isCritical() && !stream.edges().wasPruned(sender.slot())) {
             stream.edges().parent(sender.slot(), way);
         }
@@ -80,7 +80,7 @@ public final class BroadcastTree {
             return;
         }
         edges.distance(slot, length(run.way()));
-        Way way = run.way().on(sender.micros());
+        PathMetrics way = run.way().on(sender.micros());
         Neighbour parent = neighbours.at(edges.parent());
         if (parent != null && !edges.wasPruned(slot) && length(way) < length(edges.way())) {
             edges.parent(slot, way);
@@ -108,7 +108,7 @@ public final class BroadcastTree {
     }
 
     /** Records a neighbour's advertised distance from the publisher, and grafts it if its path is clearly shorter. */
-    public void offered(KnownStream stream, Neighbour by, Way neighbourWay, long now, Effects out) {
+    public void offered(KnownStream stream, Neighbour by, PathMetrics neighbourWay, long now, Effects out) {
         TreeEdges edges = stream.edges();
         edges.distance(by.slot(), length(neighbourWay));
         boolean isOpen = edges.parent() >= 0 && edges.parent() != by.slot() && !stream.isCritical();
@@ -149,7 +149,7 @@ public final class BroadcastTree {
             if (distance == Long.MAX_VALUE) {
                 continue;
             }
-            long length = distance + neighbour.micros() + (isNearer(edges, neighbour) ? 0 : Way.MAX_MICROS);
+            long length = distance + neighbour.micros() + (isNearer(edges, neighbour) ? 0 : PathMetrics.MAX_MICROS);
             if (length < least) {
                 least = length;
                 best = neighbour;
@@ -164,12 +164,12 @@ public final class BroadcastTree {
     }
 
     /** Requires a margin, so that jitter in the measurements causes no swaps. */
-    private static boolean isClearlyShorter(Way way, Way present) {
+    private static boolean isClearlyShorter(PathMetrics way, PathMetrics present) {
         long gain = length(present) - length(way);
         return gain >= Math.max(Limits.SWAP_MICROS, length(present) / Limits.SWAP_SHARE);
     }
 
-    private static long length(Way way) {
+    private static long length(PathMetrics way) {
         return way.micros() + (long) way.hops() * Limits.HOP_MICROS;
     }
 }

@@ -1,7 +1,7 @@
 package dev.grapevine.protocol.topics.stream;
 
 import dev.grapevine.membership.Origin;
-import dev.grapevine.protocol.frame.Way;
+import dev.grapevine.protocol.frame.PathMetrics;
 
 /** A peer, for the lifetime of one link to it. */
 public final class Neighbour {
@@ -77,7 +77,7 @@ public final class Neighbour {
         for (int i = 0; i < Math.min(measured, ROUND_TRIPS); i++) {
             shortest = Math.min(shortest, roundTrips[i]);
         }
-        return (int) Math.min(shortest / 2000, Way.MAX_MICROS);
+        return (int) Math.min(shortest / 2000, PathMetrics.MAX_MICROS);
     }
 
     /** Records the current positions of the forwarded streams, which is where they start for a new peer. */

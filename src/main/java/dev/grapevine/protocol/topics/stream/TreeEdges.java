@@ -1,6 +1,6 @@
 package dev.grapevine.protocol.topics.stream;
 
-import dev.grapevine.protocol.frame.Way;
+import dev.grapevine.protocol.frame.PathMetrics;
 import java.util.Arrays;
 import java.util.BitSet;
 
@@ -16,7 +16,7 @@ public final class TreeEdges {
     private final BitSet pruned = new BitSet();
     private final BitSet asked = new BitSet();
     private int parent = NONE;
-    private Way way = Way.NONE;
+    private PathMetrics way = PathMetrics.NONE;
 
     /** Each neighbour's advertised distance from the publisher plus one, by slot; 0 if unknown. */
     private long[] distance = {};
@@ -57,11 +57,11 @@ public final class TreeEdges {
     }
 
     /** Returns the path by which messages reach this member. */
-    public Way way() {
+    public PathMetrics way() {
         return way;
     }
 
-    void parent(int slot, Way parentWay) {
+    void parent(int slot, PathMetrics parentWay) {
         parent = slot;
         way = parentWay;
     }

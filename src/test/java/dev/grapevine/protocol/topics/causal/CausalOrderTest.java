@@ -170,13 +170,13 @@ class CausalOrderTest {
         node.linkDown(ANN);
         node.memberGone(ANN);
 
-        Effect.Unheard later = new Effect.Unheard(ANN, Map.of(CHAT, 0L), true);
+        Effect.TailLoss later = new Effect.TailLoss(ANN, Map.of(CHAT, 0L), true);
         assertThat(node.unheard(ANN, true)).containsExactly(later);
         assertThat(later.nextOf(CHAT)).isNull();
         assertThat(receive(BEN, 1, sealed("m1"))).containsExactly(deliver(BEN, 1, 1), deliver(ANN, 2, 3));
         assertThat(receive(BEN, 2, sealed("m2")))
                 .containsExactly(
-                        deliver(BEN, 2, 2), deliver(ANN, 4, 4), new Effect.Unheard(ANN, Map.of(CHAT, 5L), false));
+                        deliver(BEN, 2, 2), deliver(ANN, 4, 4), new Effect.TailLoss(ANN, Map.of(CHAT, 5L), false));
     }
 
     @Test

@@ -31,7 +31,7 @@ class DepartedMembersTest {
     private final Fixture node = Fixture.partial(DisseminationSettings.DEFAULT, BEN, CLE);
 
     private static Effect unheard(long next) {
-        return new Effect.Unheard(ANN, Map.of(NEWS, next), false);
+        return new Effect.TailLoss(ANN, Map.of(NEWS, next), false);
     }
 
     private void die() {
@@ -58,7 +58,7 @@ class DepartedMembersTest {
         return effects.stream()
                 .filter(effect -> effect instanceof Effect.Deliver
                         || effect instanceof Effect.Gap
-                        || effect instanceof Effect.Unheard
+                        || effect instanceof Effect.TailLoss
                         || effect instanceof Effect.Rejected)
                 .toList();
     }

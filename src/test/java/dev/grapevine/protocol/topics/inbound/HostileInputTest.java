@@ -24,8 +24,8 @@ import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamQuery;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
 import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
+import dev.grapevine.protocol.frame.PathMetrics;
 import dev.grapevine.protocol.frame.StreamName;
-import dev.grapevine.protocol.frame.Way;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
@@ -192,7 +192,7 @@ class HostileInputTest {
     @Test
     void whereOthersSayThatAPublisherWithoutALinkHereBeganHidesNothingOfIt() {
         node.present(BEN);
-        node.receive(ANN, new StreamDigest(List.of(new StreamState(BEN, NEWS, 1, 1, 2_000, 1_000, Way.NONE))));
+        node.receive(ANN, new StreamDigest(List.of(new StreamState(BEN, NEWS, 1, 1, 2_000, 1_000, PathMetrics.NONE))));
         node.receive(ANN, run(BEN, NEWS, 6, 7));
         node.linkUp(BEN);
 

@@ -27,8 +27,8 @@ import dev.grapevine.protocol.frame.DisseminationFrame.Graft;
 import dev.grapevine.protocol.frame.DisseminationFrame.Pull;
 import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
 import dev.grapevine.protocol.frame.Lane;
+import dev.grapevine.protocol.frame.PathMetrics;
 import dev.grapevine.protocol.frame.StreamName;
-import dev.grapevine.protocol.frame.Way;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
@@ -66,7 +66,7 @@ class LargeMessagesTest {
     }
 
     private static Announcement announcement(Origin origin, long sequence, Bytes content, int hops) {
-        return new Announcement(origin, NEWS, sequence, content.length(), new Way(hops, 0));
+        return new Announcement(origin, NEWS, sequence, content.length(), new PathMetrics(hops, 0));
     }
 
     private static ChunkRequest request(Origin origin, long sequence, Bytes content, int index) {
@@ -474,7 +474,7 @@ class LargeMessagesTest {
     @Test
     void whatIsTooLongTakesNoRoomForItsChunks() {
         for (int sequence = 2; sequence < 12; sequence++) {
-            Announcement longest = new Announcement(ANN, NEWS, sequence, Integer.MAX_VALUE, Way.NONE);
+            Announcement longest = new Announcement(ANN, NEWS, sequence, Integer.MAX_VALUE, PathMetrics.NONE);
             assertThat(node.receive(ANN, longest))
                     .filteredOn(Effect.Rejected.class::isInstance)
                     .extracting(effect -> ((Effect.Rejected) effect).reason())
@@ -676,7 +676,8 @@ class LargeMessagesTest {
         node.linkUp(ANN);
 
         assertRejected(
-                node.receive(ANN, new Announcement(ANN, NEWS, sequence, length, Way.NONE)), RejectReason.INVALID_RANGE);
+                node.receive(ANN, new Announcement(ANN, NEWS, sequence, length, PathMetrics.NONE)),
+                RejectReason.INVALID_RANGE);
     }
 
     @Test

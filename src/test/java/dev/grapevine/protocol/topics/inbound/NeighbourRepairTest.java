@@ -25,7 +25,7 @@ import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamQuery;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
 import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
-import dev.grapevine.protocol.frame.Way;
+import dev.grapevine.protocol.frame.PathMetrics;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
@@ -50,11 +50,12 @@ class NeighbourRepairTest {
     }
 
     private List<Effect> receive(Origin from, long first, long last) {
-        return node.receive(from, run(ANN, NEWS, first, last).withWay(new Way(2, 0)));
+        return node.receive(from, run(ANN, NEWS, first, last).withWay(new PathMetrics(2, 0)));
     }
 
     private List<Effect> tell(Origin from, long last) {
-        return node.receive(from, new StreamDigest(List.of(new StreamState(ANN, NEWS, 1, 1, last, 1, new Way(4, 0)))));
+        return node.receive(
+                from, new StreamDigest(List.of(new StreamState(ANN, NEWS, 1, 1, last, 1, new PathMetrics(4, 0)))));
     }
 
     private static Effect pull(Origin from, long first, long last) {
@@ -117,7 +118,7 @@ class NeighbourRepairTest {
     @Test
     void aPublisherThatIsNoNeighbourHereYetDoesNotSayWithWhichMessageItsStreamBeginsForWhoWasThereBefore() {
         node.after(Duration.ofSeconds(6));
-        node.receive(ANN, new StreamDigest(List.of(new StreamState(ANN, "more", 4, 1, 3, 1, Way.NONE))));
+        node.receive(ANN, new StreamDigest(List.of(new StreamState(ANN, "more", 4, 1, 3, 1, PathMetrics.NONE))));
 
         assertThat(ticks(Duration.ofMillis(250))).contains(control(BEN, new Pull(ANN, "more", 1, 3)));
     }
@@ -126,7 +127,7 @@ class NeighbourRepairTest {
     void aNewNeighbourThatBeganInTheMiddleDoesNotSayWhereAStreamBeginsForWhoWasThereBefore() {
         node.after(Duration.ofSeconds(6));
         node.linkUp(DAN);
-        node.receive(DAN, new StreamDigest(List.of(new StreamState(ANN, "more", 8, 5, 7, 5, Way.NONE))));
+        node.receive(DAN, new StreamDigest(List.of(new StreamState(ANN, "more", 8, 5, 7, 5, PathMetrics.NONE))));
 
         assertThat(ticks(Duration.ofMillis(250))).contains(control(DAN, new Pull(ANN, "more", 1, 7)));
     }
@@ -134,7 +135,7 @@ class NeighbourRepairTest {
     @Test
     void whoIsNoNeighbourHereYetTellsOfStreamsToo() {
         node.after(Duration.ofSeconds(6));
-        node.receive(DAN, new StreamDigest(List.of(new StreamState(ANN, "more", 4, 1, 3, 1, new Way(1, 0)))));
+        node.receive(DAN, new StreamDigest(List.of(new StreamState(ANN, "more", 4, 1, 3, 1, new PathMetrics(1, 0)))));
 
         assertThat(ticks(Duration.ofMillis(250))).contains(control(BEN, new Pull(ANN, "more", 1, 3)));
     }
@@ -142,7 +143,7 @@ class NeighbourRepairTest {
     @Test
     void whoWasLinkedFirstButTellsOfStreamsOnlyLaterDoesNotSayWhereTheyBegin() {
         node.after(Duration.ofSeconds(6));
-        node.receive(CLE, new StreamDigest(List.of(new StreamState(ANN, "more", 4, 1, 3, 1, new Way(1, 0)))));
+        node.receive(CLE, new StreamDigest(List.of(new StreamState(ANN, "more", 4, 1, 3, 1, new PathMetrics(1, 0)))));
 
         assertThat(ticks(Duration.ofMillis(250))).contains(control(CLE, new Pull(ANN, "more", 1, 3)));
     }
@@ -151,7 +152,7 @@ class NeighbourRepairTest {
     void whoToldANewMemberOfStreamsSaysWhereFurtherOnesBeginLaterToo() {
         tell(CLE, 2);
         node.after(Duration.ofSeconds(6));
-        node.receive(CLE, new StreamDigest(List.of(new StreamState(ANN, "more", 4, 1, 3, 4, new Way(1, 0)))));
+        node.receive(CLE, new StreamDigest(List.of(new StreamState(ANN, "more", 4, 1, 3, 4, new PathMetrics(1, 0)))));
 
         assertThat(ticks(Duration.ofMillis(250))).isEmpty();
     }
@@ -177,9 +178,9 @@ class NeighbourRepairTest {
     @Test
     void whatWasAskedOverALinkThatIsGoneIsAskedOfAnotherThoughALargeMessageWasOnItsWayThere() {
         Fixture node = Fixture.partial(DisseminationSettings.DEFAULT, BEN, CLE);
-        node.receive(BEN, run(ANN, NEWS, 1, 2).withWay(new Way(2, 0)));
-        node.receive(BEN, run(ANN, NEWS, 5, 5).withWay(new Way(2, 0)));
-        node.receive(BEN, new Announcement(ANN, NEWS, 6, 200_000, new Way(2, 0)));
+        node.receive(BEN, run(ANN, NEWS, 1, 2).withWay(new PathMetrics(2, 0)));
+        node.receive(BEN, run(ANN, NEWS, 5, 5).withWay(new PathMetrics(2, 0)));
+        node.receive(BEN, new Announcement(ANN, NEWS, 6, 200_000, new PathMetrics(2, 0)));
         assertThat(node.after(Duration.ofMillis(20))).contains(pull(BEN, 3, 4));
         List<Effect> effects = new ArrayList<>(node.linkDown(BEN));
         effects.addAll(node.after(Duration.ofMillis(50)));
@@ -190,7 +191,7 @@ class NeighbourRepairTest {
     void whoDoesNotAnswerWhereAStreamBeginsGivesWayToTheNextWhateverTheClock() {
         Fixture node = Fixture.partial(DisseminationSettings.DEFAULT, BEN, CLE);
         List<Effect> effects =
-                new ArrayList<>(node.receive(BEN, run(ANN, NEWS, 5, 5).withWay(new Way(2, 0))));
+                new ArrayList<>(node.receive(BEN, run(ANN, NEWS, 5, 5).withWay(new PathMetrics(2, 0))));
         for (int tick = 0; tick < 90; tick++) { // the clock of the fixture begins five seconds below zero
             effects.addAll(node.after(Duration.ofMillis(50)));
         }
@@ -202,8 +203,8 @@ class NeighbourRepairTest {
         Fixture node = Fixture.partial(DisseminationSettings.DEFAULT, BEN);
         node.after(Duration.ofSeconds(1));
         node.linkUp(CLE);
-        node.receive(CLE, new StreamDigest(List.of(new StreamState(ANN, NEWS, 21, 1, 20, 1, new Way(1, 0)))));
-        assertThat(node.receive(BEN, run(ANN, NEWS, 1, 20).withWay(new Way(1, 0))))
+        node.receive(CLE, new StreamDigest(List.of(new StreamState(ANN, NEWS, 21, 1, 20, 1, new PathMetrics(1, 0)))));
+        assertThat(node.receive(BEN, run(ANN, NEWS, 1, 20).withWay(new PathMetrics(1, 0))))
                 .contains(deliver(ANN, 1, 20));
     }
 
@@ -211,10 +212,10 @@ class NeighbourRepairTest {
     void whatWasGivenAlreadyIsNotGivenAgainThoughANeighbourPushesFromTheFirstMessage() {
         Fixture node = Fixture.partial(DisseminationSettings.DEFAULT, BEN);
         node.linkUp(CLE);
-        node.receive(CLE, new StreamDigest(List.of(new StreamState(ANN, NEWS, 21, 1, 20, 1, new Way(1, 0)))));
-        assertThat(node.receive(CLE, run(ANN, NEWS, 21, 21).withWay(new Way(1, 0))))
+        node.receive(CLE, new StreamDigest(List.of(new StreamState(ANN, NEWS, 21, 1, 20, 1, new PathMetrics(1, 0)))));
+        assertThat(node.receive(CLE, run(ANN, NEWS, 21, 21).withWay(new PathMetrics(1, 0))))
                 .contains(deliver(ANN, 21, 21));
-        assertThat(node.receive(BEN, run(ANN, NEWS, 1, 21).withWay(new Way(1, 0))))
+        assertThat(node.receive(BEN, run(ANN, NEWS, 1, 21).withWay(new PathMetrics(1, 0))))
                 .noneMatch(effect -> effect instanceof Effect.Deliver);
     }
 
@@ -292,14 +293,15 @@ class NeighbourRepairTest {
 
         assertThat(node.receive(CLE, new Pull(ANN, NEWS, 2, 9)))
                 .containsExactly(
-                        bulk(CLE, run(ANN, NEWS, 2, 4).withWay(new Way(3, 0))), noted(ProtocolEvent.REPAIR_SERVED, 3));
+                        bulk(CLE, run(ANN, NEWS, 2, 4).withWay(new PathMetrics(3, 0))),
+                        noted(ProtocolEvent.REPAIR_SERVED, 3));
     }
 
     @Test
     void whoAsksForWhatHasNotComeIsToldHowFarItIs() {
         assertThat(node.receive(CLE, new Pull(ANN, NEWS, 3, 4)))
                 .containsExactly(
-                        bulk(CLE, new StreamDigest(List.of(new StreamState(ANN, NEWS, 1, 3, 2, 1, Way.NONE)))));
+                        bulk(CLE, new StreamDigest(List.of(new StreamState(ANN, NEWS, 1, 3, 2, 1, PathMetrics.NONE)))));
     }
 
     @Test

@@ -19,7 +19,7 @@ import dev.grapevine.protocol.frame.DisseminationFrame.Pull;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
 import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
-import dev.grapevine.protocol.frame.Way;
+import dev.grapevine.protocol.frame.PathMetrics;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.topics.Fixture;
@@ -40,8 +40,8 @@ class RepairPauseTest {
 
     @BeforeEach
     void nobodyHasIt() {
-        node.receive(BEN, run(ANN, NEWS, 1, 2).withWay(new Way(2, 0)));
-        node.receive(BEN, run(ANN, NEWS, 4, 5).withWay(new Way(2, 0)));
+        node.receive(BEN, run(ANN, NEWS, 1, 2).withWay(new PathMetrics(2, 0)));
+        node.receive(BEN, run(ANN, NEWS, 4, 5).withWay(new PathMetrics(2, 0)));
         assertThat(node.after(Duration.ofMillis(20))).contains(pull(BEN));
         assertThat(tell(BEN, 1, 2)).contains(pull(CLE));
         assertThat(tell(CLE, 1, 2)).isEmpty();
@@ -49,7 +49,7 @@ class RepairPauseTest {
     }
 
     private List<Effect> tell(Origin from, long retained, long last) {
-        StreamState state = new StreamState(ANN, NEWS, 1, retained, last, 1, new Way(4, 0));
+        StreamState state = new StreamState(ANN, NEWS, 1, retained, last, 1, new PathMetrics(4, 0));
         return node.receive(from, new StreamDigest(List.of(state)));
     }
 
@@ -72,7 +72,7 @@ class RepairPauseTest {
     @Test
     void whoHasItByNowIsAskedAtOnce() {
         assertThat(tell(CLE, 1, 5)).containsExactly(pull(CLE), noted(ProtocolEvent.REPAIR_REQUESTED, 1));
-        assertThat(node.receive(CLE, run(ANN, NEWS, 3, 3).withWay(new Way(3, 0))))
+        assertThat(node.receive(CLE, run(ANN, NEWS, 3, 3).withWay(new PathMetrics(3, 0))))
                 .startsWith(deliver(ANN, 3, 3), deliver(ANN, 4, 5));
     }
 
@@ -130,7 +130,7 @@ class RepairPauseTest {
 
     @Test
     void whoAnnouncesALargeMessageOnceMoreAndSendsNothingOfItEndsNoPause() {
-        Announcement announcement = new Announcement(ANN, NEWS, 3, 200_000, new Way(4, 0));
+        Announcement announcement = new Announcement(ANN, NEWS, 3, 200_000, new PathMetrics(4, 0));
         node.receive(CLE, announcement); // the first one of it is as good as a part of it
         for (int round = 1; round <= 4; round++) {
             for (int ticks = 0; pulls(TICK).isEmpty(); ticks++) {
@@ -182,7 +182,7 @@ class RepairPauseTest {
     void whoAnnouncesALargeMessageAndTakesItBackAgainAndAgainEndsNoSearch() {
         for (int i = 0; i < 40; i++) {
             List<Effect> effects =
-                    new ArrayList<>(node.receive(CLE, new Announcement(ANN, NEWS, 3, 200_000, new Way(4, 0))));
+                    new ArrayList<>(node.receive(CLE, new Announcement(ANN, NEWS, 3, 200_000, new PathMetrics(4, 0))));
             effects.addAll(node.receive(CLE, new Unavailable(ANN, NEWS, 3, 3)));
             effects.addAll(tell(BEN, 1, 2));
             effects.addAll(tell(CLE, 1, 2));

@@ -12,7 +12,7 @@ import dev.grapevine.protocol.dissemination.DisseminationSettings;
 import dev.grapevine.protocol.frame.DisseminationFrame.Pull;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
-import dev.grapevine.protocol.frame.Way;
+import dev.grapevine.protocol.frame.PathMetrics;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.topics.Fixture;
 import dev.grapevine.protocol.topics.stream.Limits;
@@ -48,11 +48,12 @@ class RepairRoundTest {
     }
 
     private void receive(long first, long last) {
-        node.receive(BEN, run(ANN, NEWS, first, last).withWay(new Way(2, 0)));
+        node.receive(BEN, run(ANN, NEWS, first, last).withWay(new PathMetrics(2, 0)));
     }
 
     private List<Effect> tell(Origin from, long last) {
-        return node.receive(from, new StreamDigest(List.of(new StreamState(ANN, NEWS, 1, 1, last, 1, new Way(4, 0)))));
+        return node.receive(
+                from, new StreamDigest(List.of(new StreamState(ANN, NEWS, 1, 1, last, 1, new PathMetrics(4, 0)))));
     }
 
     private void untilGivenUp(long sequence) {

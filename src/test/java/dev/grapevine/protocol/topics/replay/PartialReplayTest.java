@@ -18,7 +18,7 @@ import dev.grapevine.protocol.dissemination.DisseminationSettings;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
 import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
-import dev.grapevine.protocol.frame.Way;
+import dev.grapevine.protocol.frame.PathMetrics;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.topics.Fixture;
 import java.time.Duration;
@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 class PartialReplayTest {
 
     private static StreamDigest told(long retained, long last) {
-        return new StreamDigest(List.of(new StreamState(ANN, NEWS, 5, retained, last, 1, new Way(1, 0))));
+        return new StreamDigest(List.of(new StreamState(ANN, NEWS, 5, retained, last, 1, new PathMetrics(1, 0))));
     }
 
     private static Fixture beyondAMesh() {

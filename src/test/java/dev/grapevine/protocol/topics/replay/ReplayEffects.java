@@ -17,7 +17,7 @@ import dev.grapevine.protocol.step.ProtocolEvent;
 final class ReplayEffects {
 
     static final long SUB = 7;
-    static final Effect WAITS = new Effect.ReplayWaits(SUB);
+    static final Effect WAITS = new Effect.ReplayAvailable(SUB);
 
     private ReplayEffects() {}
 

@@ -25,8 +25,8 @@ import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.frame.DisseminationFrame.Pull;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamQuery;
 import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
+import dev.grapevine.protocol.frame.PathMetrics;
 import dev.grapevine.protocol.frame.StreamName;
-import dev.grapevine.protocol.frame.Way;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.topics.Fixture;
@@ -151,7 +151,7 @@ class ReplayTest {
     void whatIsStillOnItsWayBehindALargeMessageIsGivenAndThenItIsAskedHowMuchItTakes() {
         begun();
         Bytes large = Bytes.wrap(new byte[60_000]);
-        node.receive(ANN, new Announcement(ANN, NEWS, 3, large.length(), Way.NONE));
+        node.receive(ANN, new Announcement(ANN, NEWS, 3, large.length(), PathMetrics.NONE));
         node.after(Duration.ofMillis(300));
         node.receive(ANN, new Chunk(ANN, NEWS, 3, 0, large.slice(0, 49_152)));
         for (int i = 0; i < 3; i++) {
@@ -241,7 +241,7 @@ class ReplayTest {
         node.linkDown(ANN);
         node.memberGone(ANN);
 
-        Effect others = new Effect.Unheard(ANN, Map.of(NEWS, 11L), false);
+        Effect others = new Effect.TailLoss(ANN, Map.of(NEWS, 11L), false);
         assertThat(node.unheard(ANN)).containsExactly(others);
         assertThat(node.after(Duration.ofMillis(50))).containsExactly(replayGap(ANN, 3, 10), replayGap(ANN, 11, 10));
         assertThat(node.unheard(ANN)).containsExactly(others, replayGap(ANN, 11, 10));

@@ -16,7 +16,7 @@ import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamQuery;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
 import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
-import dev.grapevine.protocol.frame.Way;
+import dev.grapevine.protocol.frame.PathMetrics;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.topics.Fixture;
@@ -58,8 +58,8 @@ class IdleStreamsTest {
                 .containsExactly(data(ANN, run(SELF, "t0", 4, 4)), new Effect.Deliver("t0", SELF, 4, payloads(4, 4)));
         // Whoever has forgotten it, or never knew it, begins with what came after it had rested.
         assertThat(node.receive(ANN, new StreamQuery(SELF, "t0")))
-                .containsExactly(
-                        data(ANN, new StreamDigest(List.of(new StreamState(SELF, "t0", 4, 4, 4, 4, Way.NONE)))));
+                .containsExactly(data(
+                        ANN, new StreamDigest(List.of(new StreamState(SELF, "t0", 4, 4, 4, 4, PathMetrics.NONE)))));
     }
 
     @Test

@@ -14,7 +14,7 @@ import dev.grapevine.protocol.dissemination.DisseminationSettings;
 import dev.grapevine.protocol.frame.DisseminationFrame.Graft;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
-import dev.grapevine.protocol.frame.Way;
+import dev.grapevine.protocol.frame.PathMetrics;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.topics.Fixture;
 import java.util.List;
@@ -25,11 +25,11 @@ class ParentChoiceTest {
 
     private final Fixture node = Fixture.partial(DisseminationSettings.DEFAULT, BEN, CLE, DAN);
 
-    private void cleIsTheParent(Way way) {
+    private void cleIsTheParent(PathMetrics way) {
         node.receive(CLE, run(ANN, NEWS, 1, 1).withWay(way));
     }
 
-    private List<Effect> tells(Origin neighbour, Way way) {
+    private List<Effect> tells(Origin neighbour, PathMetrics way) {
         return node.receive(neighbour, new StreamDigest(List.of(new StreamState(ANN, NEWS, 1, 1, 1, 1, way))));
     }
 
@@ -39,33 +39,33 @@ class ParentChoiceTest {
 
     @Test
     void withinASiteAWayHasToBeHalfAMillisecondShorter() {
-        cleIsTheParent(new Way(5, 0));
+        cleIsTheParent(new PathMetrics(5, 0));
 
-        assertThat(tells(BEN, new Way(4, 501))).isEmpty();
-        assertThat(tells(BEN, new Way(4, 500))).containsExactly(graft(BEN));
+        assertThat(tells(BEN, new PathMetrics(4, 501))).isEmpty();
+        assertThat(tells(BEN, new PathMetrics(4, 500))).containsExactly(graft(BEN));
     }
 
     @Test
     void betweenSitesAWayHasToBeASixteenthShorter() {
-        cleIsTheParent(new Way(1, 78_000));
+        cleIsTheParent(new PathMetrics(1, 78_000));
 
-        assertThat(tells(BEN, new Way(1, 73_001))).isEmpty();
-        assertThat(tells(BEN, new Way(1, 73_000))).containsExactly(graft(BEN));
+        assertThat(tells(BEN, new PathMetrics(1, 73_001))).isEmpty();
+        assertThat(tells(BEN, new PathMetrics(1, 73_000))).containsExactly(graft(BEN));
     }
 
     @Test
     void aParentThatHasLostItsWayIsNotAskedThoughItSaidHowNearItWas() {
-        cleIsTheParent(new Way(5, 0));
-        tells(CLE, new Way(5, 0));
+        cleIsTheParent(new PathMetrics(5, 0));
+        tells(CLE, new PathMetrics(5, 0));
 
         assertThat(node.receive(CLE, new Graft(ANN))).containsExactly(graft(BEN), graft(DAN));
     }
 
     @Test
     void butTheNearestOfTheOthersIsThoughTheParentSaidThatItWasNearer() {
-        cleIsTheParent(new Way(5, 0));
-        tells(CLE, new Way(4, 0));
-        tells(BEN, new Way(5, 0));
+        cleIsTheParent(new PathMetrics(5, 0));
+        tells(CLE, new PathMetrics(4, 0));
+        tells(BEN, new PathMetrics(5, 0));
 
         assertThat(node.receive(CLE, new Graft(ANN))).containsExactly(graft(BEN));
     }

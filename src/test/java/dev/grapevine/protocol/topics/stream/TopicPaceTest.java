@@ -20,7 +20,7 @@ import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.frame.DisseminationFrame.Pull;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
-import dev.grapevine.protocol.frame.Way;
+import dev.grapevine.protocol.frame.PathMetrics;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.TopicPace;
 import dev.grapevine.protocol.topics.Fixture;
@@ -220,7 +220,7 @@ class TopicPaceTest {
         node.pace(budget());
         Set<String> untold = new HashSet<>();
         for (int topic = 0; topic < 60; topic++) {
-            node.receive(BEN, run(ANN, "topic-" + topic, 1, 1).withWay(new Way(2, 0)));
+            node.receive(BEN, run(ANN, "topic-" + topic, 1, 1).withWay(new PathMetrics(2, 0)));
             untold.add("topic-" + topic);
         }
         node.receive(CLE, new Prune(ANN));
@@ -228,7 +228,7 @@ class TopicPaceTest {
             for (int topic = 0; topic < 30 && tick % 4 == 0; topic++) {
                 node.receive(
                         BEN,
-                        run(ANN, "topic-" + topic, 1 + tick / 4, 1 + tick / 4).withWay(new Way(2, 0)));
+                        run(ANN, "topic-" + topic, 1 + tick / 4, 1 + tick / 4).withWay(new PathMetrics(2, 0)));
             }
             digests(node.after(TICK), CLE).map(StreamState::topic).forEach(untold::remove);
         }
@@ -246,11 +246,11 @@ class TopicPaceTest {
     @Test
     void whoWentWhileThereWasAMeshIsNotWaitedForAfterIt() {
         Fixture node = Fixture.partial(DisseminationSettings.DEFAULT, BEN, CLE, DAN);
-        node.receive(BEN, run(ANN, NEWS, 1, 1).withWay(new Way(2, 0)));
+        node.receive(BEN, run(ANN, NEWS, 1, 1).withWay(new PathMetrics(2, 0)));
         node.partial(false);
         node.linkDown(DAN);
         node.partial(true);
-        node.receive(BEN, run(ANN, NEWS, 2, 2).withWay(new Way(2, 0)));
+        node.receive(BEN, run(ANN, NEWS, 2, 2).withWay(new PathMetrics(2, 0)));
         List<StreamState> told = new ArrayList<>();
         for (int tick = 0; tick < 20 * 60; tick++) {
             digests(node.after(TICK), CLE).forEach(told::add);

@@ -21,8 +21,8 @@ import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
 import dev.grapevine.protocol.frame.Lane;
+import dev.grapevine.protocol.frame.PathMetrics;
 import dev.grapevine.protocol.frame.StreamName;
-import dev.grapevine.protocol.frame.Way;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.topics.Fixture;
@@ -40,11 +40,11 @@ class TreeTest {
     private final Fixture node = Fixture.partial(DisseminationSettings.DEFAULT, BEN, CLE, DAN);
 
     private static Publications forwarded(long first, long last, int hops) {
-        return run(ANN, NEWS, first, last).withWay(new Way(hops, 0));
+        return run(ANN, NEWS, first, last).withWay(new PathMetrics(hops, 0));
     }
 
     private static StreamDigest told(long last, int hops) {
-        return new StreamDigest(List.of(new StreamState(ANN, NEWS, 1, 1, last, 1, new Way(hops, 0))));
+        return new StreamDigest(List.of(new StreamState(ANN, NEWS, 1, 1, last, 1, new PathMetrics(hops, 0))));
     }
 
     private List<Effect> receive(Origin from, long first, long last) {
@@ -104,7 +104,7 @@ class TreeTest {
         node.present(SELF);
         node.publish(1, 3);
 
-        StreamState own = new StreamState(SELF, NEWS, 1, 1, 3, 1, new Way(1, 0));
+        StreamState own = new StreamState(SELF, NEWS, 1, 1, 3, 1, new PathMetrics(1, 0));
         assertThat(node.receive(BEN, new StreamDigest(List.of(own)))).isEmpty();
     }
 
@@ -386,8 +386,8 @@ class TreeTest {
         node.after(Duration.ofNanos(Limits.START_LOOKBACK_NANOS));
 
         assertThat(node.linkUp(eve))
-                .containsExactly(
-                        data(eve, new StreamDigest(List.of(new StreamState(ANN, NEWS, 4, 1, 3, 1, new Way(3, 0))))));
+                .containsExactly(data(
+                        eve, new StreamDigest(List.of(new StreamState(ANN, NEWS, 4, 1, 3, 1, new PathMetrics(3, 0))))));
         assertThat(receive(CLE, 4, 4)).contains(data(eve, forwarded(4, 4, 3)));
     }
 
@@ -403,7 +403,7 @@ class TreeTest {
         node.after(Duration.ofSeconds(4));
 
         StreamState own = new StreamState(SELF, NEWS, 3, 1, 3);
-        StreamState anns = new StreamState(ANN, NEWS, 4, 1, 5, 1, new Way(3, 0));
+        StreamState anns = new StreamState(ANN, NEWS, 4, 1, 5, 1, new PathMetrics(3, 0));
         assertThat(node.linkUp(eve))
                 .containsExactly(data(eve, new StreamDigest(List.of(own))), data(eve, new StreamDigest(List.of(anns))));
     }
@@ -416,8 +416,8 @@ class TreeTest {
         Origin eve = Fixture.origin(6);
 
         assertThat(node.linkUp(eve))
-                .containsExactly(
-                        data(eve, new StreamDigest(List.of(new StreamState(ANN, NEWS, 4, 1, 5, 1, new Way(3, 0))))));
+                .containsExactly(data(
+                        eve, new StreamDigest(List.of(new StreamState(ANN, NEWS, 4, 1, 5, 1, new PathMetrics(3, 0))))));
     }
 
     @Test
@@ -432,15 +432,16 @@ class TreeTest {
 
     @Test
     void aNewMemberBeginsWhereItsFirstNeighbourIsAndAnOldOneWithTheStream() {
-        assertThat(node.receive(BEN, new StreamDigest(List.of(new StreamState(ANN, NEWS, 6, 1, 5, 1, new Way(1, 0))))))
+        assertThat(node.receive(
+                        BEN, new StreamDigest(List.of(new StreamState(ANN, NEWS, 6, 1, 5, 1, new PathMetrics(1, 0))))))
                 .containsExactly(OPENED);
         assertThat(receive(BEN, 6, 6)).contains(deliver(ANN, 6, 6));
 
         node.after(Duration.ofNanos(Limits.FIRST_LINKS_NANOS + 1));
         Origin eve = Fixture.origin(6);
         node.linkUp(eve);
-        node.receive(eve, new StreamDigest(List.of(new StreamState(ANN, "other", 6, 1, 5, 1, new Way(1, 0)))));
-        assertThat(node.receive(eve, run(ANN, "other", 1, 5).withWay(new Way(1, 0))))
+        node.receive(eve, new StreamDigest(List.of(new StreamState(ANN, "other", 6, 1, 5, 1, new PathMetrics(1, 0)))));
+        assertThat(node.receive(eve, run(ANN, "other", 1, 5).withWay(new PathMetrics(1, 0))))
                 .contains(new Effect.Deliver("other", ANN, 1, Fixture.payloads(1, 5)));
     }
 
@@ -449,8 +450,8 @@ class TreeTest {
         String critical = StreamName.critical(NEWS);
         receive(CLE, 1, 1);
         node.receive(DAN, new Prune(ANN));
-        Publications run = run(ANN, critical, 1, 1).withWay(new Way(2, 0));
-        Publications on = run.withWay(new Way(3, 0));
+        Publications run = run(ANN, critical, 1, 1).withWay(new PathMetrics(2, 0));
+        Publications on = run.withWay(new PathMetrics(3, 0));
 
         assertThat(node.receive(CLE, run))
                 .containsExactly(

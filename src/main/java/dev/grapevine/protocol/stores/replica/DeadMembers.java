@@ -13,7 +13,7 @@ import java.util.Set;
  * Tracks the members that were declared dead without leaving. They may only be partitioned and return with writes that
  * no other member has, so no store prunes them. Bounded to the {@value #MAX_MEMBERS} most recently lost members.
  */
-public final class Absentees {
+public final class DeadMembers {
 
     private static final int MAX_MEMBERS = 256;
 

@@ -4,7 +4,7 @@ import dev.grapevine.membership.Origin;
 import java.util.List;
 
 /** Selects random gossip peers. */
-public interface Partners {
+public interface PartnerSelector {
 
     /**
      * Returns the number of members that rumors must reach, including this one.

@@ -4,9 +4,9 @@ import dev.grapevine.bytes.Bytes;
 import java.util.Arrays;
 
 /** Converts keys and values to plain arrays for long-term storage, which take less memory than {@link Bytes}. */
-public final class KeptBytes {
+public final class ByteArrays {
 
-    private KeptBytes() {}
+    private ByteArrays() {}
 
     /**
      * Returns the content as an array that must not be modified. Copies only if the content is part of a larger array.

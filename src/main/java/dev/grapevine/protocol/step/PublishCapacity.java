@@ -4,7 +4,7 @@ package dev.grapevine.protocol.step;
  * Reports the capacity for publishing. The runtime queries it on the event loop before it publishes. The answers are
  * advisory: the core does not hold back a message that is submitted regardless.
  */
-public interface PublishRoom {
+public interface PublishCapacity {
 
     /**
      * Returns whether publishing to a stream stays within {@code maxStreams}. If not, nothing would be published.

@@ -20,7 +20,7 @@ import reactor.core.scheduler.Scheduler;
  * @param wallMillis the wall clock
  * @param failures counts the store's failures, to throttle their logging
  */
-public record OpenStore(
+public record StoreContext(
         String name,
         StoreView view,
         WriteIngress ingress,
@@ -32,9 +32,9 @@ public record OpenStore(
         AtomicLong failures) {
 
     /** Returns a copy that rejects writes unless a majority is present. */
-    OpenStore majorityOnly() {
+    StoreContext majorityOnly() {
         quorum.current(); // fails fast if expectedMembers is not set
-        return new OpenStore(
+        return new StoreContext(
                 name,
                 view,
                 new QuorumWriteGuard(ingress, quorum),

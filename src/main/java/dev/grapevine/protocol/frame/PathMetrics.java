@@ -7,7 +7,7 @@ package dev.grapevine.protocol.frame;
  * @param micros the total one-way latency of the links as measured by probes, in microseconds; at most
  *     {@value #MAX_MICROS}
  */
-public record Way(int hops, int micros) {
+public record PathMetrics(int hops, int micros) {
 
     /** The value at which the hop count saturates. */
     public static final int MAX_HOPS = 255;
@@ -16,14 +16,14 @@ public record Way(int hops, int micros) {
     public static final int MAX_MICROS = 60_000_000;
 
     /** The empty path, for messages at their publisher. */
-    public static final Way NONE = new Way(0, 0);
+    public static final PathMetrics NONE = new PathMetrics(0, 0);
 
     /**
      * Returns this path extended by one link.
      *
      * @param linkMicros the one-way latency of the link in microseconds, not negative
      */
-    public Way on(int linkMicros) {
-        return new Way(Math.min(hops + 1, MAX_HOPS), (int) Math.min((long) micros + linkMicros, MAX_MICROS));
+    public PathMetrics on(int linkMicros) {
+        return new PathMetrics(Math.min(hops + 1, MAX_HOPS), (int) Math.min((long) micros + linkMicros, MAX_MICROS));
     }
 }

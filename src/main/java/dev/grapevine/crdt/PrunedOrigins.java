@@ -12,13 +12,13 @@ import java.util.List;
  *     pruned the same history
  * @param spared origins below the floor that have no operations yet and are not pruned; unmodifiable
  */
-public record Forgotten(long floor, long sum, List<Origin> spared) {
+public record PrunedOrigins(long floor, long sum, List<Origin> spared) {
 
     /** The summary of a context without pruned origins. */
-    public static final Forgotten NOTHING = new Forgotten(0, 0, List.of());
+    public static final PrunedOrigins NOTHING = new PrunedOrigins(0, 0, List.of());
 
     /** Copies the list. */
-    public Forgotten {
+    public PrunedOrigins {
         spared = List.copyOf(spared);
     }
 }

@@ -7,7 +7,7 @@ import dev.grapevine.protocol.step.Time;
 
 /** Receives the operations that rumors carry. */
 @FunctionalInterface
-public interface RumorHearer {
+public interface RumorListener {
 
     /** The outcome of delivering a rumor. */
     enum Reception {

@@ -21,7 +21,7 @@ import reactor.core.scheduler.Scheduler;
  *
  * @param <T> the type of the values
  */
-public interface AbstractTopic<T> extends Topic<T> {
+public interface BaseTopic<T> extends Topic<T> {
 
     /** Returns the underlying topic. */
     TopicChannel<T> channel();
