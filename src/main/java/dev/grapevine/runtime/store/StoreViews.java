@@ -5,6 +5,7 @@ import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.crdt.TypedValue;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.runtime.support.DrainSubscription;
+import dev.grapevine.runtime.support.LogSanitizer;
 import dev.grapevine.runtime.support.WeakValueCache;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -139,7 +140,7 @@ public final class StoreViews {
             log.warn(
                     "'{}' is open as {} on this member, but as a different data type on another; neither sees the"
                             + " other's writes. Use the same type on all members",
-                    name,
+                    LogSanitizer.sanitize(name),
                     twin.type(null));
         }
     }

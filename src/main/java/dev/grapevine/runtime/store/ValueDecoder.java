@@ -8,6 +8,7 @@ import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.replicated.Conflicts;
 import dev.grapevine.runtime.support.DecodingErrors;
+import dev.grapevine.runtime.support.LogSanitizer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -82,7 +83,7 @@ record ValueDecoder<V>(
     void warn(String message) {
         long count = failures.incrementAndGet();
         if (Long.bitCount(count) == 1) {
-            log.warn("{} (failure {} of '{}')", message, count, name);
+            log.warn("{} (failure {} of '{}')", LogSanitizer.sanitize(message), count, LogSanitizer.sanitize(name));
         }
     }
 

@@ -276,9 +276,9 @@ public final class TopicChannel<T> implements BaseTopic<T> {
                 "Failed to decode message {} from {} on topic '{}' with codec {}: {}",
                 message.sequence(),
                 message.publisher(),
-                name,
+                LogSanitizer.sanitize(name),
                 codec.name(),
-                error.toString());
+                LogSanitizer.sanitize(error.toString()));
     }
 
     /**
