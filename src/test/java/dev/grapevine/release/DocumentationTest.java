@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -115,6 +116,21 @@ class DocumentationTest {
                 .toList();
         assertThat(quoted.replaceAll("```\\w*", "").split("\n\n")).hasSize(3).allMatch(method -> sources.stream()
                 .anyMatch(source -> source.contains(method.replaceAll("\\s", ""))));
+    }
+
+    @Test
+    void everyMessageThatTheOperationsPageQuotesIsInTheSources() {
+        String table = text(Path.of("docs/operations.md")).split("## Log messages|## Troubleshooting", -1)[1];
+        String sources = files("src/main/java").stream()
+                .map(file -> text(file).replaceAll("\"\\s*\\+\\s*\"", ""))
+                .collect(Collectors.joining());
+        assertThat(Pattern.compile("(?m)^\\| `([^|]+)` \\|")
+                        .matcher(table)
+                        .results()
+                        .flatMap(cell -> Stream.of(cell.group(1).split("`, `|…"))))
+                .hasSizeGreaterThan(30)
+                .filteredOn(phrase -> !sources.contains(phrase.strip()))
+                .isEmpty();
     }
 
     @Test
