@@ -39,8 +39,8 @@ import reactor.core.publisher.Mono;
  * }</pre>
  *
  * <p>All methods are thread-safe and non-blocking. Streams call their subscribers on delivery threads, where blocking
- * is allowed. State streams emit the current state first, conflate updates for a slow subscriber, and complete when the
- * node stops.
+ * is allowed. State streams emit the current state first and conflate updates for a slow subscriber.
+ * All streams complete when the node stops.
  *
  * <p>Topics, maps and streams can be opened before the node starts. Until the node is bound, publish calls wait,
  * whereas map writes complete immediately and are lost if the node is never bound.

@@ -22,12 +22,12 @@ public final class ChurnBenchmark {
             "Roster.entries",
             "LostMembers.lost",
             "DialTargets.byAddress",
-            "RumorQueue.bySubject",
+            "RumorQueue.bySent",
             "ProbeRing.ring",
             "HealthCore.watched",
             "MetadataSync.introduced",
-            "LocalStreams.unlinked",
-            "InboundStreams.sources",
+            "Readers.unlinked",
+            "InboundTable.sources",
             "OutgoingTransfers.sessions",
             "DotSet.origins");
 

@@ -28,7 +28,7 @@ public record Gap<T>(String topic, Origin publisher, Priority priority, long fro
         OVERFLOW,
         /** The codec failed to decode the message. */
         UNDECODABLE,
-        /** An acknowledging subscriber exhausted its delivery attempts without acknowledging the message. */
+        /** The message was not acknowledged before its attempts or its retention ran out, or the node stopped. */
         GIVEN_UP
     }
 

@@ -1,6 +1,6 @@
 package dev.grapevine.topic;
 
-/** Signals that the buffer of a subscriber with the {@link Overflow#ERROR} strategy overflowed. */
+/** Terminates a subscription with the {@link Overflow#ERROR} strategy when its buffer overflows. */
 public final class SubscriberOverflowException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
