@@ -26,7 +26,7 @@ public final class CounterLayout {
     /** Returns whether the entries are those of a counter to which nothing was added since its last reset. */
     public static boolean isReset(SortedTree<Siblings> entries) {
         Siblings floors = entries.get(FLOORS);
-        if (floors == null || !isOfCounter(floors.winner().value())) {
+        if (floors == null || !isCounterValue(floors.winner().value())) {
             return false;
         }
         Set<Bytes> covered = new HashSet<>();
@@ -44,7 +44,7 @@ public final class CounterLayout {
         return true;
     }
 
-    private static boolean isOfCounter(Bytes value) {
+    private static boolean isCounterValue(Bytes value) {
         return value.length() % PART_BYTES == HEADER_BYTES && value.get(0) == TypedValue.COUNTER && value.get(1) == 0;
     }
 }

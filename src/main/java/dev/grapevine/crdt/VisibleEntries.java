@@ -162,13 +162,13 @@ public final class VisibleEntries {
 
     /** Returns the writes that are visible now; {@code held} itself if all are. */
     private @Nullable Siblings visible(@Nullable Siblings held, long now) {
-        if (held != null && isOfMap(held)) {
+        if (held != null && isMapEntry(held)) {
             return MapExpiry.live(held, perSibling, now);
         }
         return held == null ? null : held.filter(sibling -> isVisible(sibling, now));
     }
 
-    private static boolean isOfMap(Siblings held) {
+    private static boolean isMapEntry(Siblings held) {
         return TypedValue.isMapValue(held.winner().value());
     }
 
@@ -185,7 +185,7 @@ public final class VisibleEntries {
 
     /** Returns when to check a key's hidden values for removal: immediately for own values, except in a map. */
     private long removal(Siblings held, long now) {
-        if (isOfMap(held)) {
+        if (isMapEntry(held)) {
             return now + grace;
         }
         for (Sibling sibling : obsolete(held, now)) {
@@ -202,7 +202,7 @@ public final class VisibleEntries {
         Siblings after = visible(held, now);
         if (held != null && after != held) {
             hide(key, removal(held, now));
-            if (before != null && isOfMap(held)) {
+            if (before != null && isMapEntry(held)) {
                 hidden.reschedule(key, now + grace);
             }
         } else {
@@ -336,11 +336,11 @@ public final class VisibleEntries {
             return List.of();
         }
         List<Sibling> obsolete = obsolete(held, now);
-        if (!obsolete.stream().allMatch(mayRemove) || (isOfMap(held) && mayBeLive(key, held, now))) {
+        if (!obsolete.stream().allMatch(mayRemove) || (isMapEntry(held) && mayBeLive(key, held, now))) {
             return List.of();
         }
         // An expired key is removed in one operation, or a losing value would be left as the winner.
-        boolean whole = isOfMap(held) && visible(held, now) == null;
+        boolean whole = isMapEntry(held) && visible(held, now) == null;
         return obsolete.stream()
                 .filter(sibling -> isToRemove(whole ? held.winner() : sibling))
                 .map(Sibling::dot)

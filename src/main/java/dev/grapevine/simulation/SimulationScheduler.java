@@ -13,10 +13,10 @@ import reactor.core.scheduler.Scheduler;
  * A deterministic Reactor scheduler that runs tasks in virtual time.
  *
  * <p>Time advances, and tasks run, only in {@link #advanceBy}, {@link #advanceTo} and {@link #runUntil}, on the calling
- * thread. Submitting a task from another thread meanwhile fails, since such a run could not be replayed.
+ * thread. While they run, other threads cannot submit tasks, because the run would not be reproducible.
  *
  * <p>Tasks run in order of their due time. Tasks of one worker that are due at the same instant run in submission
- * order. The seed shuffles different workers at the same instant, to model the threads of a real scheduler.
+ * order. The seed decides the order among different workers, to model the threads of a real scheduler.
  *
  * <p>At most {@value #MAX_TASKS} tasks may be pending; further submissions fail. After {@value #MAX_TASKS_AN_INSTANT}
  * tasks at one instant, the run fails as a livelock.
@@ -29,16 +29,16 @@ public final class SimulationScheduler implements Scheduler {
     /** The maximum number of tasks that run without time advancing. */
     public static final int MAX_TASKS_AN_INSTANT = 2_000_000;
 
-    private static final int COMPACT_FROM = 1024;
+    private static final int PURGE_THRESHOLD = 1024;
 
     private final PriorityQueue<SimulationTask> heap = new PriorityQueue<>();
     private final long seed;
-    private final Scheduler own;
+    private final Scheduler delegate;
     private long now;
     private long sequence;
     private long lanes;
     private int cancelled;
-    private int thisInstant;
+    private int tasksAtThisInstant;
     private long executed;
     private @Nullable Thread runner;
 
@@ -49,7 +49,7 @@ public final class SimulationScheduler implements Scheduler {
      */
     public SimulationScheduler(long seed) {
         this.seed = seed;
-        this.own = process("harness").parallel();
+        this.delegate = process("harness").parallel();
     }
 
     /**
@@ -155,11 +155,11 @@ public final class SimulationScheduler implements Scheduler {
                 cancelled--;
                 continue;
             }
-            thisInstant = task.due() > now ? 0 : thisInstant + 1;
-            if (thisInstant > MAX_TASKS_AN_INSTANT) {
-                throw new IllegalStateException(
-                        "Livelock: " + MAX_TASKS_AN_INSTANT + " tasks at virtual time " + Duration.ofNanos(now)
-                                + ", the last from " + task.process().name());
+            tasksAtThisInstant = task.due() > now ? 0 : tasksAtThisInstant + 1;
+            if (tasksAtThisInstant > MAX_TASKS_AN_INSTANT) {
+                throw new IllegalStateException("Livelock: " + MAX_TASKS_AN_INSTANT + " tasks at virtual time "
+                        + Duration.ofNanos(now) + ", the last from "
+                        + task.process().name() + ". Look for a task that reschedules itself without a delay");
             }
             now = Math.max(now, task.due());
             return task;
@@ -171,6 +171,7 @@ public final class SimulationScheduler implements Scheduler {
         return process("node " + host).asHostProcess();
     }
 
+    /** Returns the id of a new lane: a sequence of tasks that keep their submission order at the same instant. */
     long nextLane() {
         return lanes++;
     }
@@ -178,25 +179,27 @@ public final class SimulationScheduler implements Scheduler {
     void enqueue(SimulationTask task, long due) {
         Thread driver = runner;
         if (driver != null && driver != Thread.currentThread()) {
-            throw new IllegalStateException(
-                    "The simulation runs on " + driver.getName() + ", but a task was submitted by "
-                            + Thread.currentThread().getName() + ": such a run could not be replayed");
+            throw new IllegalStateException("The simulation runs on " + driver.getName()
+                    + ", but a task was submitted by " + Thread.currentThread().getName()
+                    + ": such a run could not be replayed. Schedule all work on the simulation's schedulers");
         }
         if (heap.size() >= MAX_TASKS) {
-            throw new IllegalStateException("More than " + MAX_TASKS + " tasks are pending in the simulation");
+            throw new IllegalStateException("Cannot schedule the task: " + MAX_TASKS
+                    + " tasks are already pending in the simulation. Advance virtual time before scheduling more");
         }
-        task.position(due, tie(task.lane(), due), sequence++);
+        task.position(due, tieBreaker(task.lane(), due), sequence++);
         task.queued(true);
         heap.add(task);
     }
 
-    private long tie(long lane, long due) {
+    /** Returns a pseudorandom rank that orders the lanes whose tasks are due at the same instant. */
+    private long tieBreaker(long lane, long due) {
         return SimulationRandom.mix(SimulationRandom.mix(seed ^ lane) + due);
     }
 
     void cancelled() {
         cancelled++;
-        if (cancelled > COMPACT_FROM && cancelled > heap.size() / 2) {
+        if (cancelled > PURGE_THRESHOLD && cancelled > heap.size() / 2) {
             heap.removeIf(SimulationTask::isDisposed);
             cancelled = 0;
         }
@@ -204,22 +207,22 @@ public final class SimulationScheduler implements Scheduler {
 
     @Override
     public Disposable schedule(Runnable task) {
-        return own.schedule(task);
+        return delegate.schedule(task);
     }
 
     @Override
     public Disposable schedule(Runnable task, long delay, TimeUnit unit) {
-        return own.schedule(task, delay, unit);
+        return delegate.schedule(task, delay, unit);
     }
 
     @Override
     public Disposable schedulePeriodically(Runnable task, long initialDelay, long period, TimeUnit unit) {
-        return own.schedulePeriodically(task, initialDelay, period, unit);
+        return delegate.schedulePeriodically(task, initialDelay, period, unit);
     }
 
     @Override
     public Worker createWorker() {
-        return own.createWorker();
+        return delegate.createWorker();
     }
 
     @Override
@@ -229,11 +232,11 @@ public final class SimulationScheduler implements Scheduler {
 
     @Override
     public void dispose() {
-        own.dispose();
+        delegate.dispose();
     }
 
     @Override
     public boolean isDisposed() {
-        return own.isDisposed();
+        return delegate.isDisposed();
     }
 }

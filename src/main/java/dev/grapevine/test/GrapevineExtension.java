@@ -14,8 +14,8 @@ import org.junit.platform.commons.support.AnnotationSupport;
 /** Resolves the cluster parameters of {@link GrapevineCluster} tests. Spring tests get a bean instead. */
 final class GrapevineExtension implements ParameterResolver {
 
-    private static final String SPRING = "org.springframework.test.context.junit.jupiter.SpringExtension";
-    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final String SPRING_EXTENSION = "org.springframework.test.context.junit.jupiter.SpringExtension";
+    private static final Duration MEMBERSHIP_TIMEOUT = Duration.ofSeconds(30);
 
     GrapevineExtension() {}
 
@@ -23,17 +23,17 @@ final class GrapevineExtension implements ParameterResolver {
     public boolean supportsParameter(ParameterContext parameter, ExtensionContext test) {
         Class<?> type = parameter.getParameter().getType();
         return (type == LoopbackCluster.class || type == SimulatedCluster.class)
-                && !isOfSpring(test.getRequiredTestClass());
+                && !usesSpringExtension(test.getRequiredTestClass());
     }
 
-    private static boolean isOfSpring(Class<?> test) {
+    private static boolean usesSpringExtension(Class<?> test) {
         return Stream.<Class<?>>iterate(test, Objects::nonNull, Class::getEnclosingClass)
                 .flatMap(type -> AnnotationSupport.findRepeatableAnnotations(type, ExtendWith.class).stream())
                 .flatMap(with -> Stream.of(with.value()))
-                .anyMatch(extension -> extension.getName().equals(SPRING));
+                .anyMatch(extension -> extension.getName().equals(SPRING_EXTENSION));
     }
 
-    /** JUnit closes the stored cluster after the test. */
+    /** Returns the test's cluster, which is started on first use. JUnit closes it when the test's context ends. */
     @Override
     public Object resolveParameter(ParameterContext parameter, ExtensionContext test) {
         Class<?> type = parameter.getParameter().getType();
@@ -46,7 +46,7 @@ final class GrapevineExtension implements ParameterResolver {
         return cluster;
     }
 
-    /** Returns the size from the method's annotation, or else from that of the nearest enclosing class. */
+    /** Returns the number of members from the method's annotation, or else from that of the nearest enclosing class. */
     private static int members(ExtensionContext test) {
         return AnnotationSupport.findAnnotation(test.getElement(), GrapevineCluster.class)
                 .map(GrapevineCluster::members)
@@ -56,7 +56,7 @@ final class GrapevineExtension implements ParameterResolver {
 
     private static SimulatedCluster simulated(int members) {
         SimulatedCluster cluster = SimulatedCluster.builder().members(members).start();
-        cluster.awaitMembership(TIMEOUT);
+        cluster.awaitMembership(MEMBERSHIP_TIMEOUT);
         return cluster;
     }
 }

@@ -109,7 +109,7 @@ final class MemberTable {
 
     /** Returns the present member with the origin's id, in any epoch. */
     @Nullable MemberRecord presentOf(Origin origin) {
-        for (int index = lastOf(origin); index >= 0 && isOfSameId(index, origin); index--) {
+        for (int index = lastOf(origin); index >= 0 && hasSameId(index, origin); index--) {
             if (roster.presentAt(index) != null) {
                 return recordAt(index);
             }
@@ -127,7 +127,7 @@ final class MemberTable {
     @Nullable MemberRecord laterEpoch(Origin origin) {
         for (int index = lastOf(origin); index >= 0; index--) {
             Origin other = roster.origin(index);
-            if (!isOfSameId(index, origin) || other.epoch() <= origin.epoch()) {
+            if (!hasSameId(index, origin) || other.epoch() <= origin.epoch()) {
                 return null;
             }
             MemberRecord record = roster.copyAt(index);
@@ -231,13 +231,13 @@ final class MemberTable {
     private int lastOf(Origin origin) {
         int index = roster.find(origin);
         int last = index >= 0 ? index : -index - 2;
-        while (last + 1 < roster.size() && isOfSameId(last + 1, origin)) {
+        while (last + 1 < roster.size() && hasSameId(last + 1, origin)) {
             last++;
         }
         return last;
     }
 
-    private boolean isOfSameId(int index, Origin origin) {
+    private boolean hasSameId(int index, Origin origin) {
         return roster.origin(index).id().equals(origin.id());
     }
 

@@ -8,7 +8,7 @@ final class DialBackoff {
     private static final int ALIAS_DOUBLINGS = 3;
 
     private static final long SEED_NANOS = 2_000_000_000L;
-    private static final int SEED_DIALS_A_SECOND = 20;
+    private static final int SEED_DIALS_PER_SECOND = 20;
 
     private final long min;
     private final long max;
@@ -32,11 +32,11 @@ final class DialBackoff {
 
     /**
      * Returns the delay for a seed that has not been reached yet and may start at any moment. It is at most two
-     * seconds, unless all members together would then dial the seed more than about {@value #SEED_DIALS_A_SECOND} times
-     * per second.
+     * seconds, unless all members together would then dial the seed more than about {@value #SEED_DIALS_PER_SECOND}
+     * times per second.
      */
     long seed(int failures, int members) {
-        long cap = Math.max(SEED_NANOS, members * (1_000_000_000L / SEED_DIALS_A_SECOND));
+        long cap = Math.max(SEED_NANOS, members * (1_000_000_000L / SEED_DIALS_PER_SECOND));
         return Math.min(exponential(failures), jittered(Math.min(cap, max)));
     }
 

@@ -8,9 +8,9 @@ import java.util.Locale;
  *
  * @param members the number of members, including this one
  * @param loss the estimated fraction of this member's messages that are lost or late, from 0 to 1. It is the share of
- *     recently acknowledged probes that were acknowledged only indirectly
- * @param roundTrip the response time bound: the smoothed round-trip time plus four times its deviation (RFC 6298,
- *     section 2); zero before the first sample
+ *     recently acknowledged probes that were acknowledged only indirectly, or 0 while there are too few samples
+ * @param roundTrip an upper estimate of the round-trip time: the smoothed value plus four times its deviation
+ *     (RFC 6298, section 2); zero before the first sample
  * @param bytesPerSecond the byte budget for all gossip; 0 for no limit
  * @param membership the rate of membership gossip
  * @param writes the rate at which writes are gossiped in partial-view mode
@@ -28,7 +28,7 @@ public record Tuning(
     /**
      * Returns a summary of the measurements and the resulting rates.
      *
-     * @return a human-readable sentence
+     * @return a single line of human-readable text
      */
     public String explanation() {
         return String.format(

@@ -60,7 +60,7 @@ public final class AntiEntropyCore {
     private final StoreFrameHandler frames;
     private final ConfirmationCoordinator confirmations;
     private final ClockSkewDetector clocks;
-    private final LocalWriter own;
+    private final LocalWriter localWriter;
     private final DeadMembers absentees = new DeadMembers();
     private final WriterRegistry writers;
     private final RecoveryTracker recovery;
@@ -115,7 +115,7 @@ public final class AntiEntropyCore {
         this.confirmations = new ConfirmationCoordinator(stores, links, recovery, capabilities);
         this.inventories = new InventorySync(stores, recovery);
         this.clocks = new ClockSkewDetector(settings.maxDrift().toMillis());
-        this.own = new LocalWriter(self, settings, stores, links);
+        this.localWriter = new LocalWriter(self, settings, stores, links);
         this.frames = new StoreFrameHandler(inventories, stores, readiness, confirmations, clocks, links);
     }
 
@@ -176,7 +176,7 @@ public final class AntiEntropyCore {
      * @return the operations
      */
     public List<Operation> write(String name, List<Input.Write> writes, Time now, Effects out) {
-        return own.write(name, writes, now, out);
+        return localWriter.write(name, writes, now, out);
     }
 
     /**
@@ -185,7 +185,7 @@ public final class AntiEntropyCore {
      */
     public List<Input.Write> prepareWrite(String name, List<Input.Write> writes) {
         writes.forEach(write -> confirmations.beforeWrite(name, write.key()));
-        return own.replacedInTwin(name, writes);
+        return localWriter.replacedInTwin(name, writes);
     }
 
     /** Applies the confirmed writes that are still in their read phase. */
@@ -251,7 +251,7 @@ public final class AntiEntropyCore {
     /** Handles a frame. An invalid frame is rejected as a whole and has no effect on the state. */
     public void receive(Origin from, AntiEntropyFrame frame, Time now, Effects out) {
         frames.receive(from, frame, now, out);
-        own.restorePresence(stores.get(frame.store()), now, out);
+        localWriter.restorePresence(stores.get(frame.store()), now, out);
     }
 
     /**
@@ -309,7 +309,7 @@ public final class AntiEntropyCore {
 
     /** Continues incremental work, in response to {@link Effect.Unfinished}. */
     public void proceed(Time now, Effects out) {
-        own.restorePresence(stores.proceed(now, out), now, out);
+        localWriter.restorePresence(stores.proceed(now, out), now, out);
     }
 
     /** Returns whether an operation was applied locally. */
@@ -348,7 +348,7 @@ public final class AntiEntropyCore {
         for (Store store : stores.all()) {
             store.transfers().expire(now, idle);
             store.sync().tick(links, random, now, out);
-            own.sweep(store, now, out);
+            localWriter.sweep(store, now, out);
         }
         stores.askToProceed(out);
         stores.compact(links.isEmpty(), now);

@@ -52,7 +52,7 @@ final class IncomingTransfer {
     private final long session;
     private SortedTree<Siblings> staged = DotMap.NOTHING;
     /** Out-of-order chunks by their start position. */
-    private final Map<Cursor, StateChunk> early = new HashMap<>();
+    private final Map<Cursor, StateChunk> outOfOrder = new HashMap<>();
 
     private @Nullable CausalContext context;
     private @Nullable Cursor cursor;
@@ -87,7 +87,7 @@ final class IncomingTransfer {
         if (!Objects.equals(chunk.from(), cursor)) {
             return keep(chunk);
         }
-        for (StateChunk next = chunk; next != null; next = early.remove(cursor)) {
+        for (StateChunk next = chunk; next != null; next = outOfOrder.remove(cursor)) {
             if (context != null && !context.equals(next.context())) {
                 return Progress.BROKEN;
             }
@@ -104,8 +104,8 @@ final class IncomingTransfer {
 
     private Progress keep(StateChunk chunk) {
         Cursor from = chunk.from();
-        boolean isEarly = from != null && (cursor == null || from.compareTo(cursor) > 0) && early.size() < CHUNKS;
-        return isEarly && early.putIfAbsent(from, chunk) == null ? Progress.EARLY : Progress.DUPLICATE;
+        boolean isEarly = from != null && (cursor == null || from.compareTo(cursor) > 0) && outOfOrder.size() < CHUNKS;
+        return isEarly && outOfOrder.putIfAbsent(from, chunk) == null ? Progress.EARLY : Progress.DUPLICATE;
     }
 
     /**

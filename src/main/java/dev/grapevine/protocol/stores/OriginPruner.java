@@ -93,7 +93,7 @@ final class OriginPruner {
         TreeSet<Origin> there = new TreeSet<>(present);
         if (chosen.isEmpty()
                 || context.hash(chosen) != applied
-                || chosen.stream().anyMatch(origin -> isOfMember(origin, there))) {
+                || chosen.stream().anyMatch(origin -> belongsToMember(origin, there))) {
             choose(context, there, lost);
         }
         for (Origin peer : peers) {
@@ -110,7 +110,7 @@ final class OriginPruner {
     private void choose(DotSet context, NavigableSet<Origin> present, Set<Origin> lost) {
         List<Origin> gone = new ArrayList<>();
         for (Origin origin : context.named()) {
-            if (DotSet.canForget(origin) && !isOfMember(origin, present) && !lost.contains(origin)) {
+            if (DotSet.canForget(origin) && !belongsToMember(origin, present) && !lost.contains(origin)) {
                 gone.add(origin);
             }
         }
@@ -121,7 +121,7 @@ final class OriginPruner {
     }
 
     /** Returns whether an origin belongs to a present member, which may be writing under a later epoch. */
-    private static boolean isOfMember(Origin origin, NavigableSet<Origin> present) {
+    private static boolean belongsToMember(Origin origin, NavigableSet<Origin> present) {
         Origin member = present.floor(origin);
         return member != null && member.id().equals(origin.id());
     }

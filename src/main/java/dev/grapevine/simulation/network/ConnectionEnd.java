@@ -23,7 +23,7 @@ import reactor.core.scheduler.Scheduler;
 public final class ConnectionEnd {
 
     /** The size of an RSocket frame without a payload. */
-    private static final int SMALL_BYTES = 13;
+    private static final int EMPTY_FRAME_BYTES = 13;
 
     private final SimulatedNetwork network;
     private final SimulatedHost host;
@@ -32,15 +32,21 @@ public final class ConnectionEnd {
     private final Hello remote;
     private final boolean dialled;
     private final Map<Lane, Long> lastArrival = new EnumMap<>(Lane.class);
-    private final Map<Lane, Integer> ungranted = new EnumMap<>(Lane.class);
-    private final Map<Lane, Integer> ungrantedBytes = new EnumMap<>(Lane.class);
-    private long wireFree;
-    private final Deque<Segment> frozen = new ArrayDeque<>();
-    private final Deque<Segment> early = new ArrayDeque<>();
+
+    /** The wire frames consumed on each lane since its last grant of credits. */
+    private final Map<Lane, Integer> consumedFrames = new EnumMap<>(Lane.class);
+
+    private final Map<Lane, Integer> consumedBytes = new EnumMap<>(Lane.class);
+
+    /** When this side finishes transmitting the segments sent so far, in virtual nanoseconds. */
+    private long busyUntil;
+
+    private final Deque<Segment> heldByPartition = new ArrayDeque<>();
+    private final Deque<Segment> awaitingListener = new ArrayDeque<>();
     private @Nullable ConnectionEnd peer;
     private @Nullable ConnectionListener listener;
-    private @Nullable Disposable silence;
-    private @Nullable LinkLoss ended;
+    private @Nullable Disposable silenceTimer;
+    private @Nullable LinkLoss closeCause;
 
     ConnectionEnd(SimulatedNetwork network, SimulatedHost host, Hello remote, boolean dialled) {
         this.network = network;
@@ -69,17 +75,17 @@ public final class ConnectionEnd {
     }
 
     boolean isOpen() {
-        return ended == null;
+        return closeCause == null;
     }
 
     /** Sets the listener, and replays the segments that have already arrived. */
-    public void listen(ConnectionListener taker) {
-        listener = taker;
-        for (Segment segment = early.poll(); segment != null; segment = early.poll()) {
-            take(segment);
+    public void listen(ConnectionListener newListener) {
+        listener = newListener;
+        for (Segment segment = awaitingListener.poll(); segment != null; segment = awaitingListener.poll()) {
+            deliver(segment);
         }
-        if (ended != null) {
-            taker.closed(ended);
+        if (closeCause != null) {
+            newListener.closed(closeCause);
         }
     }
 
@@ -93,7 +99,7 @@ public final class ConnectionEnd {
         for (Frame frame : frames) {
             bytes += frame.size();
         }
-        if (ended == null) {
+        if (closeCause == null) {
             if (peer != null) {
                 network.conditions().sent(host.index(), peer.host.index(), bytes);
             }
@@ -111,14 +117,14 @@ public final class ConnectionEnd {
 
     /** Records that the node consumed a wire frame. Credits are returned to the peer in batches. */
     public void consumed(Lane lane, int bytes) {
-        int owed = ungranted.merge(lane, 1, Integer::sum);
-        int owedBytes = ungrantedBytes.merge(lane, bytes, Integer::sum);
-        boolean due =
-                owed >= Math.max(1, network.limits().framesInFlight() / 2) || owedBytes >= LaneScheduler.GRANT_BYTES;
-        if (ended == null && due) {
-            ungranted.put(lane, 0);
-            ungrantedBytes.put(lane, 0);
-            transmit(new Grant(lane, owed));
+        int credits = consumedFrames.merge(lane, 1, Integer::sum);
+        int creditBytes = consumedBytes.merge(lane, bytes, Integer::sum);
+        boolean due = credits >= Math.max(1, network.limits().framesInFlight() / 2)
+                || creditBytes >= LaneScheduler.GRANT_BYTES;
+        if (closeCause == null && due) {
+            consumedFrames.put(lane, 0);
+            consumedBytes.put(lane, 0);
+            transmit(new Grant(lane, credits));
         }
     }
 
@@ -128,22 +134,22 @@ public final class ConnectionEnd {
 
     /** Closes the connection as the operating system does when the process is killed. */
     void crashed() {
-        if (ended == null) {
-            ended = LinkLoss.LOCAL;
+        if (closeCause == null) {
+            closeCause = LinkLoss.LOCAL;
             transmit(new Close());
         }
     }
 
     private void end(LinkLoss cause) {
-        if (ended != null) {
+        if (closeCause != null) {
             return;
         }
-        ended = cause;
-        if (silence != null) {
-            silence.dispose();
+        closeCause = cause;
+        if (silenceTimer != null) {
+            silenceTimer.dispose();
         }
         host.ends().remove(this);
-        frozen.clear();
+        heldByPartition.clear();
         if (cause != LinkLoss.LOST) {
             transmit(new Close());
         }
@@ -162,8 +168,8 @@ public final class ConnectionEnd {
     private void transmit(Segment segment) {
         ConnectionEnd target = peer();
         long now = network.nanos();
-        wireFree = Math.max(now, wireFree) + network.conditions().onTheWire(segment.bytes());
-        long arrival = wireFree + network.conditions().draw();
+        busyUntil = Math.max(now, busyUntil) + network.conditions().onTheWire(segment.bytes());
+        long arrival = busyUntil + network.conditions().draw();
         if (segment instanceof Batch && network.conditions().reorders()) {
             arrival += network.conditions().draw() * 4;
         } else {
@@ -173,19 +179,19 @@ public final class ConnectionEnd {
     }
 
     private void arrive(Segment segment) {
-        if (ended != null) {
+        if (closeCause != null) {
             return;
         }
-        if (!frozen.isEmpty() || network.isBlocked(peer().host, host)) {
-            frozen.add(segment);
+        if (!heldByPartition.isEmpty() || network.isBlocked(peer().host, host)) {
+            heldByPartition.add(segment);
         } else if (listener == null && !(segment instanceof Close)) {
-            early.add(segment);
+            awaitingListener.add(segment);
         } else {
-            take(segment);
+            deliver(segment);
         }
     }
 
-    private void take(Segment segment) {
+    private void deliver(Segment segment) {
         if (segment instanceof Close) {
             end(LinkLoss.LOST);
         } else if (listener != null && segment instanceof Grant grant) {
@@ -201,7 +207,7 @@ public final class ConnectionEnd {
 
     /** Reacts to a change on the path from the peer: a partition, a stall or a heal. */
     void pathChanged() {
-        if (ended != null) {
+        if (closeCause != null) {
             return;
         }
         if (network.isRejected(peer().host, host)) {
@@ -209,28 +215,28 @@ public final class ConnectionEnd {
             return;
         }
         boolean blocked = network.isBlocked(peer().host, host);
-        if (!blocked && !frozen.isEmpty()) {
-            network.post(thread, network.conditions().draw(), this::thaw);
+        if (!blocked && !heldByPartition.isEmpty()) {
+            network.post(thread, network.conditions().draw(), this::releaseHeld);
         }
-        boolean hears = !blocked && !peer().process.isStalled();
-        if (hears && silence != null) {
-            silence.dispose();
-            silence = null;
-        } else if (!hears && silence == null) {
-            long sinceHeard = network.conditions().within(network.limits().keepAliveInterval());
-            long left = network.limits().silenceTimeout().toNanos() - sinceHeard;
-            silence = network.post(thread, left, () -> end(LinkLoss.SILENT));
+        boolean receivesKeepAlives = !blocked && !peer().process.isStalled();
+        if (receivesKeepAlives && silenceTimer != null) {
+            silenceTimer.dispose();
+            silenceTimer = null;
+        } else if (!receivesKeepAlives && silenceTimer == null) {
+            long sinceKeepAlive = network.conditions().within(network.limits().keepAliveInterval());
+            long left = network.limits().silenceTimeout().toNanos() - sinceKeepAlive;
+            silenceTimer = network.post(thread, left, () -> end(LinkLoss.SILENT));
         }
     }
 
-    private void thaw() {
+    private void releaseHeld() {
         if (network.isBlocked(peer().host, host)) {
             return;
         }
-        List<Segment> released = new ArrayList<>(frozen);
-        frozen.clear();
+        List<Segment> released = new ArrayList<>(heldByPartition);
+        heldByPartition.clear();
         for (Segment segment : released) {
-            if (ended == null) {
+            if (closeCause == null) {
                 arrive(segment);
             }
         }
@@ -246,6 +252,7 @@ public final class ConnectionEnd {
         long inOrderAfter(Map<Lane, Long> lastArrival, long arrival);
     }
 
+    /** A wire frame. {@code granted} is whether it used a credit of its lane, which a duplicate does not. */
     private record Batch(Lane lane, List<Frame> frames, int bytes, boolean granted) implements Segment {
         @Override
         public long inOrderAfter(Map<Lane, Long> lastArrival, long arrival) {
@@ -253,10 +260,11 @@ public final class ConnectionEnd {
         }
     }
 
+    /** Credits that allow the peer to send further wire frames on a lane. */
     private record Grant(Lane lane, int frames) implements Segment {
         @Override
         public int bytes() {
-            return SMALL_BYTES;
+            return EMPTY_FRAME_BYTES;
         }
 
         @Override
@@ -268,7 +276,7 @@ public final class ConnectionEnd {
     private record Close() implements Segment {
         @Override
         public int bytes() {
-            return SMALL_BYTES;
+            return EMPTY_FRAME_BYTES;
         }
 
         @Override

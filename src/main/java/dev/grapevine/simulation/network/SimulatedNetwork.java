@@ -33,7 +33,7 @@ public final class SimulatedNetwork {
     private final Map<Address, SimulatedHost> byAddress = new LinkedHashMap<>();
     private final WriteCorruptor writeCorruptor = new WriteCorruptor();
     private long batches;
-    private @Nullable Throwable broken;
+    private @Nullable Throwable firstError;
 
     public SimulatedNetwork(
             Scheduler scheduler, RandomGenerator random, LinkLimits limits, Tracer trace, FrameCarrier carrier) {
@@ -89,11 +89,11 @@ public final class SimulatedNetwork {
 
     /** Records an unexpected error, which fails the call that is driving the simulation. */
     public void broken(Throwable error) {
-        broken = broken == null ? error : broken;
+        firstError = firstError == null ? error : firstError;
     }
 
     public @Nullable Throwable broken() {
-        return broken;
+        return firstError;
     }
 
     boolean isBlocked(SimulatedHost from, SimulatedHost to) {

@@ -17,8 +17,9 @@ import java.lang.annotation.Target;
  * <p>Publish such an event through Spring's {@code ApplicationEventPublisher}. Local listeners receive it immediately.
  * It is sent to the other instances as JSON after the transaction commits, or immediately if there is no transaction.
  *
- * <p>The annotation is not inherited by subclasses. Like entities, annotated types are found by scanning the
- * application's packages. Use {@link SharedEvent} for types in other packages and for generic types.
+ * <p>The annotation is not inherited by subclasses. Annotated types are found by scanning the auto-configuration
+ * packages, by default the package of the {@code @SpringBootApplication} class and its subpackages. Declare a
+ * {@link SharedEvent} bean for a type in another package and for a generic type.
  */
 @Documented
 @Target(ElementType.TYPE)

@@ -16,7 +16,7 @@ import org.springframework.core.type.AnnotationMetadata;
 import org.springframework.core.type.filter.AnnotationTypeFilter;
 
 /**
- * Scans for {@link Shared} classes in the packages that Spring Boot scans for entities. It runs while beans are being
+ * Scans for {@link Shared} classes in Spring Boot's auto-configuration packages. It runs while beans are being
  * defined, so ahead-of-time processing captures the names in the bean definition.
  */
 final class SharedTypeScan implements ImportBeanDefinitionRegistrar {

@@ -32,7 +32,7 @@ final class TestSettings {
     /**
      * Matches test resources, in directories such as target/test-classes, build/resources/test and out/test/resources.
      */
-    private static final Pattern OF_TESTS =
+    private static final Pattern TEST_RESOURCE_PATH =
             Pattern.compile("/[^/]*test[^/]*/([^/]+/)?(config/)?[^/]+$", Pattern.CASE_INSENSITIVE);
 
     private final ConfigurableEnvironment environment;
@@ -66,10 +66,10 @@ final class TestSettings {
                 .filter(source -> !ConfigurationPropertySources.isAttachedConfigurationPropertySource(source))
                 .filter(source -> !source.getName().equals(SOURCE)) // inherited from the parent context
                 .anyMatch(source -> Stream.of(setting, setting + "[0]")
-                        .anyMatch(key -> source.containsProperty(key) && isOfTest(source, key)));
+                        .anyMatch(key -> source.containsProperty(key) && isSetByTest(source, key)));
     }
 
-    private boolean isOfTest(PropertySource<?> source, String key) {
+    private boolean isSetByTest(PropertySource<?> source, String key) {
         @Nullable Origin origin = OriginLookup.getOrigin(source, key);
         @Nullable Resource file = origin instanceof TextResourceOrigin text ? text.getResource() : null;
         if (file == null) {
@@ -77,7 +77,7 @@ final class TestSettings {
         }
         String name = String.valueOf(file.getFilename());
         return profiles.stream().anyMatch(profile -> name.contains("-" + profile + "."))
-                || OF_TESTS.matcher(url(file)).find();
+                || TEST_RESOURCE_PATH.matcher(url(file)).find();
     }
 
     private static String url(Resource file) {

@@ -20,8 +20,8 @@ final class DialFailures {
 
     /** Converts any dial error to the exception type that {@code Endpoint.connect} specifies. */
     static LinkRefusedException refused(Address address, Throwable error) {
-        if (error instanceof LinkRefusedException already) {
-            return already;
+        if (error instanceof LinkRefusedException refusal) {
+            return refusal;
         }
         DialFailure failure = of(error);
         return new LinkRefusedException(failure, "No link to " + address + ": " + describe(failure, error), error);
@@ -37,17 +37,17 @@ final class DialFailures {
 
     /** Returns a human-readable reason for refusing a peer. */
     static String describe(DialFailure failure, Hello remote) {
-        String who = remote.member() + " of cluster '" + remote.cluster() + "'";
+        String peer = remote.member() + " of cluster '" + remote.cluster() + "'";
         return switch (failure) {
-            case FOREIGN_CLUSTER -> who + " belongs to another cluster";
+            case FOREIGN_CLUSTER -> peer + " belongs to another cluster";
             case WRONG_VERSION ->
-                who + " supports only the incompatible protocol versions " + remote.minVersion() + " to "
+                peer + " supports only the incompatible protocol versions " + remote.minVersion() + " to "
                         + remote.version();
-            case SELF -> who + " is this member itself";
-            case SUPERSEDED -> who + " is superseded by a later epoch of its id or by another member at its address";
-            case PREDECESSOR -> who + " is an earlier epoch of this member's id that is still running";
-            case DUPLICATE -> who + " already has a link";
-            default -> who + " was not admitted: " + failure;
+            case SELF -> peer + " is this member itself";
+            case SUPERSEDED -> peer + " is superseded by a later epoch of its id or by another member at its address";
+            case PREDECESSOR -> peer + " is an earlier epoch of this member's id that is still running";
+            case DUPLICATE -> peer + " already has a link";
+            default -> peer + " was not admitted: " + failure;
         };
     }
 
@@ -73,9 +73,9 @@ final class DialFailures {
     }
 
     /**
-     * Returns the reason under which a refusal is counted.
+     * Returns the {@link RejectReason} that is reported for a refused handshake.
      *
-     * @return null for a member that dials itself as a seed, which is not an error
+     * @return the reason, or null if a member dialled itself, which is not an error because it may be a seed
      */
     static @Nullable RejectReason counted(DialFailure failure) {
         return switch (failure) {

@@ -28,22 +28,22 @@ final class FrameSplitter extends ByteToMessageDecoder {
     private static final int TLS_HANDSHAKE_RECORD = 0x1603;
 
     private final boolean fromAcceptor;
-    private final BiConsumer<RejectReason, String> broken;
+    private final BiConsumer<RejectReason, String> onRejected;
     private int limit;
-    private boolean first = true;
-    private boolean done;
+    private boolean awaitingFirstFrame = true;
+    private boolean failed;
 
     /**
      * Creates a splitter.
      *
-     * @param fromAcceptor whether the bytes come from the accepting side
-     * @param limit the initial maximum frame length
-     * @param broken called once on malformed input, after which no more frames are emitted
+     * @param fromAcceptor whether the remote side accepted the connection, that is, this side dialled
+     * @param limit the initial maximum frame length, in bytes
+     * @param onRejected called once on a malformed or oversized frame, after which no more frames are emitted
      */
-    FrameSplitter(boolean fromAcceptor, int limit, BiConsumer<RejectReason, String> broken) {
+    FrameSplitter(boolean fromAcceptor, int limit, BiConsumer<RejectReason, String> onRejected) {
         this.fromAcceptor = fromAcceptor;
         this.limit = limit;
-        this.broken = broken;
+        this.onRejected = onRejected;
         setCumulator(FrameSplitter::append);
     }
 
@@ -62,33 +62,33 @@ final class FrameSplitter extends ByteToMessageDecoder {
 
     @Override
     protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
-        if (done) {
+        if (failed) {
             in.skipBytes(in.readableBytes());
-        } else if (first && !looksLikeAPeer(in)) {
+        } else if (awaitingFirstFrame && !matchesFirstHeader(in)) {
             boolean isTls = in.getUnsignedShort(in.readerIndex()) == TLS_HANDSHAKE_RECORD;
             fail(in, RejectReason.MALFORMED_FRAME, isTls ? TLS_HELLO : "input that is not RSocket");
         } else if (in.readableBytes() >= RSocketFrame.LENGTH_BYTES) {
-            cut(in, out);
+            readFrame(in, out);
         }
     }
 
-    private void cut(ByteBuf in, List<Object> out) {
+    private void readFrame(ByteBuf in, List<Object> out) {
         int length = in.getUnsignedMedium(in.readerIndex());
         if (length < RSocketFrame.HEADER_BYTES) {
             fail(in, RejectReason.MALFORMED_FRAME, "a frame of " + length + " bytes, shorter than an RSocket header");
-        } else if (first && in.readableBytes() < RSocketFrame.LENGTH_BYTES + RSocketFrame.HEADER_BYTES) {
+        } else if (awaitingFirstFrame && in.readableBytes() < RSocketFrame.LENGTH_BYTES + RSocketFrame.HEADER_BYTES) {
             return;
         } else if (length > limit) {
             fail(in, RejectReason.OVERSIZED_FRAME, "a frame of " + length + " bytes, above the limit of " + limit);
         } else if (in.readableBytes() >= RSocketFrame.LENGTH_BYTES + length) {
-            first = false;
+            awaitingFirstFrame = false;
             in.skipBytes(RSocketFrame.LENGTH_BYTES);
             out.add(in.readRetainedSlice(length));
         }
     }
 
     /** Returns whether the available bytes of the first header match a SETUP frame or a response to one. */
-    private boolean looksLikeAPeer(ByteBuf in) {
+    private boolean matchesFirstHeader(ByteBuf in) {
         int start = in.readerIndex() + RSocketFrame.LENGTH_BYTES;
         int known = Math.min(in.writerIndex() - start, RSocketFrame.HEADER_BYTES);
         for (int i = 0; i < known; i++) {
@@ -108,9 +108,9 @@ final class FrameSplitter extends ByteToMessageDecoder {
     }
 
     private void fail(ByteBuf in, RejectReason reason, String detail) {
-        done = true;
+        failed = true;
         in.skipBytes(in.readableBytes());
-        broken.accept(reason, detail);
+        onRejected.accept(reason, detail);
     }
 
     @Override
@@ -119,7 +119,7 @@ final class FrameSplitter extends ByteToMessageDecoder {
             decode(context, in, out);
         }
         // Connecting and closing without sending anything, as a health check does, is not an error.
-        if (first && !done && in.isReadable()) {
+        if (awaitingFirstFrame && !failed && in.isReadable()) {
             fail(
                     in,
                     RejectReason.MALFORMED_FRAME,

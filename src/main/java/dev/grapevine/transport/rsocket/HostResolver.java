@@ -71,7 +71,7 @@ final class HostResolver {
      * Resolves the SRV records of a service.
      *
      * @param service the fully qualified service name
-     * @return the host and port of at least one record, emitted on the event loop, or an error
+     * @return the addresses in the records (at least one), emitted on the event loop, or an error
      */
     Mono<List<Address>> services(String service) {
         return onThreads(service, () -> SrvResolver.lookUp(service, dns));

@@ -27,10 +27,10 @@ final class SrvResolver {
      * Looks up a service. This method blocks for up to a few seconds.
      *
      * @param service the fully qualified service name
-     * @param dns the servers to query; {@code dns:} for the system's
-     * @return the host and port of at least one record, sorted by host and port. Priorities and weights are ignored,
+     * @param dns the JNDI URL of the DNS servers to query, or {@code dns:} for the system's servers
+     * @return the addresses in the records, sorted by host and port; never empty. Priorities and weights are ignored,
      *     because any seed is as good as another
-     * @throws IOException if the service does not exist or no server responds
+     * @throws IOException if the service does not exist, has no records or has an unusable one, or no server responds
      */
     // Only the DNS provider is queried, and only for text, so nothing is deserialized. The JNDI API requires a
     // Hashtable.
@@ -44,7 +44,7 @@ final class SrvResolver {
         try {
             DirContext context = new InitialDirContext(settings);
             try {
-                return records(
+                return parseRecords(
                         service,
                         context.getAttributes(service, new String[] {SRV}).get(SRV));
             } finally {
@@ -57,16 +57,18 @@ final class SrvResolver {
         }
     }
 
-    private static List<Address> records(String service, Attribute found) throws NamingException, UnknownHostException {
+    private static List<Address> parseRecords(String service, Attribute found)
+            throws NamingException, UnknownHostException {
         List<Address> hosts = new ArrayList<>();
         if (found != null) {
             NamingEnumeration<?> records = found.getAll();
             while (records.hasMore() && hosts.size() < MAX_RECORDS) {
-                hosts.add(record(service, String.valueOf(records.next())));
+                hosts.add(parseRecord(service, String.valueOf(records.next())));
             }
         }
         if (hosts.isEmpty()) {
-            throw new UnknownHostException("Cannot resolve service " + service + ": it has no SRV records");
+            throw new UnknownHostException("Cannot resolve service " + service
+                    + ": it has no SRV records. Check the name, which has the form _service._protocol.domain");
         }
         Collections.sort(hosts);
         return hosts;
@@ -76,7 +78,7 @@ final class SrvResolver {
      * Parses {@code priority weight port target}. The target's trailing dot is kept, because a search domain could
      * otherwise resolve it to a different host.
      */
-    private static Address record(String service, String text) throws UnknownHostException {
+    private static Address parseRecord(String service, String text) throws UnknownHostException {
         String[] fields = text.trim().split("\\s+");
         try {
             if (fields[3].equals(".")) {
@@ -84,8 +86,8 @@ final class SrvResolver {
             }
             return new Address(fields[3], Integer.parseInt(fields[2]));
         } catch (RuntimeException e) {
-            UnknownHostException malformed =
-                    new UnknownHostException("Service " + service + " has an unusable SRV record '" + text + "'");
+            UnknownHostException malformed = new UnknownHostException("Cannot resolve service " + service
+                    + ": its SRV record '" + text + "' has no usable host and port. Correct or remove the record");
             malformed.initCause(e);
             throw malformed;
         }

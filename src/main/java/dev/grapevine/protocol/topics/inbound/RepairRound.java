@@ -7,58 +7,67 @@ import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the neighbour to ask for a stream's lowest hole, and tracks those that had nothing. A round ends when every
- * neighbour was asked without success, or twice if it advertised the messages in between. Any progress on the hole
- * restarts the count of rounds.
+ * Selects the neighbour to ask for a stream's lowest hole, which is its first range of missing messages.
+ *
+ * <p>A round ends when every neighbour has been asked without success. A neighbour that advertises the messages after
+ * it was asked is asked once more in that round. Any progress on the hole resets the count of rounds.
  */
 public final class RepairRound {
 
+    /** The slots of the neighbours that were asked without success in this round. */
     private final BitSet exhausted = new BitSet();
 
     /** Neighbours that advertised the messages and were asked because of that. */
     private final BitSet advertisers = new BitSet();
 
-    /** Neighbours that advertised them during a backoff while another was being asked. */
+    /** Neighbours that advertised the messages during a backoff, while another advertiser was being asked. */
     private final BitSet queuedAdvertisers = new BitSet();
 
     private @Nullable Neighbour asked;
-    private long front = -1;
+    private long holeStart = -1;
     private long goneTo = Long.MAX_VALUE;
     private boolean allAnswered = true;
-    private boolean isGoneForSome;
+    private boolean anyEvicted;
     private int rounds;
+
+    /** The rounds without a timeout. A round counts twice if a neighbour had already evicted the messages. */
     private int answeredRounds;
+
+    /** Holes that start at or below this sequence have already been missing for a full set of rounds. */
     private long waitedTo;
-    private long frontSince;
+
+    private long lastProgressAt;
     private boolean isPaused;
     private long pausedUntil;
+
+    /** The advertiser that is being asked despite the backoff. */
     private @Nullable Neighbour expedited;
 
-    /** Sets the start of the lowest hole. If it has moved, the rounds restart. */
+    /** Sets the first sequence of the lowest hole. If it has moved, the rounds restart. */
     public void setFront(long next, long now) {
-        if (next != front) {
-            front = next;
+        if (next != holeStart) {
+            holeStart = next;
             progressed(now);
         }
     }
 
     /** Restarts the rounds, because part of the lowest hole arrived. */
     void progressed(long now) {
-        frontSince = now;
-        begin();
+        lastProgressAt = now;
+        startRound();
         rounds = 0;
         answeredRounds = 0;
         isPaused = false;
         expedited = null;
     }
 
-    private void begin() {
+    private void startRound() {
         exhausted.clear();
         advertisers.clear();
         queuedAdvertisers.clear();
         goneTo = Long.MAX_VALUE;
         allAnswered = true;
-        isGoneForSome = false;
+        anyEvicted = false;
     }
 
     /** Returns the neighbour to ask, or null if all were asked without success. */
@@ -66,8 +75,8 @@ public final class RepairRound {
         Neighbour current = asked;
         if (current == null || neighbours.at(current.slot()) != current || exhausted.get(current.slot())) {
             Neighbour first = current == null ? neighbours.at(preferred) : null;
-            int behind = current == null ? -1 : current.slot();
-            asked = first != null && !exhausted.get(preferred) ? first : neighbours.after(behind, exhausted);
+            int previousSlot = current == null ? -1 : current.slot();
+            asked = first != null && !exhausted.get(preferred) ? first : neighbours.after(previousSlot, exhausted);
         }
         return asked;
     }
@@ -76,7 +85,7 @@ public final class RepairRound {
         return asked == neighbour;
     }
 
-    /** Selects a neighbour that advertised the messages, unless it had nothing in this round. */
+    /** Selects a neighbour that advertised the messages, unless it was asked without success in this round. */
     void prefer(Neighbour neighbour) {
         if (!exhausted.get(neighbour.slot())) {
             asked = neighbour;
@@ -99,8 +108,9 @@ public final class RepairRound {
     }
 
     /**
-     * Handles a neighbour advertising the first missing message, which is honoured once per round or backoff. During a
-     * round it is asked again. During a backoff it is asked immediately, unless another advertiser is being asked.
+     * Handles a neighbour's advertisement of the first missing message, at most once per neighbour and round. During a
+     * round, a neighbour that was asked without success may be asked again. During a backoff, the neighbour is asked
+     * immediately, or queued if another advertiser is being asked.
      *
      * @return whether to send the request now
      */
@@ -144,14 +154,18 @@ public final class RepairRound {
 
     /** Returns whether the lowest hole has made no progress for the given time. */
     boolean isStuck(long now, long nanos) {
-        return now - frontSince >= nanos;
+        return now - lastProgressAt >= nanos;
     }
 
-    /** Records an empty response: the messages are evicted up to {@code gone}, or not yet received if that is 0. */
+    /**
+     * Records an empty response.
+     *
+     * @param gone the sequence up to which the neighbour has evicted the messages; 0 if it has not received them yet
+     */
     public void answeredEmpty(Neighbour neighbour, long gone) {
         exhausted.set(neighbour.slot());
         goneTo = Math.min(goneTo, gone);
-        isGoneForSome |= gone > 0;
+        anyEvicted |= gone > 0;
     }
 
     /** Records a timeout. */
@@ -160,7 +174,10 @@ public final class RepairRound {
         allAnswered = false;
     }
 
-    /** Returns the sequence up to which all neighbours asked in this round have evicted the messages, or 0. */
+    /**
+     * Returns the sequence up to which all neighbours asked in this round have evicted the messages. It is 0 if one of
+     * them timed out or reported no eviction, and {@code Long.MAX_VALUE} before the first response or timeout.
+     */
     public long goneTo() {
         return goneTo;
     }
@@ -168,18 +185,18 @@ public final class RepairRound {
     /**
      * Ends an unsuccessful round, and starts the next.
      *
-     * @param extended whether to allow twice as many rounds
-     * @return whether to give up: the rounds are used up, or this hole was already missing throughout those of an
-     *     earlier one
+     * @param extended whether to allow twice as many rounds without a timeout; the limit on all rounds stays the same
+     * @return whether to give up: the rounds are used up, or every neighbour responded and these messages were already
+     *     missing during all the rounds for an earlier hole
      */
     public boolean isLast(boolean extended) {
         rounds++;
-        answeredRounds += !allAnswered ? 0 : isGoneForSome ? 2 : 1;
-        boolean enough = answeredRounds >= (extended ? 2 : 1) * Limits.REPAIR_ROUNDS
+        answeredRounds += !allAnswered ? 0 : anyEvicted ? 2 : 1;
+        boolean shouldGiveUp = answeredRounds >= (extended ? 2 : 1) * Limits.REPAIR_ROUNDS
                 || rounds >= 2 * Limits.REPAIR_ROUNDS
-                || (allAnswered && front <= waitedTo);
-        begin();
-        return enough;
+                || (allAnswered && holeStart <= waitedTo);
+        startRound();
+        return shouldGiveUp;
     }
 
     int rounds() {

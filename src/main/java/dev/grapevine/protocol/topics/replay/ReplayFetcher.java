@@ -129,7 +129,11 @@ final class ReplayFetcher {
         }
     }
 
-    /** Records an empty response: the messages are evicted up to {@code goneTo}, or not yet received if that is 0. */
+    /**
+     * Records an empty response.
+     *
+     * @param goneTo the sequence up to which the neighbour has evicted the messages; 0 if it has not received them yet
+     */
     void answeredEmpty(Neighbour by, long next, long goneTo, long now) {
         finish();
         round.setFront(next, now);

@@ -169,7 +169,7 @@ public final class Limits {
     /** How long after a repair request duplicates are treated as responses to it. */
     static final long REPAIR_NANOS = 2_000_000_000L;
 
-    /** How many times all neighbours are asked for what none has yet; twice as many if some do not respond. */
+    /** How many times all neighbours are asked for missing messages; up to twice as many if some do not respond. */
     public static final int REPAIR_ROUNDS = 6;
 
     /** The cost of one forwarding hop in the length of a path, in microseconds. */
