@@ -62,7 +62,11 @@ class CallsAtAnyTimeTest extends LoopbackNodes {
                 new Call("set", node -> node.register("register", Codecs.utf8()).set("a"), DONE, STOPPED),
                 new Call("enter", node -> users(node).enter("a", "b"), DONE, STOPPED),
                 new Call("leave", node -> users(node).leave("a"), DONE, STOPPED),
-                new Call("majorityOnly", node -> map(node).majorityOnly().put("a", "b"), "0 of 1 members", STOPPED));
+                new Call(
+                        "majorityOnly",
+                        node -> map(node).majorityOnly().put("a", "b"),
+                        "0 of 1 expected members",
+                        STOPPED));
     }
 
     @ParameterizedTest

@@ -75,9 +75,9 @@ class NullValuesTest {
     @Test
     void aNameThatWasCutInTheMiddleOfACharacterIsRefused() {
         String cut = "room \uD83D";
-        assertThatThrownBy(() -> node.topic(cut, Codecs.utf8())).hasMessageContaining("middle of a character");
+        assertThatThrownBy(() -> node.topic(cut, Codecs.utf8())).hasMessageContaining("unpaired surrogate");
         assertThatThrownBy(() -> node.map(cut, Codecs.utf8(), Codecs.utf8()))
-                .hasMessageContaining("middle of a character");
+                .hasMessageContaining("unpaired surrogate");
         assertThat(node.topic("room \uD83D\uDE00", Codecs.utf8()).name()).hasSize(7);
     }
 

@@ -93,7 +93,7 @@ class SlowSubscribersTest {
         publish(10);
 
         assertThat(LogLines.of("dev.grapevine.runtime.node.NodeShutdown", this::stop))
-                .anyMatch(line -> line.matches("slow/one stopped with up to (9|10) messages.*"));
+                .anyMatch(line -> line.matches("slow/one: stopped with up to (9|10) messages.*"));
     }
 
     @Test
