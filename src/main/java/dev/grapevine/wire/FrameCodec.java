@@ -127,7 +127,7 @@ public final class FrameCodec {
      * @return the frames and the number of skipped elements
      * @throws MalformedFrameException if the input violates the format
      */
-    public DecodedBatch decode(ByteBuf buffer) {
+    public Decoded decode(ByteBuf buffer) {
         WireReader in = reader;
         in.reset(buffer);
         int version = in.readByte("format version");
@@ -146,7 +146,7 @@ public final class FrameCodec {
                 frames.add(frame);
             }
         }
-        return new DecodedBatch(Collections.unmodifiableList(frames), in.skipped());
+        return new Decoded(Collections.unmodifiableList(frames), in.skipped());
     }
 
     private static @Nullable Frame readBody(int type, WireReader in) {

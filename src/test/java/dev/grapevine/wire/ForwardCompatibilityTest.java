@@ -35,7 +35,7 @@ class ForwardCompatibilityTest {
                 .typed(UNKNOWN + 1, WireBytes.part())
                 .typed(FrameType.STATE_OFFER, WireBytes.part().text("after"));
         assertThat(codec.decode(wire.buffer()))
-                .isEqualTo(new DecodedBatch(List.of(new StateOffer("before"), new StateOffer("after")), 2));
+                .isEqualTo(new Decoded(List.of(new StateOffer("before"), new StateOffer("after")), 2));
     }
 
     @Test
@@ -78,7 +78,7 @@ class ForwardCompatibilityTest {
                                 .typed(UNKNOWN, WireBytes.part().text("of a later release"))
                                 .typed(4, left));
         assertThat(codec.decode(wire.buffer()))
-                .isEqualTo(new DecodedBatch(List.of(new Gossip(List.of(new MemberRumor.Left(ORIGIN, 7)))), 1));
+                .isEqualTo(new Decoded(List.of(new Gossip(List.of(new MemberRumor.Left(ORIGIN, 7)))), 1));
     }
 
     @Test

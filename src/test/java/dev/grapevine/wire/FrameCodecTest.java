@@ -34,7 +34,7 @@ class FrameCodecTest {
         for (long seed = 1; seed <= TestScale.seeds(2000); seed++) {
             List<Frame> frames = new RandomFrames(seed).oneOfEach();
             ByteBuf wire = codec.encode(frames, PooledByteBufAllocator.DEFAULT);
-            DecodedBatch decoded = codec.decode(wire);
+            Decoded decoded = codec.decode(wire);
             assertThat(decoded.frames()).as("seed %d", seed).isEqualTo(frames);
             assertThat(decoded.skipped()).isZero();
             assertThat(wire.release()).isTrue();
@@ -79,7 +79,7 @@ class FrameCodecTest {
     void decodedFramesOutliveTheBuffer() {
         List<Frame> frames = new RandomFrames(9).oneOfEach();
         ByteBuf wire = codec.encode(frames, UnpooledByteBufAllocator.DEFAULT);
-        DecodedBatch decoded = codec.decode(wire);
+        Decoded decoded = codec.decode(wire);
         wire.setZero(0, wire.capacity());
         wire.release();
         assertThat(decoded.frames()).isEqualTo(frames);

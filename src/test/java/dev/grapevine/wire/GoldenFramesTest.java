@@ -134,8 +134,7 @@ class GoldenFramesTest {
                     ByteBuf wire = codec.encode(golden.getValue(), UnpooledByteBufAllocator.DEFAULT);
                     byte[] file = checkFile(golden.getKey(), ByteBufUtil.getBytes(wire));
                     wire.release();
-                    assertThat(codec.decode(Unpooled.wrappedBuffer(file)))
-                            .isEqualTo(new DecodedBatch(golden.getValue(), 0));
+                    assertThat(codec.decode(Unpooled.wrappedBuffer(file))).isEqualTo(new Decoded(golden.getValue(), 0));
                 }))
                 .toList();
     }

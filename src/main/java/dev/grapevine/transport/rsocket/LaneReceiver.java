@@ -4,7 +4,7 @@ import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.transport.LaneScheduler;
-import dev.grapevine.wire.DecodedBatch;
+import dev.grapevine.wire.Decoded;
 import dev.grapevine.wire.MalformedFrameException;
 import io.netty.buffer.ByteBuf;
 import io.rsocket.Payload;
@@ -77,7 +77,7 @@ final class LaneReceiver implements CoreSubscriber<Payload> {
     }
 
     private void decode(ByteBuf data) {
-        DecodedBatch decoded = link.codec().decode(data);
+        Decoded decoded = link.codec().decode(data);
         if (decoded.skipped() > 0) {
             link.skipped(RejectReason.UNKNOWN_FRAME, decoded.skipped() + " frames or rumors of unknown type");
         }

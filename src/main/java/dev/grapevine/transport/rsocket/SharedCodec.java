@@ -2,7 +2,7 @@ package dev.grapevine.transport.rsocket;
 
 import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.Lane;
-import dev.grapevine.wire.DecodedBatch;
+import dev.grapevine.wire.Decoded;
 import dev.grapevine.wire.FrameCodec;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -86,7 +86,7 @@ final class SharedCodec {
     }
 
     /** See {@link FrameCodec#decode}. */
-    DecodedBatch decode(ByteBuf buffer) {
+    Decoded decode(ByteBuf buffer) {
         return codec.decode(buffer);
     }
 
