@@ -45,9 +45,6 @@ final class IncomingTransfer {
         COMPLETE
     }
 
-    /** Maximum number of chunks in flight. */
-    private static final int CHUNKS = 16;
-
     private final Origin peer;
     private final long session;
     private SortedTree<Siblings> staged = DotMap.NOTHING;
@@ -104,7 +101,9 @@ final class IncomingTransfer {
 
     private Progress keep(StateChunk chunk) {
         Cursor from = chunk.from();
-        boolean isEarly = from != null && (cursor == null || from.compareTo(cursor) > 0) && outOfOrder.size() < CHUNKS;
+        boolean isEarly = from != null
+                && (cursor == null || from.compareTo(cursor) > 0)
+                && outOfOrder.size() < TransferWindow.MAX_SHARE;
         return isEarly && outOfOrder.putIfAbsent(from, chunk) == null ? Progress.EARLY : Progress.DUPLICATE;
     }
 
@@ -145,9 +144,9 @@ final class IncomingTransfer {
     }
 
     /** Returns the request for the next chunk. */
-    StateRequest ask(String store, Time now) {
+    StateRequest ask(String store, int chunks, Time now) {
         askedAt = now.nanos();
-        return new StateRequest(store, session, cursor, CHUNKS);
+        return new StateRequest(store, session, cursor, chunks);
     }
 
     boolean isStale(Time now, long nanos) {

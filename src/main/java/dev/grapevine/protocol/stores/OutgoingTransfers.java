@@ -31,7 +31,9 @@ import org.jspecify.annotations.Nullable;
  * which releases the snapshot.
  *
  * <p>The window of chunks in flight is limited by the peer's request and to 1 MiB. Each request is a cumulative
- * acknowledgement that advances the window, and a duplicate request triggers retransmission of the lost chunk.
+ * acknowledgement that advances the window, and a duplicate request triggers retransmission of the lost chunk. As in TCP
+ * NewReno, each partial acknowledgement after that triggers the next retransmission, so a burst of losses costs one
+ * timeout.
  */
 final class OutgoingTransfers {
 
@@ -59,6 +61,9 @@ final class OutgoingTransfers {
         /** Sent but unacknowledged chunks, in order. */
         private final ArrayDeque<StateChunk> inFlight = new ArrayDeque<>();
 
+        /** How many of the chunks in flight were sent before the latest retransmission. */
+        private int recovering;
+
         private long bytesInFlight;
         private @Nullable StateRequest last;
         private long usedAt;
@@ -72,6 +77,7 @@ final class OutgoingTransfers {
         void confirm(@Nullable Cursor place) {
             while (!inFlight.isEmpty() && !Objects.equals(inFlight.element().from(), place)) {
                 bytesInFlight -= inFlight.remove().size();
+                recovering = Math.max(0, recovering - 1);
             }
         }
 
@@ -95,6 +101,9 @@ final class OutgoingTransfers {
         List<StateChunk> chunks = new ArrayList<>(1);
         StateChunk last = session.inFlight.peekLast();
         if (last != null && request.equals(session.last)) {
+            session.recovering = session.inFlight.size();
+        }
+        if (session.recovering > 0) {
             chunks.add(session.inFlight.element());
         }
         session.last = request;

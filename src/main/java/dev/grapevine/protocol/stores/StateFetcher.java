@@ -37,6 +37,7 @@ final class StateFetcher {
     private final String name;
     private final StoreReplica replica;
     private final RandomGenerator random;
+    private final TransferWindow window;
     private final long timeout;
     private @Nullable IncomingTransfer transfer;
     private @Nullable RangeReconciler comparison;
@@ -49,9 +50,18 @@ final class StateFetcher {
     /** The previous session, whose frames may still be in flight. */
     private long lastSession;
 
-    StateFetcher(String name, AntiEntropySettings settings, StoreReplica replica, RandomGenerator random) {
+    /** The transfer's share of the window. A retry keeps it, because the sender detects a loss by an identical request. */
+    private int share;
+
+    StateFetcher(
+            String name,
+            AntiEntropySettings settings,
+            StoreReplica replica,
+            TransferWindow window,
+            RandomGenerator random) {
         this.name = name;
         this.replica = replica;
+        this.window = window;
         this.random = random;
         this.timeout = settings.transferTimeout().toNanos();
     }
@@ -100,10 +110,14 @@ final class StateFetcher {
         end();
         IncomingTransfer begun = new IncomingTransfer(peer, session, now);
         transfer = begun;
+        share = window.acquire();
         ask(begun, now, out);
     }
 
     private void end() {
+        if (transfer != null) {
+            window.release(share);
+        }
         lastSession = transfer != null ? transfer.session() : comparison != null ? comparison.session() : lastSession;
         transfer = null;
         comparison = null;
@@ -111,7 +125,7 @@ final class StateFetcher {
     }
 
     private void ask(IncomingTransfer transfer, Time now, Effects out) {
-        out.add(new Effect.Send(transfer.peer(), Lane.BULK, transfer.ask(name, now)));
+        out.add(new Effect.Send(transfer.peer(), Lane.BULK, transfer.ask(name, share, now)));
     }
 
     /** Handles timeouts; returns whether a transfer was abandoned, so that another peer must be found. */
@@ -161,7 +175,11 @@ final class StateFetcher {
             case DUPLICATE -> out.note(ProtocolEvent.DUPLICATE_OPERATION);
             case BROKEN -> beginWhole(from, random.nextLong(), now, out);
             case EARLY -> {}
-            case MORE -> ask(current, now, out);
+            case MORE -> {
+                window.release(share); // rebalances as other transfers start and end
+                share = window.acquire();
+                ask(current, now, out);
+            }
             case COMPLETE -> {
                 end();
                 replica.merge(from, current.state());

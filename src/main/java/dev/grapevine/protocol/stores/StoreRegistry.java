@@ -62,6 +62,7 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
     private final StoreTombstones tombstones;
     private final WriterRegistry writers;
     private final PeerCapabilities capabilities;
+    private final TransferWindow window = new TransferWindow();
     private final TreeMap<String, Store> byName = new TreeMap<>();
 
     /** The origin that this member writes as in stores opened from now on. */
@@ -117,7 +118,7 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
             StoreReplica replica =
                     new StoreReplica(name, writer, writers, grace, applied, settings, clock, logs.open());
             StoreSync sync =
-                    new StoreSync(name, settings, replica, new OriginPruner(limits), random, now, capabilities);
+                    new StoreSync(name, settings, replica, new OriginPruner(limits), window, random, now, capabilities);
             long since = before == null ? now.nanos() : before.since();
             store = new Store(replica, sync, new OutgoingTransfers(settings.chunkBytes()), since);
             byName.put(name, store);

@@ -73,6 +73,7 @@ final class StoreSync {
             AntiEntropySettings settings,
             StoreReplica replica,
             OriginPruner pruner,
+            TransferWindow window,
             RandomGenerator random,
             Time now,
             PeerCapabilities capabilities) {
@@ -83,7 +84,7 @@ final class StoreSync {
         this.digests = new DigestSender(name, settings.chunkBytes(), replica.map(), replica.log(), capabilities);
         this.pruner = pruner;
         this.rounds = new SyncSchedule(settings, random, now);
-        this.fetch = new StateFetcher(name, settings, replica, random);
+        this.fetch = new StateFetcher(name, settings, replica, window, random);
         this.settleNanos = settings.syncInterval().toNanos() / 10;
         this.changedAt = now.nanos() - settleNanos;
         this.digestRequestedAt = now.nanos() - settings.syncInterval().toNanos();

@@ -151,6 +151,25 @@ class StateTransferTest {
     }
 
     @Test
+    void afterARetransmissionEachPartialAcknowledgementBringsTheNextLostChunk() {
+        sender.linkUp(PEER);
+        for (int i = 10; i < 30; i++) {
+            sender.write("k" + i, "v");
+        }
+        List<StateChunk> lost = answers(new StateRequest(STORE, 7, null, 3));
+        assertThat(answers(new StateRequest(STORE, 7, null, 3))).containsExactly(lost.get(0));
+        List<StateChunk> next = answers(new StateRequest(STORE, 7, lost.get(0).to(), 3));
+        assertThat(next).hasSize(2).startsWith(lost.get(1));
+        assertThat(answers(new StateRequest(STORE, 7, lost.get(1).to(), 3)))
+                .hasSize(2)
+                .startsWith(lost.get(2));
+        assertThat(answers(new StateRequest(STORE, 7, lost.get(2).to(), 3)))
+                .as("chunks that were sent after the retransmission are not repeated")
+                .hasSize(1)
+                .doesNotContain(next.get(1));
+    }
+
+    @Test
     void noMoreThanAMebibyteIsUnderWayWhateverThePeerAllows() {
         Fixture from = new Fixture(settings(0, 64 << 10, 100, 10));
         from.linkUp(PEER);
