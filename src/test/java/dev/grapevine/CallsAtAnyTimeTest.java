@@ -22,6 +22,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.test.StepVerifier;
+import reactor.test.publisher.TestPublisher;
 
 /** Each call does what it says or fails at once: before the start, in a subscriber, twice, and after the stop. */
 class CallsAtAnyTimeTest extends LoopbackNodes {
@@ -82,6 +84,25 @@ class CallsAtAnyTimeTest extends LoopbackNodes {
                 .isEqualTo(DONE + DONE);
         node.stop().block(PATIENCE);
         assertThat(outcome(call.of.apply(node))).isEqualTo(call.late);
+    }
+
+    @Test
+    void aStopFailsAPutAllWhoseSourceIsIdleAndCancelsTheSource() {
+        Grapevine node = alone();
+        node.start().block(PATIENCE);
+        TestPublisher<Map.Entry<String, String>> source = TestPublisher.create();
+        StepVerifier.create(map(node).majorityOnly().putAll(source.flux()))
+                .then(() -> node.stop().block(PATIENCE))
+                .expectErrorMessage(STOPPED)
+                .verify(PATIENCE);
+        source.assertCancelled();
+    }
+
+    @Test
+    void comparisonsCompleteAfterTheStop() {
+        Grapevine node = alone();
+        node.start().then(node.stop()).block(PATIENCE);
+        StepVerifier.create(node.comparisons()).expectComplete().verify(PATIENCE);
     }
 
     private static ReplicatedMap<String, String> leases(Grapevine node) {

@@ -68,7 +68,8 @@ class NullValuesTest {
         StepVerifier.create(call)
                 .expectErrorSatisfies(error -> assertThat(error)
                         .isInstanceOf(NullPointerException.class)
-                        .hasMessageContainingAll("null", where, "remove(key)"))
+                        .hasMessageContainingAll("null", where)
+                        .matches(npe -> npe.getMessage().contains("remove(key)") == where.startsWith("map")))
                 .verify(Duration.ofSeconds(5));
     }
 

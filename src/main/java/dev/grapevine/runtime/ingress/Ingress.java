@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.MonoSink;
+import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Scheduler;
 
 /**
@@ -51,6 +52,7 @@ public final class Ingress implements PublishIngress, WriteIngress {
     private final InFlightCalls throttledCalls;
     private final InFlightCalls writeCalls;
     private final AtomicBoolean stopping = new AtomicBoolean();
+    private final Sinks.Empty<Void> stopped = Sinks.empty();
 
     /** Guards the two pre-bind buffers, and changes of {@link #stages} and {@link #closed}. */
     private final Object lock = new Object();
@@ -135,6 +137,7 @@ public final class Ingress implements PublishIngress, WriteIngress {
             open.admission.close();
         }
         abandoned.forEach(call -> call.error(StoppedErrors.create()));
+        stopped.tryEmitEmpty();
     }
 
     @Override
@@ -145,6 +148,11 @@ public final class Ingress implements PublishIngress, WriteIngress {
     @Override
     public boolean isClosed() {
         return closed;
+    }
+
+    @Override
+    public Mono<Void> failOnStop() {
+        return onAnswerThread(stopped.asMono().then(Mono.error(StoppedErrors::create)));
     }
 
     @Override
@@ -229,7 +237,11 @@ public final class Ingress implements PublishIngress, WriteIngress {
                 ? settings.dissemination().longestCausalMessage()
                 : settings.dissemination().longestMessage();
         if (payload.length() > limit) {
-            throw tooLarge("A message on '" + StreamName.topic(topic) + "'", payload.length(), limit);
+            String setting = settings.dissemination().longestMessage()
+                            < settings.dissemination().maxPayloadBytes()
+                    ? "retainedBytes, grapevine.topics.retained"
+                    : "maxPayloadBytes, grapevine.topics.max-payload";
+            throw tooLarge("A message on '" + StreamName.topic(topic) + "'", payload.length(), limit, setting);
         }
         return payload;
     }
@@ -238,7 +250,11 @@ public final class Ingress implements PublishIngress, WriteIngress {
     public Input.Write withinLimit(Input.Write write) {
         int limit = settings.antiEntropy().maxEntryBytes();
         if (length(write) > limit) {
-            throw tooLarge("An entry of '" + TypedValue.name(write.store()) + "'", length(write), limit);
+            throw tooLarge(
+                    "An entry of '" + TypedValue.name(write.store()) + "'",
+                    length(write),
+                    limit,
+                    "maxEntryBytes, grapevine.maps.max-entry");
         }
         return write;
     }
@@ -253,9 +269,9 @@ public final class Ingress implements PublishIngress, WriteIngress {
         return write.key().length() + (value == null ? 0 : value.length());
     }
 
-    private static IllegalArgumentException tooLarge(String subject, int length, int limit) {
-        return new IllegalArgumentException(subject + " must be at most " + limit
-                + " bytes (the node's payload limit), but was " + length + " bytes");
+    private static IllegalArgumentException tooLarge(String subject, int length, int limit, String setting) {
+        return new IllegalArgumentException(
+                subject + " must be at most " + limit + " bytes (" + setting + "), but was " + length + " bytes");
     }
 
     /** Fails a call that waits for other members before the bind: its caller may be the one that starts the node. */

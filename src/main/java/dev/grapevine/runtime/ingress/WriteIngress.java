@@ -79,6 +79,11 @@ public interface WriteIngress {
         return false;
     }
 
+    /** Returns a {@code Mono} that fails once the node has stopped, and never completes. */
+    default Mono<Void> failOnStop() {
+        return Mono.never();
+    }
+
     /** Returns the maximum number of non-empty stores. Peers refuse more. */
     default int maxStores() {
         return Integer.MAX_VALUE;

@@ -8,6 +8,7 @@ import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.BufferOverflowStrategy;
@@ -75,7 +76,8 @@ public final class ComparisonView {
     public Flux<Comparison> all(Scheduler delivery) {
         return sink.asFlux()
                 .onBackpressureBuffer(BUFFER_SIZE, dropped -> {}, BufferOverflowStrategy.DROP_OLDEST)
-                .publishOn(delivery);
+                .publishOn(delivery)
+                .onErrorComplete(RejectedExecutionException.class); // the node has stopped
     }
 
     public void complete() {

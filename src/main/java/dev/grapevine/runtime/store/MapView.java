@@ -198,6 +198,12 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
         });
     }
 
+    @Override
+    public Mono<Void> putAll(Flux<? extends Map.Entry<? extends K, ? extends V>> entries) {
+        // While the source is idle, no write would notice that the node has stopped.
+        return ReplicatedMap.super.putAll(entries.takeUntilOther(store.ingress().failOnStop()));
+    }
+
     private void checkExpiring() {
         if (type != StoreType.EXPIRING_MAP) {
             throw new IllegalStateException(

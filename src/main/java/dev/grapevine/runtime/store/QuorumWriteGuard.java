@@ -52,6 +52,11 @@ record QuorumWriteGuard(WriteIngress delegate, QuorumView quorum) implements Wri
     }
 
     @Override
+    public Mono<Void> failOnStop() {
+        return delegate.failOnStop();
+    }
+
+    @Override
     public boolean isClosed() {
         return delegate.isClosed();
     }

@@ -23,8 +23,8 @@ public final class ValueEncoder {
      */
     public static <T> Bytes encode(Codec<T> codec, T value, String kind, String name) {
         if (value == null) {
-            throw new NullPointerException("A key, value or message of " + kind + " '" + name
-                    + "' must not be null; to remove a key from a map, call remove(key)");
+            throw new NullPointerException("A key, value or message of " + kind + " '" + name + "' must not be null"
+                    + (kind.equals("map") ? "; to remove a key, call remove(key)" : ""));
         }
         Bytes bytes;
         try {

@@ -25,9 +25,9 @@ public final class DeliveryWarnings {
                 + " Use SubscriberOptions.withBackpressure, or raise backlogBytes (grapevine.topics.backlog)"),
         BUFFER("Subscribers of {} lost {} messages (OVERFLOW): the buffer set with withBuffer is full."
                 + " Enlarge or remove it, or use SubscriberOptions.withBackpressure"),
-        NETWORK(
-                "Subscribers of {} lost {} messages (LOST): the publisher is gone, or discarded them before they were repaired."
-                        + " Raise retainedBytes (grapevine.topics.retained), or use deliveries() to react to gaps"),
+        NETWORK("Subscribers of {} lost {} messages (LOST): the publisher is gone, it discarded them before"
+                + " they were repaired, or they exceed this node's maxPayloadBytes. Raise the publisher's"
+                + " retainedBytes (grapevine.topics.retained), or use deliveries() to react to gaps"),
         PUBLISHER_GONE(
                 "Subscribers of {} may have missed the last messages of {} publisher(s) that died or became unreachable."
                         + " Use deliveries() to react to gaps"),
