@@ -172,7 +172,7 @@ class LinkRenewalTest extends SecureNodes {
                         "NOT_TRUSTED the CA of its certificate is no longer trusted; closing the link from /127")));
         assertThat(refused)
                 .as("those of the other authority stay")
-                .filteredOn(detail -> detail.contains("any more"))
+                .filteredOn(detail -> detail.contains("no longer trusted"))
                 .hasSize(1);
     }
 
