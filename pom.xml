@@ -879,7 +879,9 @@
               <include>dev.grapevine.membership</include>
               <include>dev.grapevine.micrometer</include>
               <include>dev.grapevine.observe</include>
+              <include>dev.grapevine.queue</include>
               <include>dev.grapevine.replicated</include>
+              <include>dev.grapevine.request</include>
               <include>dev.grapevine.simulation</include>
               <include>dev.grapevine.spring</include>
               <include>dev.grapevine.spring.cache</include>

@@ -9,6 +9,8 @@ import dev.grapevine.observe.NodeState;
 import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.Tuning;
+import dev.grapevine.queue.QueueOptions;
+import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.replicated.Comparison;
 import dev.grapevine.replicated.KeyedCounters;
 import dev.grapevine.replicated.MapOptions;
@@ -18,6 +20,7 @@ import dev.grapevine.replicated.ReplicatedFlag;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.replicated.ReplicatedRegister;
 import dev.grapevine.replicated.ReplicatedSet;
+import dev.grapevine.request.Service;
 import dev.grapevine.tls.TlsStatus;
 import dev.grapevine.topic.Order;
 import dev.grapevine.topic.Topic;
@@ -29,7 +32,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * A cluster node: the entry point to membership, topics and replicated state.
+ * A cluster node: the entry point to membership, topics, services, work queues and replicated state.
  *
  * <pre>{@code
  * Grapevine grapevine = Grapevine.builder("orders").bind("0.0.0.0:7946").seeds("10.0.0.1:7946").build();
@@ -112,7 +115,8 @@ public interface Grapevine {
      * Leaves the cluster gracefully: notifies the other members and hands over the map entries that only this node
      * holds. This method is idempotent.
      *
-     * <p>Links stay open until {@link #stop()}, so in-flight requests can still publish and write.
+     * <p>Links stay open until {@link #stop()}, so in-flight HTTP requests can still publish, write and call. The node
+     * accepts no more requests or jobs from other members, and its running handlers continue.
      *
      * @return a {@code Mono} that completes when the other members have acknowledged the leave (it waits at most 1 s)
      *     and received the entries (it waits at most {@code AntiEntropySettings.handOverTimeout}, 10 s)
@@ -120,8 +124,8 @@ public interface Grapevine {
     Mono<Void> leave();
 
     /**
-     * Stops the node: leaves the cluster, hands over any writes made since leaving, completes all streams, and releases
-     * the port and threads. This method is idempotent.
+     * Stops the node: {@linkplain GrapevineBuilder#drainTimeout drains} its requests and jobs, leaves the cluster, hands
+     * over any writes made since leaving, completes all streams, and releases the port and threads. This method is idempotent.
      *
      * <p>Stopping usually takes milliseconds; see {@code docs/operations.md#shutdown-time} for the upper
      * bounds.
@@ -323,6 +327,48 @@ public interface Grapevine {
      */
     @Deprecated(since = "0.2.0")
     <T> Topic<T> topic(String name, Codec<T> codec, Order order);
+
+    /**
+     * Opens a request/reply service, to serve it or to call it.
+     *
+     * @param name the service name, 1 to 128 characters; independent of the names of topics, queues and maps
+     * @param requests the codec for the requests
+     * @param replies the codec for the replies
+     * @param <Q> the request type
+     * @param <R> the reply type
+     * @return the service
+     * @throws IllegalArgumentException if the name is blank or too long
+     */
+    default <Q, R> Service<Q, R> service(String name, Codec<Q> requests, Codec<R> replies) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support services");
+    }
+
+    /**
+     * Opens a work queue with the {@linkplain QueueOptions#defaults() default options}.
+     *
+     * @param name the queue name, 1 to 128 characters; independent of the names of topics, services and maps
+     * @param codec the codec for the jobs
+     * @param <T> the job type
+     * @return the queue, as for {@link #queue(String, Codec, QueueOptions)}
+     */
+    default <T> WorkQueue<T> queue(String name, Codec<T> codec) {
+        return queue(name, codec, QueueOptions.defaults());
+    }
+
+    /**
+     * Opens a work queue, to work on it or to send jobs to it.
+     *
+     * @param name the queue name, as for {@link #queue(String, Codec)}
+     * @param codec the codec for the jobs
+     * @param options the options for the jobs that are sent through the returned queue
+     * @param <T> the job type
+     * @return the queue; all handles of a name share one backlog, one order per key and one stream of dead letters
+     * @throws IllegalArgumentException if the name is blank or too long, or the queue is already open on this node with
+     *     a different codec
+     */
+    default <T> WorkQueue<T> queue(String name, Codec<T> codec, QueueOptions<T> options) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support work queues");
+    }
 
     /**
      * Opens a replicated map with string keys.

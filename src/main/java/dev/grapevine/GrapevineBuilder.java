@@ -17,6 +17,7 @@ import dev.grapevine.transport.Transport;
 import dev.grapevine.transport.rsocket.NettyVersionCheck;
 import dev.grapevine.transport.rsocket.RSocketTransport;
 import dev.grapevine.wire.Hello;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -45,6 +46,9 @@ public final class GrapevineBuilder {
     /** The smallest {@linkplain #backlogBytes backlog budget}: 1 MiB. */
     public static final long MIN_BACKLOG_BYTES = 1 << 20;
 
+    /** The default {@linkplain #drainTimeout drain timeout}: 20 s. */
+    public static final Duration DEFAULT_DRAIN_TIMEOUT = Duration.ofSeconds(20);
+
     private final String cluster;
     private @Nullable String name;
     private Address bind = new Address("0.0.0.0", DEFAULT_PORT);
@@ -61,6 +65,7 @@ public final class GrapevineBuilder {
     private LinkLimits links = LinkLimits.DEFAULT;
     private GrapevineObserver observer = GrapevineObserver.NONE;
     private long backlogBytes = SystemEnvironment.defaultBacklogBytes();
+    private Duration drainTimeout = DEFAULT_DRAIN_TIMEOUT;
     private boolean daemon;
     private @Nullable Transport transport;
     private @Nullable Environment environment;
@@ -273,6 +278,24 @@ public final class GrapevineBuilder {
     }
 
     /**
+     * Sets how long {@link Grapevine#stop()} waits for running handlers, and for the requests and jobs that this node
+     * has sent. The default is 20 s.
+     *
+     * <p>Handlers that are still running then are cancelled, and other workers repeat their jobs. This node's own
+     * unfinished jobs become dead letters. Streams of replies get at most 5 s.
+     *
+     * @param timeout zero or more
+     * @return this builder
+     */
+    public GrapevineBuilder drainTimeout(Duration timeout) {
+        if (timeout.isNegative()) {
+            throw new IllegalArgumentException("drainTimeout must not be negative, but was " + timeout);
+        }
+        this.drainTimeout = timeout;
+        return this;
+    }
+
+    /**
      * Sets the limits of the links to peers. The default is {@link LinkLimits#DEFAULT}. A custom
      * {@linkplain #transport(Transport) transport} uses its own limits instead.
      *
@@ -392,6 +415,7 @@ public final class GrapevineBuilder {
                 epoch,
                 settings,
                 backlogBytes,
+                drainTimeout,
                 () -> given != null ? given : RSocketTransport.create(limits, cluster, letsTheProcessEnd, security),
                 security != null,
                 used,

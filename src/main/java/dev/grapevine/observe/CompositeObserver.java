@@ -11,6 +11,7 @@ import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Tuning;
 import dev.grapevine.replicated.Comparison;
+import dev.grapevine.request.CallOutcome;
 import dev.grapevine.tls.TlsStatus;
 import java.time.Duration;
 import java.util.List;
@@ -146,6 +147,26 @@ final class CompositeObserver implements GrapevineObserver {
     @Override
     public void outboxChanged(Lane lane, long bytes) {
         each(observer -> observer.outboxChanged(lane, bytes));
+    }
+
+    @Override
+    public void requestEnded(String service, CallOutcome outcome, long nanos) {
+        each(observer -> observer.requestEnded(service, outcome, nanos));
+    }
+
+    @Override
+    public void jobEnded(String queue, CallOutcome outcome, long nanos) {
+        each(observer -> observer.jobEnded(queue, outcome, nanos));
+    }
+
+    @Override
+    public void jobRetried(String queue) {
+        each(observer -> observer.jobRetried(queue));
+    }
+
+    @Override
+    public void jobBacklogChanged(String queue, long jobs, long bytes) {
+        each(observer -> observer.jobBacklogChanged(queue, jobs, bytes));
     }
 
     @Override

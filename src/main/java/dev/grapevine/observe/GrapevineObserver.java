@@ -10,6 +10,7 @@ import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Tuning;
 import dev.grapevine.replicated.Comparison;
+import dev.grapevine.request.CallOutcome;
 import dev.grapevine.tls.TlsStatus;
 import java.time.Duration;
 import java.util.List;
@@ -182,6 +183,40 @@ public interface GrapevineObserver {
      * @param bytes their approximate heap size
      */
     default void backlogChanged(long messages, long bytes) {}
+
+    /**
+     * Called when a request or stream that this member made has ended. {@code requestAll} counts once per responder.
+     *
+     * @param service the name of the service
+     * @param outcome how the call ended
+     * @param nanos the time since the call was made, in nanoseconds
+     */
+    default void requestEnded(String service, CallOutcome outcome, long nanos) {}
+
+    /**
+     * Called when a job that this member sent has ended.
+     *
+     * @param queue the name of the queue
+     * @param outcome how the job ended; any outcome but {@code SUCCESS} and {@code CANCELLED} is a dead letter
+     * @param nanos the time since the job was sent, including its wait and all attempts, in nanoseconds
+     */
+    default void jobEnded(String queue, CallOutcome outcome, long nanos) {}
+
+    /**
+     * Called when an attempt of a job that this member sent has failed, and another one will follow.
+     *
+     * @param queue the name of the queue
+     */
+    default void jobRetried(String queue) {}
+
+    /**
+     * Reports the unfinished jobs that this member has sent to a queue, whenever they change.
+     *
+     * @param queue the name of the queue
+     * @param jobs the number of jobs that are waiting or running
+     * @param bytes their size, as counted against the limit of the backlog
+     */
+    default void jobBacklogChanged(String queue, long jobs, long bytes) {}
 
     /**
      * Called when a connection or input from the network is rejected.

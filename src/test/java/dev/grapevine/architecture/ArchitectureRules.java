@@ -32,7 +32,7 @@ final class ArchitectureRules {
             List.of("clock"),
             List.of("crdt"),
             List.of("protocol"),
-            List.of("topic", "replicated", "observe", "codec", "discovery", "tls"),
+            List.of("topic", "request", "queue", "replicated", "observe", "codec", "discovery", "tls"),
             List.of("wire"),
             List.of("transport"),
             List.of("runtime"),
@@ -51,7 +51,7 @@ final class ArchitectureRules {
                             List.of("support"),
                             List.of("ingress", "cluster"),
                             List.of("link"),
-                            List.of("topic", "store"),
+                            List.of("topic", "store", "call"),
                             List.of("node")),
             "protocol.topics",
                     List.of(
@@ -63,7 +63,7 @@ final class ArchitectureRules {
     private static final List<String> PURE = List.of("bytes", "membership", "clock", "crdt", "protocol");
 
     private static final List<String> CORES =
-            List.of("membership", "topics", "stores", "overlay", "health", "writes", "tuning", "conduct");
+            List.of("membership", "topics", "stores", "overlay", "health", "writes", "tuning", "conduct", "calls");
 
     /** Cores whose settings users reach by a package that is named after the algorithm. */
     private static final Map<String, String> SETTINGS =

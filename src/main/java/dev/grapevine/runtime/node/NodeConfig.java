@@ -7,6 +7,7 @@ import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.transport.Transport;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param zone the failure domain, or empty if it is unknown
  * @param epoch the epoch of this start, or null to use the wall clock
  * @param backlogBytes the budget of the subscriber backlog
+ * @param drainTimeout how long a stop waits for requests and jobs
  * @param transport creates the transport when the node binds
  * @param requiresTls whether the bind fails if the transport has no TLS
  * @param environment the clocks, the randomness and the threads that run user code
@@ -44,6 +46,7 @@ public record NodeConfig(
         @Nullable Long epoch,
         NodeSettings settings,
         long backlogBytes,
+        Duration drainTimeout,
         Supplier<Transport> transport,
         boolean requiresTls,
         Environment environment,

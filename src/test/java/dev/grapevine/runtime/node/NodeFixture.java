@@ -16,6 +16,7 @@ import dev.grapevine.transport.Endpoint;
 import dev.grapevine.transport.LinkLimits;
 import dev.grapevine.transport.Transport;
 import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -60,6 +61,7 @@ final class NodeFixture {
                 SELF.origin().epoch(),
                 NodeSettings.DEFAULT,
                 1L << 30,
+                Duration.ofSeconds(20),
                 this::transport,
                 false,
                 new Environment(caller, caller, caller, () -> 0, () -> 0, new SplittableRandom(1)),

@@ -1,0 +1,14 @@
+package dev.grapevine.queue;
+
+import dev.grapevine.request.RequestException;
+
+/**
+ * A job that was given up.
+ *
+ * @param queue the name of the queue
+ * @param value the job
+ * @param attempts the number of attempts; 0 if no worker received the job
+ * @param error the failure of the last attempt, usually a {@link RequestException}, or why there was no attempt
+ * @param <T> the job type
+ */
+public record DeadLetter<T>(String queue, T value, int attempts, Throwable error) {}

@@ -1,0 +1,31 @@
+package dev.grapevine.queue;
+
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MemberId;
+
+/**
+ * A job as its handler receives it.
+ *
+ * @param <T> the job type
+ */
+public interface Job<T> {
+
+    /** {@return the decoded job} */
+    T value();
+
+    /** {@return the member that sent the job} */
+    Member sender();
+
+    /** {@return a number that increases with each job of the sender, not necessarily by one} */
+    long sequence();
+
+    /** {@return the number of this attempt, starting at 1} */
+    int attempt();
+
+    /** {@return an id that is unique in the cluster and the same for every attempt, for use as an idempotency key} */
+    default String id() {
+        MemberId sender = sender().id();
+        return "%016x%016x-%x-%x"
+                .formatted(sender.high(), sender.low(), sender().origin().epoch(), sequence());
+    }
+}

@@ -1,0 +1,26 @@
+package dev.grapevine.queue;
+
+/** The error with which a handler makes its job a dead letter immediately, because another attempt cannot succeed. */
+public class NonRetryableException extends RuntimeException {
+
+    private static final long serialVersionUID = 1;
+
+    /**
+     * Creates the exception.
+     *
+     * @param message the reason, which the sender receives
+     */
+    public NonRetryableException(String message) {
+        super(message);
+    }
+
+    /**
+     * Creates the exception with a cause.
+     *
+     * @param message the reason, which the sender receives
+     * @param cause the cause, which only the worker logs
+     */
+    public NonRetryableException(String message, Throwable cause) {
+        super(message, cause);
+    }
+}

@@ -1,0 +1,27 @@
+package dev.grapevine.request;
+
+import dev.grapevine.membership.Member;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * A request as its handler receives it.
+ *
+ * @param <Q> the request type
+ */
+public interface Request<Q> {
+
+    /** {@return the decoded request} */
+    Q value();
+
+    /** {@return the member that made the call} */
+    Member sender();
+
+    /**
+     * Returns the time until the caller's deadline, at which the handler is cancelled. It does not depend on the
+     * members' clocks being synchronized.
+     *
+     * @return the remaining time, which is never negative; empty for a stream without a timeout
+     */
+    Optional<Duration> timeLeft();
+}

@@ -1,0 +1,14 @@
+package dev.grapevine.request;
+
+import org.jspecify.annotations.Nullable;
+
+/** The failure of a request, or of an attempt to run a job. The subtype tells whether a handler ran. */
+public abstract sealed class RequestException extends RuntimeException
+        permits NoResponderException, RemoteFailureException, OutcomeUnknownException {
+
+    private static final long serialVersionUID = 1;
+
+    RequestException(String message, @Nullable Throwable cause) {
+        super(message, cause);
+    }
+}
