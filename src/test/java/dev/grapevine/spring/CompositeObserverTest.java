@@ -16,6 +16,7 @@ import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.TopicPace;
 import dev.grapevine.protocol.step.Tuning;
 import dev.grapevine.replicated.Comparison;
+import dev.grapevine.request.CallOutcome;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -87,6 +88,10 @@ class CompositeObserverTest {
         observer.framesDropped(DropReason.NO_LINK, Lane.DATA, 1);
         observer.outboxChanged(Lane.DATA, 1);
         observer.backlogChanged(1, 164);
+        observer.requestEnded("prices", CallOutcome.SUCCESS, 1);
+        observer.jobEnded("mails", CallOutcome.SUCCESS, 1);
+        observer.jobRetried("mails");
+        observer.jobBacklogChanged("mails", 1, 300);
         observer.rejected(RejectReason.CLOCK_DRIFT, "late");
     }
 
