@@ -1,5 +1,6 @@
 package dev.grapevine.spring;
 
+import dev.grapevine.GrapevineBuilder;
 import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.protocol.antientropy.AntiEntropySettings;
 import dev.grapevine.protocol.dissemination.DisseminationSettings;
@@ -38,6 +39,8 @@ import org.springframework.util.unit.DataSize;
  * @param maps Limits of replicated maps.
  * @param gossip Gossip tuning and bandwidth limits.
  * @param expectedMembers Intended cluster size, from which a majority is computed. Unknown by default.
+ * @param drainTimeout Maximum time that shutdown waits for running workers and responders, and for the jobs and
+ *     requests that this instance has sent.
  */
 @ConfigurationProperties("grapevine")
 public record GrapevineProperties(
@@ -54,11 +57,63 @@ public record GrapevineProperties(
         @DefaultValue Topics topics,
         @DefaultValue Maps maps,
         @DefaultValue Gossip gossip,
-        @Nullable Integer expectedMembers) {
+        @Nullable Integer expectedMembers,
+        @DefaultValue("20s") Duration drainTimeout) {
 
     /** Binds all properties. */
     @ConstructorBinding
     public GrapevineProperties {}
+
+    /**
+     * Creates properties with the default drain timeout.
+     *
+     * @param enabled see {@link #enabled()}
+     * @param cluster see {@link #cluster()}
+     * @param name see {@link #name()}
+     * @param bind see {@link #bind()}
+     * @param advertise see {@link #advertise()}
+     * @param seeds see {@link #seeds()}
+     * @param zone see {@link #zone()}
+     * @param metadata see {@link #metadata()}
+     * @param membership see {@link #membership()}
+     * @param links see {@link #links()}
+     * @param topics see {@link #topics()}
+     * @param maps see {@link #maps()}
+     * @param gossip see {@link #gossip()}
+     * @param expectedMembers see {@link #expectedMembers()}
+     */
+    public GrapevineProperties(
+            boolean enabled,
+            @Nullable String cluster,
+            @Nullable String name,
+            String bind,
+            @Nullable String advertise,
+            List<String> seeds,
+            String zone,
+            Map<String, String> metadata,
+            Membership membership,
+            Links links,
+            Topics topics,
+            Maps maps,
+            Gossip gossip,
+            @Nullable Integer expectedMembers) {
+        this(
+                enabled,
+                cluster,
+                name,
+                bind,
+                advertise,
+                seeds,
+                zone,
+                metadata,
+                membership,
+                links,
+                topics,
+                maps,
+                gossip,
+                expectedMembers,
+                GrapevineBuilder.DEFAULT_DRAIN_TIMEOUT);
+    }
 
     /**
      * Creates properties without an expected cluster size.

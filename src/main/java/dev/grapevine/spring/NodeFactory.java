@@ -6,6 +6,7 @@ import dev.grapevine.discovery.SeedProvider;
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.spring.support.PropertyText;
 import dev.grapevine.tls.Tls;
+import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
@@ -45,6 +46,8 @@ final class NodeFactory {
                 "grapevine.metadata", properties.metadata(), () -> builder.metadata(properties.metadata()));
         builder.links(properties.links().toLimits())
                 .settings(properties.toSettings())
+                .drainTimeout(
+                        PropertyValidator.atLeast("grapevine.drain-timeout", properties.drainTimeout(), Duration.ZERO))
                 .tls(tls);
         DataSize backlog = properties.topics().backlog();
         if (backlog != null) {

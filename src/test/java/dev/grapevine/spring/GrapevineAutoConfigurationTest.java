@@ -3,6 +3,7 @@ package dev.grapevine.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.GrapevineBuilder;
 import dev.grapevine.micrometer.MicrometerObserver;
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.observe.NodeState;
@@ -102,6 +103,7 @@ class GrapevineAutoConfigurationTest {
         "grapevine.maps.ready-timeout, 0s, must be positive",
         "grapevine.maps.ready-grace-period, -1s, at least PT0S",
         "grapevine.maps.hand-over-timeout, -1s, at least PT0S",
+        "grapevine.drain-timeout, -1s, at least PT0S",
         "grapevine.expected-members, 0, at least 1",
         "grapevine.seeds, host:0, The port of a seed must be between 1 and 65535",
         "grapevine.seeds, host:79:46, host must be a host name"
@@ -133,6 +135,7 @@ class GrapevineAutoConfigurationTest {
             GrapevineProperties properties = context.getBean(GrapevineProperties.class);
             assertThat(properties.toSettings()).isEqualTo(NodeSettings.DEFAULT);
             assertThat(properties.links().toLimits()).isEqualTo(LinkLimits.DEFAULT);
+            assertThat(properties.drainTimeout()).isEqualTo(GrapevineBuilder.DEFAULT_DRAIN_TIMEOUT);
             assertThat(properties.seeds()).isEmpty();
         });
     }

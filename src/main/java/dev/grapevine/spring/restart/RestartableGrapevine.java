@@ -10,6 +10,8 @@ import dev.grapevine.observe.NodeState;
 import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.Tuning;
+import dev.grapevine.queue.QueueOptions;
+import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.replicated.Comparison;
 import dev.grapevine.replicated.KeyedCounters;
 import dev.grapevine.replicated.MapOptions;
@@ -19,6 +21,7 @@ import dev.grapevine.replicated.ReplicatedFlag;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.replicated.ReplicatedRegister;
 import dev.grapevine.replicated.ReplicatedSet;
+import dev.grapevine.request.Service;
 import dev.grapevine.tls.TlsStatus;
 import dev.grapevine.topic.Order;
 import dev.grapevine.topic.Topic;
@@ -194,6 +197,21 @@ public final class RestartableGrapevine implements Grapevine {
     @Deprecated
     public <T> Topic<T> topic(String name, Codec<T> codec, Order order) {
         return new RestartableTopic<>(new NodeScoped<>(() -> node, now -> now.topic(name, codec, order)));
+    }
+
+    @Override
+    public <Q, R> Service<Q, R> service(String name, Codec<Q> requests, Codec<R> replies) {
+        return new RestartableService<>(new NodeScoped<>(() -> node, now -> now.service(name, requests, replies)));
+    }
+
+    @Override
+    public <T> WorkQueue<T> queue(String name, Codec<T> codec) {
+        return new RestartableQueue<>(new NodeScoped<>(() -> node, now -> now.queue(name, codec)));
+    }
+
+    @Override
+    public <T> WorkQueue<T> queue(String name, Codec<T> codec, QueueOptions<T> options) {
+        return new RestartableQueue<>(new NodeScoped<>(() -> node, now -> now.queue(name, codec, options)));
     }
 
     @Override

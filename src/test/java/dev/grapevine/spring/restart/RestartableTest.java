@@ -3,6 +3,7 @@ package dev.grapevine.spring.restart;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.replicated.KeyedCounters;
 import dev.grapevine.replicated.Presence;
 import dev.grapevine.replicated.ReplicatedCounter;
@@ -10,6 +11,7 @@ import dev.grapevine.replicated.ReplicatedFlag;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.replicated.ReplicatedRegister;
 import dev.grapevine.replicated.ReplicatedSet;
+import dev.grapevine.request.Service;
 import dev.grapevine.topic.Topic;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -26,16 +28,18 @@ import org.junit.jupiter.params.provider.MethodSource;
 @NullMarked
 class RestartableTest {
 
-    private static final Map<Class<?>, Class<?>> WRAPPERS = Map.of(
-            Grapevine.class, RestartableGrapevine.class,
-            Topic.class, RestartableTopic.class,
-            ReplicatedMap.class, RestartableMap.class,
-            ReplicatedSet.class, RestartableType.OfSet.class,
-            ReplicatedFlag.class, RestartableType.OfFlag.class,
-            ReplicatedCounter.class, RestartableType.OfCounter.class,
-            KeyedCounters.class, RestartableType.OfKeyedCounters.class,
-            ReplicatedRegister.class, RestartableType.OfRegister.class,
-            Presence.class, RestartableType.OfPresence.class);
+    private static final Map<Class<?>, Class<?>> WRAPPERS = Map.ofEntries(
+            Map.entry(Grapevine.class, RestartableGrapevine.class),
+            Map.entry(Topic.class, RestartableTopic.class),
+            Map.entry(Service.class, RestartableService.class),
+            Map.entry(WorkQueue.class, RestartableQueue.class),
+            Map.entry(ReplicatedMap.class, RestartableMap.class),
+            Map.entry(ReplicatedSet.class, RestartableType.OfSet.class),
+            Map.entry(ReplicatedFlag.class, RestartableType.OfFlag.class),
+            Map.entry(ReplicatedCounter.class, RestartableType.OfCounter.class),
+            Map.entry(KeyedCounters.class, RestartableType.OfKeyedCounters.class),
+            Map.entry(ReplicatedRegister.class, RestartableType.OfRegister.class),
+            Map.entry(Presence.class, RestartableType.OfPresence.class));
 
     static Stream<Arguments> everyMethod() {
         return WRAPPERS.entrySet().stream()
