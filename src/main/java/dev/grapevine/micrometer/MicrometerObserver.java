@@ -12,6 +12,7 @@ import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Tuning;
 import dev.grapevine.replicated.Comparison;
+import dev.grapevine.request.CallOutcome;
 import dev.grapevine.tls.Distrust;
 import dev.grapevine.tls.TlsStatus;
 import io.micrometer.core.instrument.Gauge;
@@ -79,6 +80,13 @@ import org.jspecify.annotations.Nullable;
  *     <td>{@code event}: the other values of {@link ProtocolEvent}</td></tr>
  *   <tr><td>{@code grapevine.messages}</td><td>counter</td><td>{@code topic}; {@code direction}: out, in;
  *     {@code outcome}: published, delivered, lost, missed</td></tr>
+ *   <tr><td>{@code grapevine.requests}</td><td>timer, at the caller</td>
+ *     <td>{@code service}; {@code outcome}: the values of {@link CallOutcome}</td></tr>
+ *   <tr><td>{@code grapevine.jobs}</td><td>timer, at the sender, including the wait and all attempts</td>
+ *     <td>{@code queue}; {@code outcome}: the values of {@link CallOutcome}</td></tr>
+ *   <tr><td>{@code grapevine.jobs.backlog}, {@code .backlog.bytes}</td><td>gauges, the sender's unfinished jobs</td>
+ *     <td>{@code queue}</td></tr>
+ *   <tr><td>{@code grapevine.jobs.retries}, {@code .dead.letters}</td><td>counters</td><td>{@code queue}</td></tr>
  *   <tr><td>{@code grapevine.dropped}</td><td>counter</td><td>{@code reason}: outbox_full, lagging, no_link;
  *     {@code lane}: control, critical, data, bulk</td></tr>
  *   <tr><td>{@code grapevine.backlog.messages}, {@code .bytes}</td><td>gauges, messages not consumed yet</td>
@@ -90,18 +98,21 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Every tag value is registered at zero when a registry is bound. No tag identifies a member. The first topics,
  * up to a limit, are tagged by name. Further topics are tagged {@code other}, as is a topic of that name.
+ * Services and queues each have the same limit.
  *
  * <p>As usual in Micrometer, a registry references this observer weakly; the node keeps it reachable. Nodes that share
  * a registry need distinguishing tags. This class is thread-safe.
  */
 public final class MicrometerObserver implements GrapevineObserver, MeterBinder {
 
-    /** The default number of topics that are tagged with their own name. */
+    /** The default number of topics, of services and of queues that are tagged with their own name. */
     public static final int DEFAULT_MAX_TOPICS = 64;
 
     private final Tags tags;
     private final PresentMembers members = new PresentMembers();
-    private final TopicMeters topics;
+    private final MetersByName<TopicMeters> topics;
+    private final MetersByName<OutcomeTimers> services;
+    private final MetersByName<QueueMeters> queues;
     private final EnumCounters<MemberStatus> departures;
     private final EnumCounters<ProtocolEvent> probes;
     private final EnumCounters<ProtocolEvent> protocol;
@@ -128,7 +139,7 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
      * Creates an observer that adds common tags to every meter.
      *
      * @param tags the common tags, for example one that distinguishes this node from another in the same process
-     * @param maxTopics the number of topics that are tagged with their own name, at least 0
+     * @param maxTopics the number of topics, of services and of queues that are tagged with their own name, at least 0
      * @throws IllegalArgumentException if {@code maxTopics} is negative
      */
     public MicrometerObserver(Iterable<Tag> tags, int maxTopics) {
@@ -136,7 +147,13 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
             throw new IllegalArgumentException("maxTopics must be at least 0, but was " + maxTopics);
         }
         this.tags = Tags.of(tags);
-        this.topics = new TopicMeters(this.tags, maxTopics);
+        this.topics = new MetersByName<>(this.tags, "topic", maxTopics, TopicMeters::new);
+        this.services = new MetersByName<>(
+                this.tags,
+                "service",
+                maxTopics,
+                () -> new OutcomeTimers("grapevine.requests", "Time from making a request until it ends"));
+        this.queues = new MetersByName<>(this.tags, "queue", maxTopics, QueueMeters::new);
         this.tls = new TlsMeters(this.tags);
         this.departures = new EnumCounters<>(
                 MemberStatus.class, "grapevine.departures", "state", "Members that left or died", s -> !s.isPresent());
@@ -164,7 +181,8 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
     }
 
     /**
-     * Registers the meters with all their tag values. The meters of a topic are registered when it is first seen.
+     * Registers the meters with all their tag values. The meters of a topic, service or queue are registered when it is
+     * first seen.
      *
      * @param registry the registry
      */
@@ -198,6 +216,8 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
         bindBacklog(registry);
         rejected.bindTo(registry, tags);
         topics.bindTo(registry);
+        services.bindTo(registry);
+        queues.bindTo(registry);
         roundTrips.add(Timer.builder("grapevine.probe.rtt")
                 .tags(tags)
                 .description("Round-trip time of acknowledged direct probes")
@@ -337,6 +357,26 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
     @Override
     public void subscriberMissed(String topic, long count) {
         topics.of(topic).missed.add(count);
+    }
+
+    @Override
+    public void requestEnded(String service, CallOutcome outcome, long nanos) {
+        services.of(service).record(outcome, nanos);
+    }
+
+    @Override
+    public void jobEnded(String queue, CallOutcome outcome, long nanos) {
+        queues.of(queue).ended(outcome, nanos);
+    }
+
+    @Override
+    public void jobRetried(String queue) {
+        queues.of(queue).retried();
+    }
+
+    @Override
+    public void jobBacklogChanged(String queue, long jobs, long bytes) {
+        queues.of(queue).backlogChanged(queue, jobs, bytes);
     }
 
     @Override
