@@ -11,6 +11,8 @@ import dev.grapevine.observe.NodeState;
 import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.Tuning;
+import dev.grapevine.queue.QueueOptions;
+import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.replicated.Comparison;
 import dev.grapevine.replicated.KeyedCounters;
 import dev.grapevine.replicated.MapOptions;
@@ -20,6 +22,8 @@ import dev.grapevine.replicated.ReplicatedFlag;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.replicated.ReplicatedRegister;
 import dev.grapevine.replicated.ReplicatedSet;
+import dev.grapevine.request.Service;
+import dev.grapevine.runtime.call.CallRuntime;
 import dev.grapevine.runtime.node.DataTypeFactory;
 import dev.grapevine.runtime.node.HandleRegistry;
 import dev.grapevine.runtime.node.JoinLeaveCoordinator;
@@ -53,6 +57,7 @@ final class DefaultGrapevine implements Grapevine {
     private final NodeStatus status;
     private final LocalMember self;
     private final HandleRegistry handles;
+    private final CallRuntime calls;
     private final DataTypeFactory dataTypes;
     private final JoinLeaveCoordinator joinLeave;
     private final NodeShutdown shutdown;
@@ -66,6 +71,7 @@ final class DefaultGrapevine implements Grapevine {
         this.status = node.status();
         this.self = node.self();
         this.handles = node.handles();
+        this.calls = node.calls();
         this.dataTypes = new DataTypeFactory(node);
         this.joinLeave = new JoinLeaveCoordinator(node);
         this.shutdown = new NodeShutdown(node, joinLeave);
@@ -88,7 +94,7 @@ final class DefaultGrapevine implements Grapevine {
                 .filter(Filling::isReady)
                 .next()
                 .switchIfEmpty(Mono.error(StoppedErrors::create))
-                .then();
+                .then(calls.announced());
     }
 
     @Override
@@ -203,6 +209,18 @@ final class DefaultGrapevine implements Grapevine {
     @Deprecated
     public <T> Topic<T> topic(String name, Codec<T> codec, Order order) {
         return handles.topic(name, codec, order == Order.CAUSAL);
+    }
+
+    @Override
+    public <Q, R> Service<Q, R> service(String name, Codec<Q> requests, Codec<R> replies) {
+        HandleRegistry.checkName("service", name);
+        return calls.service(name, requests, replies);
+    }
+
+    @Override
+    public <T> WorkQueue<T> queue(String name, Codec<T> codec, QueueOptions<T> options) {
+        HandleRegistry.checkName("queue", name);
+        return calls.queue(name, codec, options);
     }
 
     @Override

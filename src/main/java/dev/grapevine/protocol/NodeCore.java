@@ -6,8 +6,11 @@ import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.calls.CallCore;
+import dev.grapevine.protocol.calls.ClusterView;
 import dev.grapevine.protocol.frame.AntiEntropyFrame;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Operations;
+import dev.grapevine.protocol.frame.CallSegment;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.EpidemicFrame;
 import dev.grapevine.protocol.frame.Frame;
@@ -19,6 +22,7 @@ import dev.grapevine.protocol.frame.StoreList;
 import dev.grapevine.protocol.health.HealthCore;
 import dev.grapevine.protocol.membership.SwimCore;
 import dev.grapevine.protocol.overlay.OverlayCore;
+import dev.grapevine.protocol.step.Capability;
 import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
@@ -41,7 +45,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The protocol of one member as a pure state machine: it takes an input with its time and returns effects. It composes
- * the cores for membership, overlay, topics and stores, which do not depend on each other, and passes events between
+ * the cores for membership, overlay, topics, stores and calls, which do not depend on each other, and passes events between
  * them.
  *
  * <p>Not thread-safe. The same inputs at the same times with the same random generator produce the same effects.
@@ -57,6 +61,8 @@ public final class NodeCore {
     private final OverlayCore overlay;
     private final DisseminationCore topics;
     private final AntiEntropyCore stores;
+    private final CallCore calls;
+    private final ResponderIndex responders;
     private final RelayRouter relays;
     private final StoreRumors rumors;
     private final LeaveCoordinator departure;
@@ -113,6 +119,9 @@ public final class NodeCore {
                 settings.antiEntropy().handOverTimeout(),
                 topics::owesEarlyMessages,
                 this::announceLeave);
+        this.calls = new CallCore(
+                self, settings.dissemination().maxPayloadBytes(), new CallsClusterView(), random, this::fromCalls);
+        this.responders = new ResponderIndex(self.origin(), stores, calls);
         this.tuner = new GossipTuner(settings, swim, rumors, topics, now);
     }
 
@@ -126,7 +135,10 @@ public final class NodeCore {
         step.begin(now);
         latest = now;
         swim.watchNeighbours(overlay.isPartial());
-        if (input instanceof Input.OfLink event) {
+        calls.begin(now);
+        if (input instanceof Input.Calls batch) {
+            calls.apply(batch.commands());
+        } else if (input instanceof Input.OfLink event) {
             onLink(event, now);
         } else if (input instanceof Input.OfTopic command) {
             onTopic(command, now);
@@ -140,6 +152,7 @@ public final class NodeCore {
             throw unhandled(input);
         }
         overlay.settle(now, out);
+        calls.settle();
         topics.partial(overlay.isPartial(), now, out);
         notifyNeighbours(now);
         topics.settle(overlay::isSeeking, now, out);
@@ -213,12 +226,14 @@ public final class NodeCore {
             joins.begin(now.nanos());
             stores.join(now);
             topics.join(now);
+            calls.join();
             swim.initialSync(stores.isInInitialSync());
             swim.join(now, fromSwim(now));
             overlay.join(join.seeds(), join.more(), now, out);
         } else if (input instanceof Input.UpdateMetadata update) {
             swim.updateMetadata(update.metadata(), now, fromSwim(now));
         } else if (input instanceof Input.Leave) {
+            calls.leave();
             departure.leave(now);
         } else {
             throw unhandled(input);
@@ -248,7 +263,9 @@ public final class NodeCore {
     }
 
     private void receive(Origin peer, Frame frame, Time now) {
-        if (frame instanceof DisseminationFrame publication) {
+        if (frame instanceof CallSegment segment) {
+            calls.receive(peer, segment);
+        } else if (frame instanceof DisseminationFrame publication) {
             topics.receive(peer, publication, now, out);
             tailLoss.heard(peer, publication);
         } else if (frame instanceof MembershipFrame membership) {
@@ -309,7 +326,7 @@ public final class NodeCore {
                 Math.min(
                         Math.min(topics.untilTick(now), stores.untilTick(now)),
                         rumors.untilTick(overlay.isPartial(), now)));
-        return Math.min(lastTick + MAX_IDLE_NANOS - now.nanos(), due);
+        return Math.min(lastTick + MAX_IDLE_NANOS - now.nanos(), Math.min(due, calls.untilTick()));
     }
 
     /** Returns a live view of the remaining capacity for publishing. */
@@ -354,6 +371,8 @@ public final class NodeCore {
         joins.tick(now.nanos(), shown);
         checkReadiness(now); // depends on the join batch above
         tuner.tick(linked.size(), now, out);
+        responders.tick(overlay.isPartial(), (store, writes) -> write(store, writes, now));
+        calls.tick();
     }
 
     private void checkReadiness(Time now) {
@@ -385,6 +404,7 @@ public final class NodeCore {
         stores.linkUp(peer, now, out);
         departure.linkUp();
         rumors.linkUp(peer);
+        calls.linkUp(up.peer(), capabilities.supports(peer, Capability.CALLS));
         if (monitor.isBanned(peer.id(), now)) {
             step.emit(new Effect.Close(peer)); // admitted just before it was banned on another link
         }
@@ -405,11 +425,13 @@ public final class NodeCore {
         }
         stores.linkDown(peer, now, out);
         rumors.linkDown(peer);
+        calls.linkDown(peer);
         overlay.linkDown(peer, cause, now, out);
         notifyNeighbours(now);
         swim.linkDown(peer, cause, now, fromSwim(now));
         if (!swim.present().containsKey(peer)) {
             topics.memberGone(peer, now, out);
+            calls.memberGone(peer);
             tailLoss.closed(peer, member == null && swim.status(peer) == MemberStatus.DEAD, overlay.isPartial());
         }
         capabilities.remove(peer);
@@ -450,6 +472,15 @@ public final class NodeCore {
         };
     }
 
+    private void fromCalls(Effect effect) {
+        if (effect instanceof Effect.LinkWanted wanted) {
+            overlay.reach(wanted.member(), latest, out);
+        } else {
+            monitor.seen(effect, latest);
+            step.emit(effect);
+        }
+    }
+
     private void measure(Effect effect) {
         monitor.seen(effect, latest);
         if (effect instanceof Effect.Noted noted) {
@@ -469,9 +500,13 @@ public final class NodeCore {
         if (over) {
             relays.memberGone(origin, now, out);
             topics.memberGone(origin, now, out); // its last messages precede its removal
+            calls.memberGone(origin);
         } else if (changed.status().isPresent()) {
             topics.memberPresent(origin, now, out);
             tailLoss.changed(origin, changed.status());
+            if (!overlay.sees(origin)) {
+                calls.memberAdded(origin);
+            }
         }
         joins.changed(changed, overlay.sees(origin), now.nanos(), shown);
         if (over) {
@@ -503,5 +538,27 @@ public final class NodeCore {
     /** Visits each key of a store with its visible value, in key order. */
     public void forEachEntry(String store, BiConsumer<Bytes, Bytes> visitor) {
         stores.forEachEntry(store, visitor);
+    }
+
+    private final class CallsClusterView implements ClusterView {
+        @Override
+        public Map<Origin, Member> present() {
+            return swim.present();
+        }
+
+        @Override
+        public boolean isPartial() {
+            return overlay.isPartial();
+        }
+
+        @Override
+        public boolean isSeeking() {
+            return overlay.isSeeking();
+        }
+
+        @Override
+        public boolean isInInitialSync() {
+            return stores.isInInitialSync();
+        }
     }
 }

@@ -2,6 +2,7 @@ package dev.grapevine.queue;
 
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
+import java.util.Locale;
 
 /**
  * A job as its handler receives it.
@@ -25,7 +26,12 @@ public interface Job<T> {
     /** {@return an id that is unique in the cluster and the same for every attempt, for use as an idempotency key} */
     default String id() {
         MemberId sender = sender().id();
-        return "%016x%016x-%x-%x"
-                .formatted(sender.high(), sender.low(), sender().origin().epoch(), sequence());
+        return String.format(
+                Locale.ROOT,
+                "%016x%016x-%x-%x",
+                sender.high(),
+                sender.low(),
+                sender().origin().epoch(),
+                sequence());
     }
 }

@@ -9,6 +9,6 @@ public abstract sealed class RequestException extends RuntimeException
     private static final long serialVersionUID = 1;
 
     RequestException(String message, @Nullable Throwable cause) {
-        super(message, cause);
+        super(message, cause, true, false); // the stack of the thread that signals a failure says nothing about it
     }
 }

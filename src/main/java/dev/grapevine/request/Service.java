@@ -83,7 +83,7 @@ public interface Service<Q, R> {
      *
      * @param value the request
      * @return one answer per responder in the order of arrival. It completes when all have answered or timed out, and
-     *     is empty if there is no responder
+     *     is empty if there is no responder. A member that stops serving before it handles the request is left out
      */
     Flux<Answer<R>> requestAll(Q value);
 

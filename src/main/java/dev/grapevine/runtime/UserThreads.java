@@ -20,7 +20,7 @@ import reactor.core.scheduler.Schedulers;
  */
 public final class UserThreads implements Scheduler {
 
-    /** The maximum number of threads per scheduler. */
+    /** The default maximum number of threads per scheduler. */
     public static final int MAX_THREADS = 16;
 
     private static final Duration KEEP_ALIVE = Duration.ofSeconds(10);
@@ -39,9 +39,18 @@ public final class UserThreads implements Scheduler {
 
     /** Creates a scheduler whose threads end after being idle for {@code keepAlive}. */
     UserThreads(String name, Duration keepAlive, LongSupplier nanos) {
+        this(name, keepAlive, MAX_THREADS, nanos);
+    }
+
+    /** Creates a scheduler with its own thread limit. */
+    public UserThreads(String name, int maxThreads, LongSupplier nanos) {
+        this(name, KEEP_ALIVE, maxThreads, nanos);
+    }
+
+    private UserThreads(String name, Duration keepAlive, int maxThreads, LongSupplier nanos) {
         this.nanos = nanos;
         this.name = name;
-        this.pool = new Pool(keepAlive);
+        this.pool = new Pool(keepAlive, maxThreads);
         this.tasks = Schedulers.fromExecutor(pool, true);
     }
 
@@ -126,8 +135,8 @@ public final class UserThreads implements Scheduler {
 
         private final AtomicInteger ended = new AtomicInteger();
 
-        Pool(Duration keepAlive) {
-            super(0, MAX_THREADS, keepAlive.toNanos(), TimeUnit.NANOSECONDS, queue);
+        Pool(Duration keepAlive, int maxThreads) {
+            super(0, maxThreads, keepAlive.toNanos(), TimeUnit.NANOSECONDS, queue);
             setThreadFactory(worker -> newThread(() -> work(worker)));
             setRejectedExecutionHandler((task, pool) -> enqueue(task));
         }

@@ -2,6 +2,7 @@ package dev.grapevine.wire;
 
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.AntiEntropyFrame;
+import dev.grapevine.protocol.frame.CallSegment;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.EpidemicFrame;
 import dev.grapevine.protocol.frame.Frame;
@@ -72,6 +73,8 @@ public final class FrameCodec {
     private void write(Frame frame) {
         if (frame instanceof DisseminationFrame dissemination) {
             DisseminationWire.write(writer, dissemination);
+        } else if (frame instanceof CallSegment segment) {
+            CallWire.write(writer, segment);
         } else if (frame instanceof MembershipFrame membership) {
             MembershipWire.write(writer, membership);
         } else if (frame instanceof AntiEntropyFrame.RangeFrame range) {
@@ -204,6 +207,7 @@ public final class FrameCodec {
             case FrameType.OFFER -> EpidemicWire.readOffer(in);
             case FrameType.ANSWER -> EpidemicWire.readAnswer(in);
             case FrameType.VERDICTS -> EpidemicWire.readVerdicts(in);
+            case FrameType.CALL_SEGMENT -> CallWire.read(in);
             default -> null;
         };
     }

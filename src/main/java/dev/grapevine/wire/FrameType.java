@@ -61,5 +61,7 @@ final class FrameType {
     static final int ANSWER = 0x41;
     static final int VERDICTS = 0x42;
 
+    static final int CALL_SEGMENT = 0x50;
+
     private FrameType() {}
 }

@@ -2,7 +2,14 @@ package dev.grapevine.protocol.frame;
 
 /** An immutable protocol message from a member to a peer. */
 public sealed interface Frame
-        permits MembershipFrame, OverlayFrame, DisseminationFrame, Relayed, AntiEntropyFrame, StoreList, EpidemicFrame {
+        permits MembershipFrame,
+                OverlayFrame,
+                DisseminationFrame,
+                Relayed,
+                AntiEntropyFrame,
+                StoreList,
+                EpidemicFrame,
+                CallSegment {
 
     /**
      * Returns an upper estimate of the encoded size, which is used to bound queues and batches.

@@ -18,10 +18,13 @@ public enum Capability {
     /** Lists all its stores on request, and marks its answers until it has recovered from its start. */
     INVENTORY(3),
     /** Keeps an expired value for as long as a renewal extends it. */
-    RENEWAL(3);
+    RENEWAL(3),
+
+    /** Takes part in call sessions, for requests and work queues. */
+    CALLS(4);
 
     /** The newest protocol version of this release. */
-    public static final int LATEST_VERSION = 3;
+    public static final int LATEST_VERSION = 4;
 
     private final int since;
 

@@ -42,6 +42,9 @@ public sealed interface Effect {
     /** A signal from one core to another. It never leaves the {@code NodeCore}. */
     sealed interface Internal extends Effect {}
 
+    /** The events of one step for local callers and handlers, in order. A family of its own. */
+    record Calls(List<CallEvent> events) implements Effect {}
+
     /**
      * Sends a frame to a peer. Without a link the frame is dropped and counted; every protocol repairs such a loss.
      *
@@ -251,7 +254,7 @@ public sealed interface Effect {
     /** The gossip rate was adapted. */
     record Tuned(Tuning tuning) implements OfDiagnostics {}
 
-    /** Membership needs a temporary link to a member, for an indirect probe. */
+    /** A core needs a temporary link to a member, for an indirect probe or for calls. */
     record LinkWanted(Member member) implements Internal {}
 
     /**

@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** An event or a command for a protocol core. Every input except {@link Tick} belongs to one family. */
+/** An event or a command for a protocol core. Every input except {@link Tick} and {@link Calls} belongs to one family. */
 public sealed interface Input {
 
     /** An event from the transport or from seed resolution. */
@@ -33,6 +33,9 @@ public sealed interface Input {
      * are not made up for.
      */
     record Tick() implements Input {}
+
+    /** The commands of local callers and handlers, in order. */
+    record Calls(List<CallCommand> commands) implements Input {}
 
     /** Frames arrived on a peer's link, in order. */
     record Received(Origin peer, List<Frame> frames) implements OfLink {}

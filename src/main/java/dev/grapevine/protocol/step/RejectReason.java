@@ -37,15 +37,15 @@ public enum RejectReason {
     TOO_MANY_MEMBERS,
     /** A sequence number, range or count was invalid. */
     INVALID_RANGE,
-    /** An announced message exceeded this member's size limit. It is reported as a gap. */
+    /** A payload exceeded this member's size limit. A message is reported as a gap, and a call fails. */
     OVERSIZED_MESSAGE,
-    /** A chunk of a large message was not requested, or is no longer needed. */
+    /** A chunk of a large message was not requested or is no longer needed, or a reply was not requested. */
     UNREQUESTED_CHUNK,
     /** An out-of-order message did not fit in the reorder buffer. It will be requested again. */
     REORDER_OVERFLOW,
     /** A request exceeded the limit per peer. The peer will retry. */
     TOO_MANY_REQUESTS,
-    /** A new topic or store exceeded the limit. */
+    /** A new topic, store, service or queue exceeded the limit. */
     TOO_MANY_STREAMS,
     /** An HLC timestamp was ahead of the wall clock by more than the drift limit. Only release 0.1.0 rejects these. */
     CLOCK_DRIFT,
@@ -59,7 +59,7 @@ public enum RejectReason {
     MISBEHAVED,
     /** A topic is causal on this node but not on the publisher, or vice versa. The messages are not delivered here. */
     OTHER_ORDER,
-    /** The codec failed to decode the value of a message or entry. */
+    /** The codec failed to decode the value of a message, entry, request, reply or job. */
     UNDECODABLE,
     /** The peer used plaintext although TLS is required, or its certificate is untrusted or has no expected name. */
     NOT_TRUSTED,

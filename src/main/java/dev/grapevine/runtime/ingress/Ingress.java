@@ -8,6 +8,7 @@ import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.PublishFlow;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.support.CommandQueue;
+import dev.grapevine.runtime.support.InFlightCalls;
 import dev.grapevine.runtime.support.StoppedErrors;
 import dev.grapevine.topic.Priority;
 import java.util.ArrayList;

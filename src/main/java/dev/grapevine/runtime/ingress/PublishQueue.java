@@ -3,6 +3,7 @@ package dev.grapevine.runtime.ingress;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.PublishFlow;
+import dev.grapevine.runtime.support.InFlightCalls;
 import dev.grapevine.runtime.support.StoppedErrors;
 import dev.grapevine.topic.Priority;
 import java.util.ArrayDeque;

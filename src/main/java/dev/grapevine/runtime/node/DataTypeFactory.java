@@ -87,7 +87,7 @@ public final class DataTypeFactory {
 
     private <K, V> MapView<K, V> open(
             StoreType type, String name, Codec<K> keys, Codec<V> values, MapOptions<V> options) {
-        HandleRegistry.checkName(name);
+        HandleRegistry.checkName("topic or map", name);
         boolean isOpen = node.views().stores().isOpened(type.store(name));
         MapView<K, V> map = node.handles().open(type, name, keys, values, options);
         StoreView view = node.views().stores().of(type.store(name));

@@ -7,6 +7,7 @@ import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
+import dev.grapevine.runtime.call.CallRuntime;
 import dev.grapevine.runtime.ingress.AdmissionController;
 import dev.grapevine.runtime.link.PeerLinks;
 import dev.grapevine.runtime.topic.MessageBatch;
@@ -20,7 +21,7 @@ import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * Applies the link, topic and diagnostic effects of a step in their order, then flushes the outboxes and wakes the
+ * Applies the link, topic, call and diagnostic effects of a step in their order, then flushes the outboxes and wakes the
  * subscribers. Confined to the event loop.
  */
 final class EffectDispatcher {
@@ -33,6 +34,7 @@ final class EffectDispatcher {
     private final AdmissionController admission;
     private final NodeViews views;
     private final ReplayRegistry replays;
+    private final CallRuntime calls;
     private final NodeLog nodeLog;
     private final GrapevineObserver observer;
     private final Sinks.Many<Address> dials = Sinks.many().unicast().onBackpressureBuffer();
@@ -45,6 +47,7 @@ final class EffectDispatcher {
         this.admission = admission;
         this.views = node.views();
         this.replays = node.replays();
+        this.calls = node.calls();
         this.nodeLog = node.log();
         this.observer = node.observer();
     }
@@ -67,6 +70,8 @@ final class EffectDispatcher {
     private void dispatch(Effect effect) {
         if (effect instanceof Effect.OfLink link) {
             onLink(link);
+        } else if (effect instanceof Effect.Calls batch) {
+            calls.dispatch(batch.events());
         } else if (effect instanceof Effect.OfTopic topic) {
             onTopic(topic);
         } else if (effect instanceof Effect.OfDiagnostics diagnostic) {

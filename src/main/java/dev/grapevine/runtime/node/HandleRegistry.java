@@ -141,24 +141,24 @@ public final class HandleRegistry {
     }
 
     private static void checkTopic(String name) {
-        checkName(name);
+        checkName("topic or map", name);
         if (!StreamName.isTopic(name)) {
             throw new IllegalArgumentException(
                     "The name of a topic must not begin with U+0001 or U+0002: '" + name + "'");
         }
     }
 
-    /** Validates the name of a topic or map. */
-    static void checkName(String name) {
-        if (Objects.requireNonNull(name, "The name of a topic or map must not be null")
+    /** Validates a name; {@code kind} says what it names. */
+    public static void checkName(String kind, String name) {
+        if (Objects.requireNonNull(name, () -> "The name of a " + kind + " must not be null")
                         .isBlank()
                 || name.length() > StreamName.MAX_TOPIC_LENGTH) {
-            throw new IllegalArgumentException("The name of a topic or map must have 1 to "
+            throw new IllegalArgumentException("The name of a " + kind + " must have 1 to "
                     + StreamName.MAX_TOPIC_LENGTH + " characters and not be blank: '" + name + "'");
         }
         if (!StandardCharsets.UTF_8.newEncoder().canEncode(name)) {
             throw new IllegalArgumentException(
-                    "The name of a topic or map must not contain an unpaired surrogate: '" + name + "'");
+                    "The name of a " + kind + " must not contain an unpaired surrogate: '" + name + "'");
         }
     }
 

@@ -82,6 +82,7 @@ public final class NodeBinder {
                 .subscribe(null, error -> shutdown.failed(error).subscribe());
         endpoint.tls().subscribe(this::tlsChanged);
         node.ingress().open(admission);
+        node.calls().open(transport.scheduler());
         node.views().stores().tracker().run().subscribe();
         return resources;
     }

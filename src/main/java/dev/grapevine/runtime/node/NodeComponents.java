@@ -2,6 +2,8 @@ package dev.grapevine.runtime.node;
 
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.runtime.Environment;
+import dev.grapevine.runtime.UserThreads;
+import dev.grapevine.runtime.call.CallRuntime;
 import dev.grapevine.runtime.ingress.Ingress;
 import dev.grapevine.runtime.link.NodeHandshake;
 import dev.grapevine.runtime.support.CommandQueue;
@@ -9,6 +11,7 @@ import dev.grapevine.runtime.topic.AcknowledgeTimeouts;
 import dev.grapevine.runtime.topic.Backlog;
 import dev.grapevine.runtime.topic.ReplayRegistry;
 import java.util.List;
+import reactor.core.scheduler.Scheduler;
 
 /**
  * The components that a node has from its creation, whether or not it is bound.
@@ -17,6 +20,7 @@ import java.util.List;
  * @param commands the queue of local commands for the core
  * @param ingress the entry point of publish calls and writes
  * @param handles the open topics and maps
+ * @param calls the services and queues
  */
 public record NodeComponents(
         NodeConfig config,
@@ -31,7 +35,8 @@ public record NodeComponents(
         AcknowledgeTimeouts acknowledgements,
         Backlog backlog,
         Ingress ingress,
-        HandleRegistry handles) {
+        HandleRegistry handles,
+        CallRuntime calls) {
 
     private static final int MAX_CALLS = 65_536;
     private static final long MAX_CALL_BYTES = 64 << 20;
@@ -61,7 +66,29 @@ public record NodeComponents(
                 acknowledgements,
                 backlog,
                 ingress,
-                new HandleRegistry(views, ingress, replays, acknowledgements, backlog, environment, observer));
+                new HandleRegistry(views, ingress, replays, acknowledgements, backlog, environment, observer),
+                new CallRuntime(
+                        commands,
+                        callThreads(config),
+                        environment.nanos(),
+                        observer,
+                        log::node,
+                        config.settings().dissemination().maxPayloadBytes()));
+    }
+
+    /** Handlers get threads of their own, so that blocking ones do not starve the subscribers of topics. */
+    private static Scheduler callThreads(NodeConfig config) {
+        Environment environment = config.environment();
+        return config.ownsThreads()
+                ? new UserThreads(
+                        "grapevine-" + config.cluster() + "-calls", CallRuntime.MAX_THREADS, environment.nanos())
+                : environment.delivery();
+    }
+
+    /** Returns the schedulers that run user code. */
+    List<Scheduler> userThreads() {
+        Environment threads = config.environment();
+        return List.of(threads.delivery(), threads.answers(), threads.lifecycle(), calls.threads());
     }
 
     boolean hasSeeds() {

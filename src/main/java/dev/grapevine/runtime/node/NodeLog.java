@@ -34,7 +34,7 @@ final class NodeLog {
     private final MembershipLog membership;
     private final RefusalLog refusals;
     private List<?> seeds;
-    private String node;
+    private volatile String node;
     private NodeHealth health = NodeHealth.GOOD;
     private Filling.Stage filling = Filling.Stage.SEEKING;
     private @Nullable Long seekingSince;

@@ -1,11 +1,9 @@
 package dev.grapevine.runtime.node;
 
-import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.UserThreads;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import reactor.core.publisher.Flux;
@@ -50,9 +48,8 @@ public final class NodeShutdown {
     }
 
     private boolean isOnUsersThread() {
-        Environment threads = node.config().environment();
         return node.config().ownsThreads()
-                && Stream.of(threads.delivery(), threads.answers(), threads.lifecycle())
+                && node.userThreads().stream()
                         .anyMatch(scheduler -> scheduler instanceof UserThreads users && users.isCurrent());
     }
 
@@ -74,6 +71,7 @@ public final class NodeShutdown {
         node.ingress().ending();
         if (bound == null) {
             logged("end pending calls", node.ingress()::close);
+            logged("end requests and jobs", node.calls()::close);
             logged("complete the streams", node.views()::complete);
             // A bind in flight notices the stop and releases its port.
             return status.bindInFlight().then().onErrorComplete().then(releaseThreads(Mono.empty()));
@@ -81,8 +79,10 @@ public final class NodeShutdown {
         // Polled on the event loop, because a subscriber may be holding the delivery threads.
         Mono<Void> drained =
                 awaited(bound.scheduler(), DRAIN_LIMIT, () -> bound.links().isDrained());
-        Mono<Void> gone = awaited(
-                        bound.scheduler(), FETCH_LIMIT, () -> bound.links().isFetched())
+        Mono<Void> gone = node.calls()
+                .drain(node.config().drainTimeout()) // first, because handlers publish and write
+                .then(awaited(
+                        bound.scheduler(), FETCH_LIMIT, () -> bound.links().isFetched()))
                 .then(Mono.defer(joinLeave::leaveNow).subscribeOn(bound.scheduler()))
                 .then(Mono.defer(joinLeave::handOver).subscribeOn(bound.scheduler()))
                 .then(drained)
@@ -109,6 +109,7 @@ public final class NodeShutdown {
                     node.handshake().setOpen(false);
                     status.becomeStopped();
                     logged("end pending calls", node.ingress()::close);
+                    logged("end requests and jobs", node.calls()::close);
                     logged("complete the streams", node.views()::complete);
                     logged("give up pending redeliveries", node.acknowledgements()::tick);
                     logged("report lost messages", node.backlog()::close);
@@ -188,11 +189,8 @@ public final class NodeShutdown {
     }
 
     private Mono<Void> usersFinished() {
-        Environment threads = node.config().environment();
         return Mono.when(
-                threads.delivery().disposeGracefully(),
-                threads.answers().disposeGracefully(),
-                threads.lifecycle().disposeGracefully());
+                node.userThreads().stream().map(Scheduler::disposeGracefully).toList());
     }
 
     private static Thread thread(Runnable task) {
@@ -207,10 +205,7 @@ public final class NodeShutdown {
                     "{}: a subscriber is still running {} s after the stop; interrupting it",
                     cluster(),
                     USERS_GRACE.toSeconds());
-            Environment threads = node.config().environment();
-            threads.delivery().dispose();
-            threads.answers().dispose();
-            threads.lifecycle().dispose();
+            node.userThreads().forEach(Scheduler::dispose);
         });
     }
 

@@ -7,6 +7,7 @@ import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.support.CommandQueue;
+import dev.grapevine.runtime.support.InFlightCalls;
 import dev.grapevine.topic.Priority;
 import java.nio.ByteBuffer;
 import java.time.Duration;

@@ -1,4 +1,4 @@
-package dev.grapevine.runtime.ingress;
+package dev.grapevine.runtime.support;
 
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /** Limits the number and the total payload size of the in-flight calls of one kind. Thread-safe. */
-final class InFlightCalls {
+public final class InFlightCalls {
 
     /** The weight of one call in {@link #state}, which exceeds any byte total. */
     private static final long CALL = 1L << 40;
@@ -26,7 +26,7 @@ final class InFlightCalls {
      * @param maxCalls the maximum number of calls, less than 2<sup>23</sup>
      * @param maxBytes the maximum total size, less than 2<sup>40</sup>
      */
-    InFlightCalls(String kind, int maxCalls, long maxBytes) {
+    public InFlightCalls(String kind, int maxCalls, long maxBytes) {
         this.callLimit = maxCalls + " " + kind;
         this.byteLimit = maxBytes + " bytes of " + kind;
         this.maxCalls = maxCalls;
@@ -37,11 +37,16 @@ final class InFlightCalls {
      * Counts a call from its subscription on, or fails it if it would exceed a limit. The call is released before its
      * terminal signal, so the subscriber can call again immediately.
      */
-    Mono<Void> track(long size, Supplier<Mono<Void>> call) {
+    public Mono<Void> track(long size, Supplier<Mono<Void>> call) {
         return Mono.using(() -> acquire(size), acquired -> call.get(), this::release, true);
     }
 
-    private long acquire(long size) {
+    /**
+     * Counts a call until {@link #release} and returns its size.
+     *
+     * @throws IllegalStateException if the call would exceed a limit
+     */
+    public long acquire(long size) {
         String exceeded = tryAcquire(size);
         if (exceeded != null) {
             throw new IllegalStateException(
@@ -51,7 +56,7 @@ final class InFlightCalls {
     }
 
     /** Counts a call until {@link #release} and returns null, or returns the limit that the call would exceed. */
-    @Nullable String tryAcquire(long size) {
+    public @Nullable String tryAcquire(long size) {
         while (true) {
             long before = state.get();
             if (before / CALL >= maxCalls) {
@@ -66,7 +71,7 @@ final class InFlightCalls {
         }
     }
 
-    void release(long size) {
+    public void release(long size) {
         state.addAndGet(-CALL - size);
     }
 }

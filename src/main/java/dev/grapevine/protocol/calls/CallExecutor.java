@@ -1,0 +1,302 @@
+package dev.grapevine.protocol.calls;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.CallMessage;
+import dev.grapevine.protocol.frame.CallMessage.Call;
+import dev.grapevine.protocol.frame.CallMessage.Offer;
+import dev.grapevine.protocol.frame.CallMessage.Reply;
+import dev.grapevine.protocol.frame.CallMessage.Status;
+import dev.grapevine.protocol.frame.CallName;
+import dev.grapevine.protocol.step.CallCommand;
+import dev.grapevine.protocol.step.CallEvent;
+import dev.grapevine.protocol.step.RejectReason;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** Accepts the calls of all members for the local handlers, decides when they run, and sends their results. */
+final class CallExecutor {
+
+    /** How long a prefetched job may wait until it is returned to its sender. */
+    private static final long RETURN_NANOS = 100_000_000L;
+
+    private record JobId(Origin sender, long id) {}
+
+    private final SessionTable sessions;
+    private final CallStep step;
+
+    private final Map<CallName, Handler> offered = new LinkedHashMap<>();
+
+    /** The offered handlers, and the withdrawn ones that still run. */
+    private final Map<Long, Handler> handlers = new LinkedHashMap<>();
+
+    private final Map<Long, Execution> running = new LinkedHashMap<>();
+
+    /** The running jobs whose session has ended. A sender that returns resumes them instead of starting them again. */
+    private final Map<JobId, Execution> orphans = new HashMap<>();
+
+    /** The handlers that may be able to start calls or to grant capacity. */
+    private final Set<Handler> dirty = new LinkedHashSet<>();
+
+    private long lastExecution;
+
+    /** Whether only this member's own calls are accepted. */
+    private boolean isLeaving;
+
+    CallExecutor(SessionTable sessions, CallStep step) {
+        this.sessions = sessions;
+        this.step = step;
+    }
+
+    /** Returns the names that are offered to other members. */
+    Set<CallName> offers() {
+        return isLeaving ? Set.of() : offered.keySet();
+    }
+
+    boolean isIdle() {
+        return running.isEmpty() && handlers.values().stream().allMatch(Handler::isIdle);
+    }
+
+    boolean isDrained(long handler) {
+        Handler draining = handlers.get(handler);
+        return draining == null || draining.isIdle();
+    }
+
+    /** Returns the offer, which the local directory has yet to receive. */
+    Offer serve(CallCommand.Serve serve) {
+        Handler handler = new Handler(serve.id(), serve.name(), serve.concurrency());
+        handlers.put(handler.id, handler);
+        offered.put(handler.name, handler);
+        Offer offer = new Offer(handler.name, handler.concurrency);
+        if (!isLeaving) {
+            sessions.announce(offer);
+        }
+        return offer;
+    }
+
+    void established(Session session) {
+        if (!isLeaving) {
+            offered.values().forEach(handler -> sessions.send(session, new Offer(handler.name, handler.concurrency)));
+        }
+    }
+
+    void drain(long id, boolean isImmediate) {
+        Handler handler = handlers.get(id);
+        if (handler != null && offered.remove(handler.name, handler)) {
+            Offer withdrawal = new Offer(handler.name, 0);
+            sessions.announce(withdrawal);
+            sessions.send(sessions.local, withdrawal);
+            handler.waiting(any -> true).forEach(execution -> abort(execution, Status.NOT_SERVED));
+        }
+        if (isImmediate) {
+            abandon(execution -> execution.handler == handler);
+        }
+    }
+
+    /** Withdraws all offers from the other members, and returns their calls that have not started. */
+    void leave() {
+        if (!isLeaving) {
+            isLeaving = true;
+            for (Handler handler : offered.values()) {
+                sessions.announce(new Offer(handler.name, 0));
+                handler.waiting(execution -> execution.session != sessions.local)
+                        .forEach(execution -> abort(execution, Status.NOT_SERVED));
+                dirty.add(handler);
+            }
+        }
+    }
+
+    /** Cancels running handlers. */
+    void abandon(Predicate<Execution> condition) {
+        running.values().stream().filter(condition).forEach(execution -> abort(execution, Status.ABANDONED));
+    }
+
+    void called(Session session, Call call) {
+        session.usedAt = step.now();
+        Handler handler = isLeaving && !session.isLocal() ? null : offered.get(call.name());
+        if (session.executions.containsKey(call.id())) {
+            step.reject(RejectReason.INVALID_RANGE, session, "a call with the id of an open call");
+        } else if (!orphans.isEmpty() && resume(session, call)) {
+            return;
+        } else if (handler == null) {
+            sessions.send(session, new Reply(call.id(), Status.NOT_SERVED, 0, Bytes.EMPTY));
+        } else if (handler.admit(session)) {
+            Execution execution = new Execution(++lastExecution, handler, session, call, step.now());
+            session.executions.put(call.id(), execution);
+            handler.enqueue(execution);
+            handler.start(this::start); // at once, so that a burst for free capacity does not count as waiting
+        } else {
+            handler.awaitGrant(session);
+            dirty.add(handler);
+            sessions.send(session, new Reply(call.id(), Status.BUSY, handler.window(), Bytes.EMPTY));
+        }
+    }
+
+    private boolean resume(Session session, Call call) {
+        Execution orphan = orphans.remove(new JobId(session.peer.origin(), call.id()));
+        if (orphan == null || orphan.isAborted) {
+            return false;
+        }
+        orphan.session = session;
+        session.executions.put(call.id(), orphan);
+        return true;
+    }
+
+    private void start(Execution execution) {
+        execution.isRunning = true;
+        running.put(execution.id, execution);
+        Call call = execution.call;
+        if (execution.isJob()) {
+            execution.deadline = step.now() + call.timeout();
+        }
+        Member sender = Objects.requireNonNull(execution.session).peer;
+        step.emit(new CallEvent.Execute(execution.id, execution.handler.id, sender, call, execution.deadline));
+        if (execution.demand > call.demand()) {
+            step.emit(new CallEvent.Demand(execution.id, execution.demand - call.demand()));
+        }
+    }
+
+    void more(Session session, CallMessage.More more) {
+        Execution execution = session.executions.get(more.id());
+        if (execution == null) {
+            return; // crossed the last reply
+        }
+        if (more.demand() == 0) {
+            abort(execution, null);
+        } else if (!execution.call.isStream() || execution.demand + more.demand() > CallMessage.MAX_DEMAND) {
+            step.reject(RejectReason.INVALID_RANGE, session, "demand beyond the limit of a call");
+            abort(execution, Status.ABANDONED);
+        } else {
+            execution.demand += more.demand();
+            if (execution.isRunning) {
+                step.emit(new CallEvent.Demand(execution.id, more.demand()));
+            }
+        }
+    }
+
+    void grantEnded(Session session, CallMessage.GrantEnd end) {
+        Handler handler = offered.get(end.name());
+        if (handler != null) {
+            handler.release(session);
+            if (end.hasMore()) {
+                handler.awaitGrant(session);
+            }
+            dirty.add(handler);
+        }
+    }
+
+    void emit(CallCommand.Emit emit) {
+        Execution execution = running.get(emit.execution());
+        if (execution == null) {
+            return;
+        }
+        if (emit.status() != Status.VALUE) {
+            running.remove(execution.id);
+            if (execution.session == null) {
+                orphans.remove(new JobId(execution.sender, execution.call.id()), execution);
+            }
+            execution.handler.finished(execution, emit.status() == Status.COMPLETED, step.now());
+            dirty.add(execution.handler);
+            detach(execution, emit.status(), emit.payload());
+        } else if (execution.session != null) {
+            execution.demand--;
+            sessions.send(execution.session, new Reply(execution.call.id(), Status.VALUE, 0, emit.payload()));
+        }
+    }
+
+    /** Ends a call for its caller. A running handler is cancelled, and keeps its capacity until it has ended. */
+    private void abort(Execution execution, @Nullable Status status) {
+        detach(execution, status, Bytes.EMPTY);
+        if (!execution.isRunning) {
+            execution.handler.dequeue(execution);
+        } else if (!execution.isAborted) {
+            execution.isAborted = true;
+            step.emit(new CallEvent.Abort(execution.id));
+        }
+    }
+
+    private void detach(Execution execution, @Nullable Status status, Bytes payload) {
+        Session session = execution.session;
+        if (session != null) {
+            execution.session = null;
+            session.executions.remove(execution.call.id());
+            session.usedAt = step.now();
+            if (status != null) {
+                sessions.send(session, new Reply(execution.call.id(), status, execution.handler.window(), payload));
+            }
+        }
+    }
+
+    /** Cancels the peer's requests. Its running jobs finish, because nobody repeats them if the peer is gone. */
+    void sessionEnded(Session session) {
+        for (Execution execution : List.copyOf(session.executions.values())) {
+            if (execution.isJob() && execution.isRunning) {
+                detach(execution, null, Bytes.EMPTY);
+                orphans.put(new JobId(execution.sender, execution.call.id()), execution);
+            } else {
+                abort(execution, null);
+            }
+        }
+        offered.values().forEach(handler -> handler.remove(session));
+    }
+
+    void reconsiderAll() {
+        dirty.addAll(offered.values());
+    }
+
+    void dispatch() {
+        if (!dirty.isEmpty()) {
+            for (Handler handler : dirty) {
+                handler.start(this::start);
+                if (offered.get(handler.name) == handler) {
+                    handler.grant(step.now(), sessions);
+                }
+            }
+            dirty.clear();
+        }
+    }
+
+    void tick() {
+        for (Execution execution : running.values()) {
+            if (isLate(execution)) {
+                abort(execution, Status.TIMED_OUT);
+            }
+        }
+        handlers.values().removeIf(handler -> handler.isIdle() && offered.get(handler.name) != handler);
+        for (Handler handler : offered.values()) {
+            handler.expireReservations(step.now());
+            handler.waiting(this::hasWaitedTooLong).forEach(this::refuseWaiting);
+        }
+    }
+
+    boolean needsTicks() {
+        return !isIdle() || offered.values().stream().anyMatch(Handler::hasReservations);
+    }
+
+    private boolean isLate(Execution execution) {
+        return execution.call.timeout() != 0 && step.hasPassed(execution.deadline);
+    }
+
+    private boolean hasWaitedTooLong(Execution execution) {
+        if (execution.isJob()) {
+            return step.hasPassed(execution.acceptedAt + RETURN_NANOS);
+        }
+        return execution.call.timeout() == 0
+                ? step.hasPassed(execution.acceptedAt + CallCore.START_NANOS)
+                : isLate(execution);
+    }
+
+    private void refuseWaiting(Execution execution) {
+        execution.handler.stopPrefetching();
+        execution.handler.awaitGrant(Objects.requireNonNull(execution.session));
+        abort(execution, Status.BUSY);
+    }
+}

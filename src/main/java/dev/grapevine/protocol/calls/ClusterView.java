@@ -1,0 +1,21 @@
+package dev.grapevine.protocol.calls;
+
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Origin;
+import java.util.Map;
+
+/** The state of the other cores on which calls depend. */
+public interface ClusterView {
+
+    /** Returns the present members by origin. */
+    Map<Origin, Member> present();
+
+    /** Returns whether the node is in partial-view mode, where links are dialled on demand. */
+    boolean isPartial();
+
+    /** Returns whether a first contact with a seed or member is still pending. */
+    boolean isSeeking();
+
+    /** Returns whether the initial sync is in progress, so that the node may not know its cluster's members. */
+    boolean isInInitialSync();
+}

@@ -1,0 +1,165 @@
+package dev.grapevine.protocol.calls;
+
+import dev.grapevine.protocol.frame.CallMessage;
+import dev.grapevine.protocol.frame.CallName;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/**
+ * The capacity of a local responder or worker.
+ *
+ * <p>Requests beyond the concurrency wait here. Jobs stay with their senders, where another worker can still get them.
+ * Only while jobs are so short that the network would be the bottleneck does a worker prefetch a few milliseconds of
+ * them. Senders that were refused are granted the free capacity in turn, so that none starves.
+ */
+final class Handler {
+
+    private static final int MAX_WAITING_REQUESTS = 65_536;
+    private static final long MAX_WAITING_BYTES = 64 << 20;
+    private static final int MAX_PREFETCH = 1_024;
+
+    /** The time from acceptance to completion below which a job raises the prefetch, and above which it lowers it. */
+    private static final long PREFETCH_NANOS = 20_000_000L;
+
+    /** How long capacity stays reserved for a sender that does not answer its grant. */
+    private static final long RESERVATION_NANOS = 1_000_000_000L;
+
+    private static final class Reservation {
+        private int jobs;
+        private long until;
+    }
+
+    final long id;
+    final CallName name;
+    final int concurrency;
+
+    private final Set<Execution> waiting = new LinkedHashSet<>();
+    private final Set<Session> refused = new LinkedHashSet<>();
+    private final Map<Session, Reservation> reservations = new LinkedHashMap<>();
+
+    private int running;
+    private long waitingBytes;
+    private int prefetch;
+    private int reserved;
+
+    Handler(long id, CallName name, int concurrency) {
+        this.id = id;
+        this.name = name;
+        this.concurrency = concurrency;
+    }
+
+    /** Returns the number of jobs that this worker accepts at a time, or 0 for a responder. */
+    int window() {
+        return name.isQueue() ? concurrency + prefetch : 0;
+    }
+
+    boolean isIdle() {
+        return running == 0 && waiting.isEmpty();
+    }
+
+    /** Returns whether there is capacity for a call from a sender, and uses up its reservation. */
+    boolean admit(Session sender) {
+        if (!name.isQueue()) {
+            return waiting.size() < MAX_WAITING_REQUESTS && waitingBytes < MAX_WAITING_BYTES;
+        }
+        Reservation reservation = reservations.isEmpty() ? null : reservations.get(sender);
+        if (reservation != null && reservation.jobs > 0 && waitingBytes < MAX_WAITING_BYTES) {
+            reservation.jobs--;
+            reserved--;
+            return true;
+        }
+        return refused.isEmpty() && free() > 0;
+    }
+
+    private int free() {
+        return waitingBytes < MAX_WAITING_BYTES ? window() - running - waiting.size() - reserved : 0;
+    }
+
+    void enqueue(Execution execution) {
+        waiting.add(execution);
+        waitingBytes += execution.call.payload().length();
+    }
+
+    void dequeue(Execution execution) {
+        if (waiting.remove(execution)) {
+            waitingBytes -= execution.call.payload().length();
+        }
+    }
+
+    List<Execution> waiting(Predicate<Execution> condition) {
+        return waiting.stream().filter(condition).toList();
+    }
+
+    /** Starts waiting calls while there is capacity, except the requests of callers that are behind on their replies. */
+    void start(Consumer<Execution> starter) {
+        for (Iterator<Execution> each = waiting.iterator(); running < concurrency && each.hasNext(); ) {
+            Execution execution = each.next();
+            if (name.isQueue() || execution.session == null || !execution.session.isCongested()) {
+                each.remove();
+                waitingBytes -= execution.call.payload().length();
+                running++;
+                starter.accept(execution);
+            }
+        }
+    }
+
+    void finished(Execution execution, boolean isSuccess, long now) {
+        running--;
+        boolean isShort = isSuccess && now - execution.acceptedAt < PREFETCH_NANOS;
+        prefetch = Math.max(0, Math.min(MAX_PREFETCH, prefetch + (isShort ? 1 : -1)));
+    }
+
+    void stopPrefetching() {
+        prefetch = 0;
+    }
+
+    /** Puts the sender of a job in line for a grant. */
+    void awaitGrant(Session sender) {
+        if (name.isQueue()) {
+            refused.add(sender);
+        }
+    }
+
+    /** Divides the free capacity among the senders in line. */
+    void grant(long now, SessionTable sessions) {
+        while (!refused.isEmpty() && free() > 0) {
+            int jobs = (free() + refused.size() - 1) / refused.size();
+            Session sender = refused.iterator().next();
+            refused.remove(sender);
+            Reservation reservation = reservations.computeIfAbsent(sender, unused -> new Reservation());
+            reservation.jobs += jobs;
+            reservation.until = now + RESERVATION_NANOS;
+            reserved += jobs;
+            sessions.send(sender, new CallMessage.Grant(name, jobs));
+        }
+    }
+
+    void release(Session sender) {
+        Reservation reservation = reservations.remove(sender);
+        reserved -= reservation == null ? 0 : reservation.jobs;
+    }
+
+    void remove(Session sender) {
+        release(sender);
+        refused.remove(sender);
+    }
+
+    boolean hasReservations() {
+        return !reservations.isEmpty();
+    }
+
+    void expireReservations(long now) {
+        for (Session sender : List.copyOf(reservations.keySet())) {
+            if (now - Objects.requireNonNull(reservations.get(sender)).until >= 0) {
+                release(sender);
+            }
+        }
+    }
+}

@@ -1,0 +1,227 @@
+package dev.grapevine.protocol.calls;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.protocol.frame.CallMessage;
+import dev.grapevine.protocol.frame.CallMessage.Carrier;
+import dev.grapevine.protocol.frame.CallMessage.Part;
+import dev.grapevine.protocol.frame.CallSegment;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Delivers messages to one peer in order and exactly once, by go-back-N retransmission. A link alone does not: frames
+ * are lost or reordered when it is replaced or its outbox overflows.
+ */
+final class ReliableChannel {
+
+    /** The limit for unacknowledged bytes, a quarter of what an outbox holds. */
+    private static final long WINDOW_BYTES = 1 << 20;
+
+    /** The received bytes after which an acknowledgement does not wait for a tick or for a message to carry it. */
+    private static final long ACK_BYTES = WINDOW_BYTES / 4;
+
+    private static final int MIN_SEGMENT_BYTES = 1 << 10;
+    private static final int MAX_SEGMENT_BYTES = 48 << 10;
+
+    /** Leaves room in a segment for the other fields of a message. */
+    private static final int HEADER_BYTES = 512;
+
+    private static final long MIN_RETRANSMIT_NANOS = 1_000_000_000L;
+    private static final long MAX_RETRANSMIT_NANOS = 4_000_000_000L;
+
+    /** This side's number for the session. */
+    final long localNumber;
+
+    private final int maxPayloadBytes;
+    private final int segmentBytes;
+    private final ArrayDeque<CallMessage> queue = new ArrayDeque<>();
+    private final ArrayDeque<CallSegment> unacknowledged = new ArrayDeque<>();
+    private final List<Bytes> parts = new ArrayList<>();
+
+    private long remoteNumber;
+    private long queuedBytes;
+    private long unacknowledgedBytes;
+    private long sent;
+    private long received;
+    private long partBytes;
+
+    /** The bytes received since the last acknowledgement. */
+    private long owedBytes;
+
+    private long progressAt;
+    private long retransmitAt;
+    private long retransmitNanos = MIN_RETRANSMIT_NANOS;
+
+    ReliableChannel(long localNumber, int maxPayloadBytes, long now) {
+        this.localNumber = localNumber;
+        // The description of a failure may exceed a very small payload limit.
+        this.maxPayloadBytes = Math.max(maxPayloadBytes, 2 * MIN_SEGMENT_BYTES);
+        // Links accept frames of twice the payload limit, or twice the largest segment.
+        this.segmentBytes = Math.max(MIN_SEGMENT_BYTES, Math.min(maxPayloadBytes, MAX_SEGMENT_BYTES));
+        progress(now);
+    }
+
+    /** Returns the peer's number for the session, or 0 until it is known. */
+    long remoteNumber() {
+        return remoteNumber;
+    }
+
+    void establish(long number) {
+        remoteNumber = number;
+    }
+
+    void enqueue(CallMessage message) {
+        int partLength = segmentBytes - HEADER_BYTES;
+        if (message instanceof Carrier carrier && carrier.payload().length() > partLength) {
+            Bytes payload = carrier.payload();
+            int at = 0;
+            for (; payload.length() - at > partLength; at += partLength) {
+                append(new Part(payload.slice(at, partLength)));
+            }
+            append(carrier.withPayload(payload.slice(at, payload.length() - at)));
+        } else {
+            append(message);
+        }
+    }
+
+    private void append(CallMessage message) {
+        queue.add(message);
+        queuedBytes += message.size();
+    }
+
+    /** Sends the queued messages that fit the window, or else an acknowledgement if much has been received. */
+    void flush(long now, Consumer<CallSegment> link) {
+        while (!queue.isEmpty() && unacknowledgedBytes < WINDOW_BYTES) {
+            if (unacknowledged.isEmpty()) {
+                progress(now);
+            }
+            CallSegment segment = segment(++sent, nextBatch());
+            unacknowledged.add(segment);
+            unacknowledgedBytes += segment.size();
+            link.accept(segment);
+        }
+        if (owedBytes >= ACK_BYTES) {
+            acknowledge(link);
+        }
+    }
+
+    private List<CallMessage> nextBatch() {
+        List<CallMessage> batch = new ArrayList<>(Math.min(queue.size(), 256));
+        int bytes = 0;
+        do {
+            CallMessage message = queue.remove();
+            bytes += message.size();
+            batch.add(message);
+        } while (!queue.isEmpty() && bytes + queue.element().size() <= segmentBytes);
+        queuedBytes -= bytes;
+        return batch;
+    }
+
+    private CallSegment segment(long sequence, List<CallMessage> messages) {
+        owedBytes = 0;
+        return new CallSegment(localNumber, remoteNumber, sequence, received, messages);
+    }
+
+    /** Sends a segment without messages, which also serves as the handshake. */
+    void acknowledge(Consumer<CallSegment> link) {
+        link.accept(segment(0, List.of()));
+    }
+
+    /** Sends everything again that the peer has not acknowledged, including the handshake. */
+    void retransmit(long now, Consumer<CallSegment> link) {
+        retransmitAt = now + retransmitNanos;
+        if (remoteNumber == 0) {
+            acknowledge(link);
+        }
+        unacknowledged.forEach(segment -> link.accept(segment(segment.sequence(), segment.messages())));
+    }
+
+    void tick(long now, Consumer<CallSegment> link) {
+        if (isWaiting() && now - retransmitAt >= 0) {
+            retransmitNanos = Math.min(2 * retransmitNanos, MAX_RETRANSMIT_NANOS);
+            retransmit(now, link);
+        } else if (owedBytes > 0) {
+            acknowledge(link);
+        }
+    }
+
+    /** Returns whether a segment acknowledges only what was sent. */
+    boolean isPlausible(CallSegment segment) {
+        return segment.acknowledged() <= sent;
+    }
+
+    /** Applies the acknowledgement of a segment, and returns whether its messages are the next in order. */
+    boolean accept(CallSegment segment, long now) {
+        while (!unacknowledged.isEmpty() && unacknowledged.element().sequence() <= segment.acknowledged()) {
+            unacknowledgedBytes -= unacknowledged.remove().size();
+            progress(now);
+        }
+        if (segment.sequence() == 0) {
+            return false;
+        }
+        owedBytes += segment.size();
+        if (segment.sequence() != received + 1) {
+            return false;
+        }
+        received++;
+        return true;
+    }
+
+    private void progress(long now) {
+        progressAt = now;
+        retransmitNanos = MIN_RETRANSMIT_NANOS;
+        retransmitAt = now + retransmitNanos;
+    }
+
+    void addPart(Bytes part) {
+        partBytes += part.length();
+        if (partBytes > maxPayloadBytes) {
+            parts.clear();
+        } else if (part.length() > 0) {
+            parts.add(part);
+        }
+    }
+
+    /** Returns the message with its whole payload, or null if that exceeds this member's limit. */
+    @Nullable Carrier assemble(Carrier last) {
+        if (partBytes == 0 && last.payload().length() <= maxPayloadBytes) {
+            return last;
+        }
+        addPart(last.payload());
+        Carrier whole = partBytes > maxPayloadBytes ? null : last.withPayload(joinParts());
+        parts.clear();
+        partBytes = 0;
+        return whole;
+    }
+
+    private Bytes joinParts() {
+        byte[] payload = new byte[(int) partBytes];
+        int at = 0;
+        for (Bytes part : parts) {
+            part.copyTo(payload, at);
+            at += part.length();
+        }
+        return Bytes.wrap(payload);
+    }
+
+    long queuedBytes() {
+        return queuedBytes;
+    }
+
+    /** Returns whether the peer has yet to answer the handshake or to acknowledge a segment. */
+    boolean isWaiting() {
+        return remoteNumber == 0 || !unacknowledged.isEmpty();
+    }
+
+    /** Returns the nanoseconds since the peer last acknowledged anything, or since the wait for it began. */
+    long sinceProgress(long now) {
+        return now - progressAt;
+    }
+
+    boolean needsTicks() {
+        return isWaiting() || owedBytes > 0;
+    }
+}

@@ -1,0 +1,71 @@
+package dev.grapevine.protocol.calls;
+
+import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.frame.CallName;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The calls between this member and one peer, in both directions. A session survives a short loss of its link. When it
+ * ends, the outcome of its open calls is unknown.
+ */
+final class Session {
+
+    /** The queued bytes above which a session gets no new calls, and its peer's requests are not started. */
+    private static final long CONGESTED_BYTES = 8 << 20;
+
+    /** The wait for an acknowledgement after which other peers are preferred. */
+    private static final long STALLED_NANOS = 1_000_000_000L;
+
+    final Member peer;
+
+    /** Null for the session of this member with itself. */
+    final @Nullable ReliableChannel channel;
+
+    /** The peer's offers. */
+    final Map<CallName, Responder> offers = new LinkedHashMap<>();
+
+    /** The peer's open calls by their ids. */
+    final Map<Long, Execution> executions = new LinkedHashMap<>();
+
+    boolean isLinked = true;
+    long unlinkedAt;
+
+    /** Whether the peer has answered on the current link, which shows that it still has this session. */
+    boolean isConfirmed;
+
+    /** Whether the peer's initial offers have arrived. */
+    boolean isIntroduced;
+
+    int pendingSyncs;
+
+    /** The number of this member's open calls to the peer. */
+    int openCalls;
+
+    /** The last time that a call was open in either direction. */
+    long usedAt;
+
+    boolean isDirty;
+
+    Session(Member peer, @Nullable ReliableChannel channel) {
+        this.peer = peer;
+        this.channel = channel;
+    }
+
+    boolean isLocal() {
+        return channel == null;
+    }
+
+    boolean isCongested() {
+        return channel != null && channel.queuedBytes() > CONGESTED_BYTES;
+    }
+
+    boolean acceptsCalls() {
+        return isConfirmed && !isCongested();
+    }
+
+    boolean isStalled(long now) {
+        return channel != null && channel.isWaiting() && channel.sinceProgress(now) > STALLED_NANOS;
+    }
+}

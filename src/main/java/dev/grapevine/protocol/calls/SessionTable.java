@@ -1,0 +1,381 @@
+package dev.grapevine.protocol.calls;
+
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.CallMessage;
+import dev.grapevine.protocol.frame.CallMessage.Carrier;
+import dev.grapevine.protocol.frame.CallSegment;
+import dev.grapevine.protocol.frame.Lane;
+import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.RejectReason;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Opens, maintains and ends the {@link Session}s with peers. A member that has opened no service or queue only answers,
+ * so a cluster that does not use calls has no traffic for them.
+ */
+final class SessionTable {
+
+    /** Receives the lifecycle and the messages of the sessions. */
+    interface Listener {
+        /** The handshake is complete; this member's offers are due. */
+        void established(Session session);
+
+        void introduced(Session session);
+
+        void received(Session session, CallMessage message);
+
+        /** A message was discarded because its payload exceeds the limit. */
+        void oversized(Session session, Carrier message);
+
+        void ended(Session session);
+    }
+
+    /** How long a session outlives its link to a member that is still present. */
+    private static final long RECONNECT_NANOS = 10_000_000_000L;
+
+    /** How long the offers of a new member are waited for. */
+    private static final long INTRODUCTION_NANOS = 3_000_000_000L;
+
+    /** The silence after which a peer does not delay an announcement or a shutdown. */
+    private static final long PATIENCE_NANOS = 2_000_000_000L;
+
+    /** The interval between requests for the same link, which is half the shortest idle timeout of a link. */
+    private static final long LINK_REQUEST_NANOS = 500_000_000L;
+
+    final Session local;
+
+    private final CallStep step;
+    private final ClusterView cluster;
+    private final Listener listener;
+    private final int maxPayloadBytes;
+
+    private final Map<Origin, Session> sessions = new LinkedHashMap<>();
+
+    /** The linked peers that support calls. */
+    private final Map<Origin, Member> capable = new LinkedHashMap<>();
+
+    private final Set<Origin> incapable = new HashSet<>();
+
+    /** The members whose offers have not arrived, and until when they are waited for. */
+    private final Map<Origin, Long> awaited = new HashMap<>();
+
+    private final ArrayDeque<CallMessage> loopback = new ArrayDeque<>();
+    private final List<Session> dirty = new ArrayList<>();
+    private final Set<Origin> requestedLinks = new HashSet<>();
+
+    private long requestedLinksAt;
+    private long lastNumber;
+    private boolean isActive;
+    private boolean hasNewCapacity;
+
+    SessionTable(Member self, int maxPayloadBytes, ClusterView cluster, CallStep step, Listener listener) {
+        this.local = new Session(self, null);
+        this.maxPayloadBytes = maxPayloadBytes;
+        this.cluster = cluster;
+        this.step = step;
+        this.listener = listener;
+        local.isConfirmed = true;
+        local.isIntroduced = true;
+    }
+
+    /** Opens sessions with all current and future peers. */
+    void activate() {
+        if (!isActive) {
+            isActive = true;
+            cluster.present().keySet().forEach(this::await);
+            List.copyOf(capable.values()).forEach(this::open);
+        }
+    }
+
+    boolean isActive() {
+        return isActive;
+    }
+
+    /** Expects the offers of a member. In partial-view mode most members never get a link. */
+    void await(Origin member) {
+        if (isActive && !cluster.isPartial() && !isIntroduced(member) && !incapable.contains(member)) {
+            awaited.putIfAbsent(member, step.now() + INTRODUCTION_NANOS);
+        }
+    }
+
+    boolean isAwaitingOffers() {
+        return !awaited.isEmpty();
+    }
+
+    boolean isIntroduced(Origin member) {
+        Session session = member.equals(local.peer.origin()) ? local : sessions.get(member);
+        return session != null && session.isIntroduced;
+    }
+
+    boolean hasPeers() {
+        return !capable.isEmpty();
+    }
+
+    /** Handles a new or replaced link, on which earlier frames may have been lost. */
+    void linkUp(Member peer, boolean supportsCalls) {
+        if (!supportsCalls) {
+            incapable.add(peer.origin());
+            hasNewCapacity |= awaited.remove(peer.origin()) != null;
+            return;
+        }
+        capable.put(peer.origin(), peer);
+        Session session = sessions.get(peer.origin());
+        if (session != null && session.channel != null) {
+            session.isLinked = true;
+            session.channel.retransmit(step.now(), linkOf(session));
+            if (session.channel.remoteNumber() != 0) {
+                sync(session);
+            }
+        } else if (isActive) {
+            open(peer);
+        }
+    }
+
+    private void open(Member peer) {
+        if (!sessions.containsKey(peer.origin())) {
+            Session session = create(peer, ++lastNumber);
+            channelOf(session).acknowledge(linkOf(session));
+        }
+    }
+
+    private Session create(Member peer, long number) {
+        Session session = new Session(peer, new ReliableChannel(number, maxPayloadBytes, step.now()));
+        session.usedAt = step.now() - RECONNECT_NANOS;
+        sessions.put(peer.origin(), session);
+        await(peer.origin());
+        return session;
+    }
+
+    void linkDown(Origin peer) {
+        capable.remove(peer);
+        incapable.remove(peer);
+        Session session = sessions.get(peer);
+        if (session != null) {
+            session.isLinked = false;
+            session.isConfirmed = false;
+            session.unlinkedAt = step.now();
+        }
+    }
+
+    /** Ends the session with a member, if there is one. */
+    void end(Origin member) {
+        hasNewCapacity |= awaited.remove(member) != null;
+        Session session = sessions.remove(member);
+        if (session != null) {
+            session.isLinked = false;
+            session.isConfirmed = false;
+            hasNewCapacity = true;
+            listener.ended(session);
+        }
+    }
+
+    void receive(Origin from, CallSegment segment) {
+        Session session = sessionFor(from, segment);
+        if (session == null) {
+            return;
+        }
+        ReliableChannel channel = channelOf(session);
+        if (segment.to() != channel.localNumber) {
+            channel.acknowledge(linkOf(session)); // tells the peer the current number
+            return;
+        }
+        if (!channel.isPlausible(segment)) {
+            step.reject(RejectReason.INVALID_RANGE, session, "acknowledgement of a call segment that was not sent");
+            return;
+        }
+        hasNewCapacity |= !session.acceptsCalls() || session.isStalled(step.now());
+        session.isConfirmed = true;
+        if (channel.accept(segment, step.now())) {
+            for (int i = 0; i < segment.messages().size(); i++) {
+                deliver(session, channel, segment.messages().get(i));
+            }
+        }
+        markDirty(session);
+    }
+
+    /** Returns the established session to which a segment belongs, or null if that session has ended. */
+    private @Nullable Session sessionFor(Origin from, CallSegment segment) {
+        Member peer = capable.get(from);
+        if (peer == null || segment.from() == 0) {
+            step.add(new Effect.Rejected(RejectReason.INVALID_RANGE, from, "call segment without a session"));
+            return null;
+        }
+        Session session = sessions.get(from);
+        long known = session == null ? 0 : channelOf(session).remoteNumber();
+        if (segment.from() <= known) {
+            return segment.from() == known ? session : null;
+        }
+        if (session == null) {
+            session = create(peer, ++lastNumber);
+        } else if (known != 0) { // keeps its own number, or the peer would start over in turn
+            end(from);
+            session = create(peer, channelOf(session).localNumber);
+        }
+        channelOf(session).establish(segment.from());
+        listener.established(session);
+        sync(session);
+        return session;
+    }
+
+    private void deliver(Session session, ReliableChannel channel, CallMessage message) {
+        if (message instanceof Carrier last) {
+            Carrier whole = channel.assemble(last);
+            if (whole == null) {
+                listener.oversized(session, last);
+            } else {
+                listener.received(session, whole);
+            }
+        } else if (message instanceof CallMessage.Part part) {
+            channel.addPart(part.bytes());
+        } else if (message instanceof CallMessage.Sync) {
+            send(session, new CallMessage.Synced());
+            if (!session.isIntroduced) {
+                session.isIntroduced = true;
+                awaited.remove(session.peer.origin());
+                hasNewCapacity = true;
+                listener.introduced(session);
+            }
+        } else if (message instanceof CallMessage.Synced) {
+            session.pendingSyncs = Math.max(0, session.pendingSyncs - 1);
+        } else {
+            listener.received(session, message);
+        }
+    }
+
+    void send(Session session, CallMessage message) {
+        if (session.channel == null) {
+            loopback.add(message);
+        } else {
+            session.channel.enqueue(message);
+            markDirty(session);
+        }
+    }
+
+    private void markDirty(Session session) {
+        if (!session.isDirty) {
+            session.isDirty = true;
+            dirty.add(session);
+        }
+    }
+
+    private void sync(Session session) {
+        session.pendingSyncs++;
+        send(session, new CallMessage.Sync());
+    }
+
+    /** Sends a change of this member's offers to the peers. */
+    void announce(CallMessage.Offer offer) {
+        for (Session session : sessions.values()) {
+            if (channelOf(session).remoteNumber() != 0) {
+                send(session, offer);
+                sync(session);
+            }
+        }
+    }
+
+    /** Delivers the messages that this member sent to itself, and returns whether there were any. */
+    boolean deliverLocal() {
+        boolean any = !loopback.isEmpty();
+        for (CallMessage message = loopback.poll(); message != null; message = loopback.poll()) {
+            listener.received(local, message);
+        }
+        return any;
+    }
+
+    void flush() {
+        for (int i = 0; i < dirty.size(); i++) {
+            Session session = dirty.get(i);
+            session.isDirty = false;
+            if (session.isLinked) {
+                boolean wasCongested = session.isCongested();
+                channelOf(session).flush(step.now(), linkOf(session));
+                hasNewCapacity |= wasCongested && !session.isCongested();
+            }
+        }
+        dirty.clear();
+    }
+
+    /** Returns whether calls that had to wait may be able to proceed since the last time that this was asked. */
+    boolean takeNewCapacity() {
+        boolean was = hasNewCapacity;
+        hasNewCapacity = false;
+        return was;
+    }
+
+    /** In partial-view mode, dials a member or keeps its link from being released. */
+    void requestLink(Member member) {
+        if (cluster.isPartial() && requestedLinks.add(member.origin())) {
+            step.add(new Effect.LinkWanted(member));
+        }
+    }
+
+    void tick() {
+        long now = step.now();
+        awaited.values().removeIf(step::hasPassed);
+        if (requestedLinks.isEmpty() || now - requestedLinksAt >= LINK_REQUEST_NANOS) {
+            requestedLinks.clear();
+            requestedLinksAt = now;
+        }
+        for (Session session : List.copyOf(sessions.values())) {
+            if (session.openCalls > 0 || !session.executions.isEmpty()) {
+                session.usedAt = now;
+            }
+            if (now - session.usedAt < PATIENCE_NANOS) {
+                requestLink(session.peer);
+            }
+            if (session.isLinked) {
+                channelOf(session).tick(now, linkOf(session));
+            } else if (now - session.unlinkedAt >= RECONNECT_NANOS) {
+                end(session.peer.origin());
+            }
+        }
+    }
+
+    boolean needsTicks() {
+        return !awaited.isEmpty()
+                || sessions.values().stream()
+                        .anyMatch(session ->
+                                !session.isLinked || channelOf(session).needsTicks());
+    }
+
+    boolean hasSessions() {
+        return !sessions.isEmpty();
+    }
+
+    /** Returns whether every responsive peer has confirmed this member's offers. */
+    boolean isSynced() {
+        return sessions.values().stream().allMatch(session -> session.pendingSyncs == 0 || isSilent(session));
+    }
+
+    /** Returns whether every responsive peer also has all other messages, so that the links can close. */
+    boolean isDrained() {
+        return isSynced()
+                && sessions.values().stream()
+                        .allMatch(session -> !channelOf(session).isWaiting() || isSilent(session));
+    }
+
+    private boolean isSilent(Session session) {
+        return session.isLinked
+                ? channelOf(session).sinceProgress(step.now()) > PATIENCE_NANOS
+                : step.now() - session.usedAt > PATIENCE_NANOS;
+    }
+
+    private static ReliableChannel channelOf(Session session) {
+        return Objects.requireNonNull(session.channel);
+    }
+
+    private Consumer<CallSegment> linkOf(Session session) {
+        return segment -> step.add(new Effect.Send(session.peer.origin(), Lane.DATA, segment));
+    }
+}

@@ -1,0 +1,84 @@
+package dev.grapevine.protocol.step;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.frame.CallMessage;
+import dev.grapevine.protocol.frame.CallName;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** An event for a local caller or handler; see {@link CallCommand}. */
+public sealed interface CallEvent {
+
+    /** The last event for the id of a command. */
+    sealed interface Terminal extends CallEvent {
+        long id();
+    }
+
+    /** A value of a stream arrived. */
+    record Next(long id, Member responder, Bytes payload) implements CallEvent {}
+
+    /** The single reply to a request arrived. */
+    record Replied(long id, Member responder, Bytes payload) implements Terminal {}
+
+    /** A command succeeded without a further value. */
+    record Completed(long id) implements Terminal {}
+
+    /** The responders of a service, sorted by origin. */
+    record Located(long id, List<Member> responders) implements Terminal {}
+
+    /**
+     * A request or job ended without success.
+     *
+     * @param responder the member that received the last attempt, or null if none did
+     * @param detail the responder's untrusted description of a handler's failure; otherwise empty
+     * @param attempts the number of attempts of a job
+     */
+    record Failed(long id, Cause cause, @Nullable Member responder, Bytes detail, int attempts) implements Terminal {}
+
+    /** The reason why a request or an attempt of a job ended without success. */
+    enum Cause {
+        /** No member serves the name, or the named member does not. */
+        NO_RESPONDER,
+        /** The call could not be sent before its deadline. */
+        UNREACHABLE,
+        /** The responder refused the call for lack of capacity. */
+        OVERLOADED,
+        /** The handler failed, or the responder violated the protocol. */
+        HANDLER_FAILED,
+        /** The call was sent, and its timeout passed. */
+        TIMED_OUT,
+        /** The session with the responder ended. */
+        RESPONDER_LOST,
+        /** The responder cancelled its handler. */
+        ABANDONED,
+        /** The caller cancelled. */
+        CANCELLED,
+        /** This member stopped. */
+        STOPPED
+    }
+
+    /** An attempt of a job failed, and another will follow. */
+    record Retrying(CallName queue) implements CallEvent {}
+
+    /** Jobs have waited for a while in a queue without workers. */
+    record Starved(CallName queue) implements CallEvent {}
+
+    /** The members that serve a name changed. They are sorted by origin. */
+    record RespondersChanged(CallName name, List<Member> responders) implements CallEvent {}
+
+    /**
+     * Runs a handler.
+     *
+     * @param execution an id that is unique within this node
+     * @param deadline the monotonic time at which the execution is cancelled, if the call has a timeout
+     */
+    record Execute(long execution, long handler, Member sender, CallMessage.Call call, long deadline)
+            implements CallEvent {}
+
+    /** The caller of a stream requested more replies. */
+    record Demand(long execution, int replies) implements CallEvent {}
+
+    /** Cancels a running handler, whose result is no longer needed. */
+    record Abort(long execution) implements CallEvent {}
+}

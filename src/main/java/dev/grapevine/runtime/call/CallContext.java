@@ -1,0 +1,76 @@
+package dev.grapevine.runtime.call;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.codec.Codec;
+import dev.grapevine.membership.Member;
+import dev.grapevine.observe.GrapevineObserver;
+import dev.grapevine.protocol.frame.CallName;
+import dev.grapevine.protocol.step.RejectReason;
+import dev.grapevine.runtime.support.ValueEncoder;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * The parts of a node that services, queues and handlers share.
+ *
+ * @param node supplies the prefix of the node's log lines
+ * @param responders the members that serve each name, updated on the event loop
+ */
+record CallContext(
+        CallGateway gateway,
+        GrapevineObserver observer,
+        LongSupplier nanos,
+        Supplier<String> node,
+        int maxPayloadBytes,
+        Map<CallName, List<Member>> responders) {
+
+    /** About 73 years, which can be added to the clock and doubled without overflow. */
+    private static final Duration LONGEST = Duration.ofNanos(Long.MAX_VALUE / 4);
+
+    static long toNanos(Duration duration) {
+        return (duration.compareTo(LONGEST) > 0 ? LONGEST : duration).toNanos();
+    }
+
+    long now() {
+        return nanos.getAsLong();
+    }
+
+    List<Member> respondersOf(CallName name) {
+        return responders.getOrDefault(name, List.of());
+    }
+
+    /**
+     * Encodes a request, reply or job.
+     *
+     * @throws IllegalArgumentException if it exceeds the payload limit
+     */
+    <T> Bytes encode(Codec<T> codec, T value, CallName name) {
+        Bytes payload = ValueEncoder.encode(codec, value, name.isQueue() ? "queue" : "service", name.name());
+        if (payload.length() > maxPayloadBytes) {
+            throw new IllegalArgumentException(
+                    "A payload of " + name + " has " + payload.length() + " bytes, but the limit is " + maxPayloadBytes
+                            + " (maxPayloadBytes, grapevine.topics.max-payload)");
+        }
+        return payload;
+    }
+
+    /**
+     * Decodes a request, reply or job.
+     *
+     * @throws IllegalArgumentException if the codec fails, which is counted as a rejection
+     */
+    <T> T decode(Codec<T> codec, Bytes payload, CallName name) {
+        try {
+            return Objects.requireNonNull(codec.decode(payload), "The codec returned null");
+        } catch (Throwable error) {
+            String reason = CallErrors.describe(error);
+            observer.rejected(RejectReason.UNDECODABLE, name.name() + ": " + reason);
+            throw new IllegalArgumentException(
+                    "Cannot decode the payload with codec " + codec.name() + ": " + reason, error);
+        }
+    }
+}

@@ -1,0 +1,95 @@
+package dev.grapevine.runtime.call;
+
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MemberId;
+import dev.grapevine.protocol.frame.CallName;
+import dev.grapevine.protocol.step.CallEvent;
+import dev.grapevine.request.CallOutcome;
+import dev.grapevine.request.NoResponderException;
+import dev.grapevine.request.OutcomeUnknownException;
+import dev.grapevine.request.RemoteFailureException;
+import dev.grapevine.runtime.support.LogSanitizer;
+import dev.grapevine.runtime.support.StoppedErrors;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/** Converts between failures of calls and the exceptions that users see. */
+final class CallErrors {
+
+    private static final int MAX_REASON_CHARS = 512;
+
+    private CallErrors() {}
+
+    /** Describes an error for another member, without its stack trace. */
+    static String describe(Throwable error) {
+        String type = error.getClass().getSimpleName();
+        return printable(error.getMessage() == null ? type : type + ": " + error.getMessage());
+    }
+
+    private static String printable(String text) {
+        return LogSanitizer.sanitize(
+                text.length() <= MAX_REASON_CHARS ? text : text.substring(0, MAX_REASON_CHARS - 3) + "...");
+    }
+
+    static CallOutcome outcome(Throwable error) {
+        if (error instanceof RemoteFailureException) {
+            return CallOutcome.REMOTE_FAILURE;
+        }
+        return error instanceof OutcomeUnknownException ? CallOutcome.UNKNOWN : CallOutcome.NO_RESPONDER;
+    }
+
+    /**
+     * Returns the exception for a failed request or job.
+     *
+     * @param timeout the timeout in nanoseconds
+     * @param addressee the member that the caller named, or null
+     */
+    static RuntimeException of(CallEvent.Failed failed, CallName name, long timeout, @Nullable MemberId addressee) {
+        Member responder = failed.responder();
+        if (responder == null) {
+            return unsent(failed.cause(), name, addressee);
+        }
+        String call = callTo(name, responder);
+        return switch (failed.cause()) {
+            case HANDLER_FAILED ->
+                new RemoteFailureException(
+                        call + " failed", responder, printable(failed.detail().utf8()), null);
+            case TIMED_OUT ->
+                new OutcomeUnknownException(
+                        call + " timed out after " + Duration.ofNanos(timeout).toMillis() + " ms ("
+                                + (name.isQueue() ? "QueueOptions" : "CallOptions") + ".withTimeout)",
+                        responder);
+            case RESPONDER_LOST ->
+                new OutcomeUnknownException(call + " has no result: that member is gone or unreachable", responder);
+            case ABANDONED ->
+                new OutcomeUnknownException(call + " was cancelled there, because its handler stopped", responder);
+            case STOPPED, CANCELLED ->
+                new OutcomeUnknownException(call + " had not ended when this node stopped", responder);
+            case OVERLOADED, NO_RESPONDER, UNREACHABLE ->
+                new NoResponderException(call + " was not started, because that responder is at its concurrency limit");
+        };
+    }
+
+    private static RuntimeException unsent(CallEvent.Cause cause, CallName name, @Nullable MemberId addressee) {
+        if (cause == CallEvent.Cause.UNREACHABLE) {
+            return new NoResponderException("No responder of " + name + " was reachable before the deadline");
+        } else if (cause != CallEvent.Cause.NO_RESPONDER) {
+            return StoppedErrors.create();
+        }
+        return new NoResponderException(
+                addressee == null ? "No member serves " + name : "Member " + addressee + " does not serve " + name);
+    }
+
+    static RemoteFailureException undecodableReply(CallName name, Member responder, IllegalArgumentException error) {
+        return new RemoteFailureException(
+                callTo(name, responder) + " has an unreadable reply",
+                responder,
+                printable(String.valueOf(error.getMessage())),
+                error.getCause());
+    }
+
+    private static String callTo(CallName name, Member responder) {
+        return (name.isQueue() ? "A job of " : "A request to ") + name + " on "
+                + LogSanitizer.sanitize(responder.name());
+    }
+}

@@ -1,0 +1,195 @@
+package dev.grapevine.runtime.call;
+
+import dev.grapevine.codec.Codec;
+import dev.grapevine.observe.GrapevineObserver;
+import dev.grapevine.protocol.frame.CallName;
+import dev.grapevine.protocol.step.CallCommand;
+import dev.grapevine.protocol.step.CallEvent;
+import dev.grapevine.queue.QueueOptions;
+import dev.grapevine.queue.WorkQueue;
+import dev.grapevine.request.CallOptions;
+import dev.grapevine.request.Service;
+import dev.grapevine.runtime.support.CommandQueue;
+import dev.grapevine.runtime.support.InFlightCalls;
+import dev.grapevine.runtime.support.LogSanitizer;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Scheduler;
+
+/** Opens the services and queues of a node, and connects them to its core. Thread-safe, unless noted. */
+public final class CallRuntime {
+
+    /** The limit of the node's threads for calls, which callers and handlers may block. */
+    public static final int MAX_THREADS = 2_048;
+
+    private static final int MAX_SIGNAL_THREADS = 1_024;
+    private static final int MAX_QUEUES = 65_536;
+    private static final int MAX_REQUESTS = 65_536;
+    private static final long MAX_REQUEST_BYTES = 64 << 20;
+
+    private static final Logger log = LoggerFactory.getLogger(CallRuntime.class);
+
+    private final Scheduler threads;
+    private final CallGateway gateway;
+    private final CallContext context;
+    private final LocalHandlers handlers;
+    private final InFlightCalls requests = new InFlightCalls("requests", MAX_REQUESTS, MAX_REQUEST_BYTES);
+    private final Map<String, QueueState<?>> queues = Collections.synchronizedMap(new LinkedHashMap<>());
+    private final AtomicBoolean isActive = new AtomicBoolean();
+
+    /**
+     * Creates the runtime of a node that is not bound yet.
+     *
+     * @param threads runs the handlers and the signals to callers
+     * @param node supplies the prefix of the node's log lines
+     */
+    public CallRuntime(
+            CommandQueue commands,
+            Scheduler threads,
+            LongSupplier nanos,
+            GrapevineObserver observer,
+            Supplier<String> node,
+            int maxPayloadBytes) {
+        this.threads = threads;
+        this.gateway = new CallGateway(commands, new TaskDispatcher(threads, MAX_SIGNAL_THREADS));
+        this.context = new CallContext(gateway, observer, nanos, node, maxPayloadBytes, new ConcurrentHashMap<>());
+        this.handlers = new LocalHandlers(context, threads);
+    }
+
+    public Scheduler threads() {
+        return threads;
+    }
+
+    public <Q, R> Service<Q, R> service(String name, Codec<Q> requestCodec, Codec<R> replyCodec) {
+        activate();
+        return new ServiceView<>(
+                context,
+                handlers,
+                requests,
+                new CallName(false, name),
+                Objects.requireNonNull(requestCodec, "requests"),
+                Objects.requireNonNull(replyCodec, "replies"),
+                CallOptions.defaults());
+    }
+
+    @SuppressWarnings("unchecked") // codecs with the same name are interchangeable
+    public <T> WorkQueue<T> queue(String name, Codec<T> codec, QueueOptions<T> options) {
+        activate();
+        String format = codec.name();
+        QueueState<?> state = queues.computeIfAbsent(name, unknown -> newQueue(name, format));
+        if (!state.format.equals(format)) {
+            throw new IllegalArgumentException("Queue '" + name + "' is already open with codec " + state.format
+                    + " and cannot be opened with " + format);
+        }
+        if (gateway.isClosed()) {
+            state.close();
+        }
+        return new QueueView<>(context, handlers, (QueueState<T>) state, codec, options);
+    }
+
+    private QueueState<?> newQueue(String name, String format) {
+        if (queues.size() >= MAX_QUEUES) {
+            throw new IllegalStateException("Cannot open queue '" + name + "': a node has at most " + MAX_QUEUES);
+        }
+        return new QueueState<>(context, new CallName(true, name), format);
+    }
+
+    private void activate() {
+        if (isActive.compareAndSet(false, true)) {
+            gateway.send(new CallCommand.Activate());
+        }
+    }
+
+    public void open(Scheduler eventLoop) {
+        gateway.open(eventLoop);
+    }
+
+    /** Completes when the other members know this node's handlers. */
+    public Mono<Void> announced() {
+        return Mono.defer(() -> {
+            if (handlers.isEmpty()) {
+                return Mono.empty();
+            }
+            long id = gateway.nextId();
+            return gateway.ask(id, new CallCommand.Announce(id)).then();
+        });
+    }
+
+    /** Applies the events of a step. Runs on the event loop. */
+    public void dispatch(List<CallEvent> events) {
+        for (int i = 0; i < events.size(); i++) {
+            dispatch(events.get(i));
+        }
+        gateway.flush();
+    }
+
+    private void dispatch(CallEvent event) {
+        if (event instanceof CallEvent.Execute execute) {
+            handlers.execute(execute);
+        } else if (event instanceof CallEvent.Terminal terminal) {
+            gateway.end(terminal);
+        } else if (event instanceof CallEvent.Next next) {
+            gateway.next(next);
+        } else if (event instanceof CallEvent.Demand demand) {
+            handlers.demand(demand);
+        } else if (event instanceof CallEvent.Abort abort) {
+            handlers.abort(abort.execution());
+        } else if (event instanceof CallEvent.Retrying retrying) {
+            context.observer().jobRetried(retrying.queue().name());
+        } else if (event instanceof CallEvent.RespondersChanged changed) {
+            context.responders()
+                    .compute(
+                            changed.name(),
+                            (name, before) -> changed.responders().isEmpty() ? null : changed.responders());
+        } else if (event instanceof CallEvent.Starved starved) {
+            log.warn(
+                    "{}: jobs are waiting in {}, which has no worker; check its name",
+                    context.node().get(),
+                    LogSanitizer.sanitize(starved.queue().toString()));
+        } else {
+            throw new IllegalStateException(
+                    "No handler for event " + event.getClass().getSimpleName());
+        }
+    }
+
+    /** Refuses new calls, and completes on the event loop when the open ones have ended or the timeout has passed. */
+    public Mono<Void> drain(Duration timeout) {
+        return Mono.create(sink -> {
+            handlers.beginStop();
+            if (!isActive.get()) {
+                sink.success();
+                return;
+            }
+            gateway.submit(new PendingCall(gateway.nextId()) {
+                @Override
+                CallCommand command() {
+                    return new CallCommand.Shutdown(id, CallContext.toNanos(timeout));
+                }
+
+                @Override
+                void end(CallEvent.Terminal event) {
+                    sink.success();
+                }
+            });
+        });
+    }
+
+    /** Ends all calls and cancels all handlers. Runs on the event loop, if the node has one. */
+    public void close() {
+        handlers.close();
+        gateway.close();
+        context.responders().clear();
+        List.copyOf(queues.values()).forEach(QueueState::close);
+    }
+}

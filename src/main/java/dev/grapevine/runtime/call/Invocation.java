@@ -1,0 +1,208 @@
+package dev.grapevine.runtime.call;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.protocol.frame.CallMessage.Status;
+import dev.grapevine.protocol.step.CallCommand;
+import dev.grapevine.protocol.step.CallEvent;
+import dev.grapevine.queue.NonRetryableException;
+import dev.grapevine.runtime.support.LogSanitizer;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Publisher;
+import org.reactivestreams.Subscription;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import reactor.core.CoreSubscriber;
+import reactor.core.Exceptions;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Operators;
+import reactor.util.context.Context;
+
+/** Runs a handler for one call, subscribes to its result, and passes the signals to the core. */
+final class Invocation extends Operators.DeferredSubscription implements CoreSubscriber<Object>, Runnable {
+
+    private static final Logger log = LoggerFactory.getLogger(Invocation.class);
+    private static final ThreadLocal<Boolean> IS_INVOKING = ThreadLocal.withInitial(() -> false);
+
+    private final CallContext context;
+    private final LocalHandlers.Registration registration;
+    private final CallEvent.Execute execute;
+
+    /** Whether the thread belongs to the node, which may therefore interrupt it. */
+    private final boolean ownsThread;
+
+    /** The replies of a stream that the handler may still emit. */
+    private final AtomicInteger credit = new AtomicInteger();
+
+    private final AtomicBoolean hasEnded = new AtomicBoolean();
+
+    /** The thread that is in the handler or its subscribe method. Guarded by this object. */
+    private @Nullable Thread invoker;
+
+    private volatile boolean isAborted;
+    private boolean isMono;
+
+    Invocation(
+            CallContext context,
+            LocalHandlers.Registration registration,
+            CallEvent.Execute execute,
+            boolean ownsThread) {
+        this.context = context;
+        this.registration = registration;
+        this.execute = execute;
+        this.ownsThread = ownsThread;
+    }
+
+    static boolean isOnHandlerThread() {
+        return IS_INVOKING.get();
+    }
+
+    @Override
+    public void run() {
+        if (!enter()) {
+            return;
+        }
+        try {
+            Publisher<?> result =
+                    Objects.requireNonNull(registration.handler.apply(execute), "The handler returned null");
+            isMono = result instanceof Mono;
+            if (execute.call().isStream()) {
+                demand(execute.call().demand());
+            } else {
+                request(registration.encoder == null ? Long.MAX_VALUE : 1);
+            }
+            if (!isAborted) {
+                result.subscribe(this);
+            }
+        } catch (Throwable error) { // even an Error must end the call
+            onError(error);
+        } finally {
+            exit();
+        }
+    }
+
+    private synchronized boolean enter() {
+        if (!isAborted) {
+            invoker = Thread.currentThread();
+            IS_INVOKING.set(true);
+        }
+        return !isAborted;
+    }
+
+    private void exit() {
+        IS_INVOKING.set(false);
+        boolean wasAborted;
+        synchronized (this) {
+            invoker = null;
+            wasAborted = isAborted;
+        }
+        if (ownsThread) {
+            Thread.interrupted(); // the next task on this thread is not meant
+        }
+        if (wasAborted) {
+            end(Status.ABANDONED, Bytes.EMPTY);
+        }
+    }
+
+    void demand(int replies) {
+        credit.addAndGet(replies);
+        try {
+            request(replies);
+        } catch (Throwable error) {
+            onError(error);
+        }
+    }
+
+    /** Cancels the handler. One that blocks its thread still counts towards the concurrency until it returns. */
+    void abort() {
+        boolean isInvoking;
+        synchronized (this) {
+            isAborted = true;
+            isInvoking = invoker != null;
+            if (invoker != null && ownsThread) {
+                invoker.interrupt();
+            }
+        }
+        try {
+            cancel();
+        } finally {
+            if (!isInvoking) {
+                end(Status.ABANDONED, Bytes.EMPTY);
+            }
+        }
+    }
+
+    @Override
+    public Context currentContext() {
+        return LocalHandlers.HANDLER_CONTEXT;
+    }
+
+    @Override
+    public void onSubscribe(Subscription subscription) {
+        set(subscription);
+    }
+
+    @Override
+    public void onNext(Object value) {
+        Function<Object, Bytes> encoder = registration.encoder;
+        if (encoder == null || hasEnded.get()) {
+            return;
+        }
+        try {
+            reply(encoder.apply(value));
+        } catch (Throwable error) {
+            cancel();
+            onError(error);
+        }
+    }
+
+    private void reply(Bytes payload) {
+        if (!execute.call().isStream()) {
+            if (!isMono) {
+                cancel();
+            }
+            end(Status.LAST, payload);
+        } else if (credit.getAndDecrement() > 0) {
+            context.gateway().send(new CallCommand.Emit(execute.execution(), Status.VALUE, payload));
+        } else {
+            throw new IllegalStateException("The handler emitted more replies than were requested");
+        }
+    }
+
+    @Override
+    public void onComplete() {
+        end(Status.COMPLETED, Bytes.EMPTY);
+    }
+
+    @Override
+    public void onError(Throwable thrown) {
+        Throwable error = Exceptions.unwrap(thrown);
+        if (isAborted) {
+            log.debug("The handler of {} failed after it was cancelled", registration.name, error);
+            return;
+        }
+        Status status = error instanceof NonRetryableException ? Status.FAILED_PERMANENTLY : Status.FAILED;
+        end(status, Bytes.utf8(CallErrors.describe(error)));
+        long failures = registration.failures.occurred(context.now());
+        if (failures > 0) {
+            log.warn(
+                    "{}: the handler of {} failed ({} failures so far)",
+                    context.node().get(),
+                    LogSanitizer.sanitize(registration.name.toString()),
+                    failures,
+                    error);
+        } else {
+            log.debug("The handler of {} failed", registration.name, error);
+        }
+    }
+
+    private void end(Status status, Bytes payload) {
+        if (hasEnded.compareAndSet(false, true)) {
+            registration.ended(execute.execution());
+            context.gateway().send(new CallCommand.Emit(execute.execution(), status, payload));
+        }
+    }
+}

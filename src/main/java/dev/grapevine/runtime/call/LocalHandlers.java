@@ -1,0 +1,234 @@
+package dev.grapevine.runtime.call;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.protocol.calls.CallCore;
+import dev.grapevine.protocol.frame.CallName;
+import dev.grapevine.protocol.step.CallCommand;
+import dev.grapevine.protocol.step.CallEvent;
+import dev.grapevine.request.Serving;
+import dev.grapevine.runtime.UserThreads;
+import dev.grapevine.runtime.support.StoppedErrors;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Publisher;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.MonoSink;
+import reactor.core.publisher.Sinks;
+import reactor.core.scheduler.Scheduler;
+import reactor.util.context.Context;
+import reactor.util.context.ContextView;
+
+/** The responders and workers of a node, and their running invocations. Thread-safe. */
+final class LocalHandlers {
+
+    /** The limit of threads that one handler can block, so that it does not starve the others. */
+    private static final int MAX_THREADS = 256;
+
+    /** Marks the subscriber context of a handler. */
+    static final Context HANDLER_CONTEXT = Context.of(LocalHandlers.class, true);
+
+    private final CallContext context;
+    private final CallGateway gateway;
+    private final Scheduler threads;
+
+    /** The handlers that accept calls. Guarded by this object. */
+    private final Map<CallName, Registration> offered = new HashMap<>();
+
+    /** Also holds the handlers that are draining. */
+    private final Map<Long, Registration> registrations = new ConcurrentHashMap<>();
+
+    private final Map<Long, Invocation> invocations = new ConcurrentHashMap<>();
+
+    /** The last invocation that began before the stop did. */
+    private volatile long lastBeforeStop;
+
+    private volatile boolean isStopping;
+
+    LocalHandlers(CallContext context, Scheduler threads) {
+        this.context = context;
+        this.gateway = context.gateway();
+        this.threads = threads;
+    }
+
+    boolean isEmpty() {
+        return registrations.isEmpty();
+    }
+
+    /**
+     * Returns a {@code Mono} that registers a handler.
+     *
+     * @param handler decodes a call and returns its replies
+     * @param encoder encodes a reply; null for a worker, whose values are ignored
+     */
+    Mono<Serving> serve(
+            CallName name,
+            int concurrency,
+            Function<CallEvent.Execute, @Nullable Publisher<?>> handler,
+            @Nullable Function<Object, Bytes> encoder) {
+        if (concurrency < 1 || concurrency > Serving.MAX_CONCURRENCY) {
+            throw new IllegalArgumentException(
+                    "concurrency must be between 1 and " + Serving.MAX_CONCURRENCY + ", but was " + concurrency);
+        }
+        return Mono.create(sink -> {
+            Registration registration = new Registration(name, handler, encoder);
+            boolean isBound = gateway.isOpen();
+            register(registration, concurrency, isBound ? sink : null);
+            if (isBound) {
+                sink.onCancel(() -> registration.drain().subscribe());
+            } else {
+                sink.success(registration);
+            }
+        });
+    }
+
+    /** Holds the lock while it submits, so that the core sees the handlers of a name in the order of their registration. */
+    private synchronized void register(Registration registration, int concurrency, @Nullable MonoSink<Serving> sink) {
+        CallName name = registration.name;
+        if (isStopping) {
+            throw StoppedErrors.create();
+        } else if (offered.containsKey(name)) {
+            throw new IllegalStateException("This node already has a handler for " + name
+                    + "; drain it first, or raise its concurrency instead of adding another");
+        } else if (offered.size() >= CallCore.MAX_HANDLERS) {
+            throw new IllegalStateException(
+                    "Cannot serve " + name + ": a node has at most " + CallCore.MAX_HANDLERS + " handlers");
+        }
+        offered.put(name, registration);
+        registrations.put(registration.id, registration);
+        gateway.submit(new PendingCall(registration.id) {
+            @Override
+            CallCommand command() {
+                return new CallCommand.Serve(id, name, concurrency);
+            }
+
+            @Override
+            void end(CallEvent.Terminal event) {
+                if (sink != null && event instanceof CallEvent.Completed) {
+                    gateway.signals.add(() -> sink.success(registration));
+                } else if (sink != null) {
+                    gateway.signals.add(() -> sink.error(StoppedErrors.create()));
+                }
+            }
+        });
+    }
+
+    /** Runs on the event loop. */
+    void execute(CallEvent.Execute execute) {
+        Registration registration = Objects.requireNonNull(registrations.get(execute.handler()));
+        Invocation invocation = new Invocation(context, registration, execute, threads instanceof UserThreads);
+        invocations.put(execute.execution(), invocation);
+        if (!isStopping) {
+            lastBeforeStop = execute.execution();
+        }
+        registration.dispatcher.add(invocation);
+        gateway.afterStep(registration.flush);
+    }
+
+    void demand(CallEvent.Demand demand) {
+        Invocation invocation = invocations.get(demand.execution());
+        if (invocation != null) {
+            gateway.signals.add(() -> invocation.demand(demand.replies()));
+        }
+    }
+
+    /** Uses a signal thread, because the handler may be blocking all of its own. */
+    void abort(long execution) {
+        Invocation invocation = invocations.get(execution);
+        if (invocation != null) {
+            gateway.signals.add(invocation::abort);
+        }
+    }
+
+    void beginStop() {
+        isStopping = true;
+    }
+
+    /**
+     * Refuses a new call once the node is stopping, so that a steady load cannot prolong the drain. Calls that a handler
+     * may need in order to finish are exempt. Not all of those can be recognized, so every call is accepted while
+     * handlers from before the stop are running.
+     *
+     * @throws IllegalStateException if the call is refused
+     */
+    void checkAccepting(ContextView subscriber) {
+        if (isStopping
+                && (gateway.isClosed()
+                        || !(subscriber.hasKey(LocalHandlers.class)
+                                || Invocation.isOnHandlerThread()
+                                || invocations.keySet().stream().anyMatch(id -> id <= lastBeforeStop)))) {
+            throw StoppedErrors.create();
+        }
+    }
+
+    void close() {
+        beginStop();
+        new TreeSet<>(invocations.keySet()).forEach(this::abort);
+    }
+
+    /** A handler, from its registration until its last invocation has ended. */
+    final class Registration implements Serving {
+
+        final CallName name;
+        final Function<CallEvent.Execute, @Nullable Publisher<?>> handler;
+        final @Nullable Function<Object, Bytes> encoder;
+        final LogThrottle failures = new LogThrottle();
+
+        private final long id = gateway.nextId();
+        private final TaskDispatcher dispatcher = new TaskDispatcher(threads, MAX_THREADS);
+        private final Runnable flush = dispatcher::flush;
+
+        private Registration(
+                CallName name,
+                Function<CallEvent.Execute, @Nullable Publisher<?>> handler,
+                @Nullable Function<Object, Bytes> encoder) {
+            this.name = name;
+            this.handler = handler;
+            this.encoder = encoder;
+        }
+
+        void ended(long execution) {
+            invocations.remove(execution);
+        }
+
+        @Override
+        public Mono<Void> drain() {
+            return Mono.defer(() -> withdraw(false));
+        }
+
+        @Override
+        public void dispose() {
+            withdraw(true).subscribe();
+        }
+
+        private Mono<Void> withdraw(boolean isImmediate) {
+            Sinks.Empty<Void> drained = Sinks.empty();
+            long command = gateway.nextId();
+            synchronized (LocalHandlers.this) {
+                offered.remove(name, this);
+                gateway.ask(command, new CallCommand.Drain(command, id, isImmediate))
+                        .subscribe(event -> {
+                            registrations.remove(id);
+                            drained.tryEmitEmpty();
+                        });
+            }
+            return gateway.isOpen() ? drained.asMono() : Mono.empty();
+        }
+
+        @Override
+        public boolean isDisposed() {
+            synchronized (LocalHandlers.this) {
+                return offered.get(name) != this || gateway.isClosed();
+            }
+        }
+
+        @Override
+        public String toString() {
+            return "Serving[" + name + "]";
+        }
+    }
+}

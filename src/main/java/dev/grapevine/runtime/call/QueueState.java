@@ -1,0 +1,126 @@
+package dev.grapevine.runtime.call;
+
+import dev.grapevine.protocol.frame.CallName;
+import dev.grapevine.queue.BacklogFullException;
+import dev.grapevine.queue.DeadLetter;
+import dev.grapevine.runtime.support.LogSanitizer;
+import dev.grapevine.runtime.support.StoppedErrors;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Sinks;
+
+/** The backlog and the dead letters of one queue at its sender, shared by all handles of the name. Thread-safe. */
+final class QueueState<T> {
+
+    private static final Logger log = LoggerFactory.getLogger(QueueState.class);
+
+    final CallName name;
+
+    /** The name of the codec. */
+    final String format;
+
+    private final CallContext context;
+    private final AtomicLong jobs = new AtomicLong();
+    private final AtomicLong bytes = new AtomicLong();
+    private final Runnable onChange = this::changed;
+    private final LogThrottle warnings = new LogThrottle();
+
+    /** Emissions are guarded by the sink itself. */
+    private final Sinks.Many<DeadLetter<T>> deadLetters =
+            Sinks.many().multicast().directBestEffort();
+
+    /** The sources of {@code sendAll}. Guarded by this object. */
+    private final Set<JobSource<T>> sources = new LinkedHashSet<>();
+
+    QueueState(CallContext context, CallName name, String format) {
+        this.context = context;
+        this.name = name;
+        this.format = format;
+    }
+
+    long jobs() {
+        return jobs.get();
+    }
+
+    long bytes() {
+        return bytes.get();
+    }
+
+    /**
+     * Counts a job until it is {@linkplain #release released}.
+     *
+     * @throws BacklogFullException if the job would exceed the limit, and is not the only one
+     */
+    void acquire(long size, long limit) {
+        long before;
+        do {
+            before = bytes.get();
+            if (before > 0 && before > limit - size) {
+                throw new BacklogFullException("The backlog of " + name + " is full: " + jobs.get()
+                        + " unfinished jobs take " + before + " of " + limit + " bytes"
+                        + (context.respondersOf(name).isEmpty() ? ", and the queue has no worker" : "")
+                        + ". Use sendAll, which waits for capacity, or QueueOptions.withBacklogBytes");
+            }
+        } while (!bytes.compareAndSet(before, before + size));
+        jobs.incrementAndGet();
+    }
+
+    void release(long size) {
+        jobs.decrementAndGet();
+        bytes.addAndGet(-size);
+        reportAfterStep();
+    }
+
+    void reportAfterStep() {
+        context.gateway().afterStep(onChange);
+    }
+
+    private void changed() {
+        context.observer().jobBacklogChanged(name.name(), jobs.get(), bytes.get());
+        sources().forEach(JobSource::resume);
+    }
+
+    private synchronized List<JobSource<T>> sources() {
+        return List.copyOf(sources);
+    }
+
+    synchronized void add(JobSource<T> source) {
+        sources.add(source);
+    }
+
+    synchronized void remove(JobSource<T> source) {
+        sources.remove(source);
+    }
+
+    void giveUp(DeadLetter<T> letter) {
+        long count = warnings.occurred(context.now());
+        if (count > 0) {
+            log.warn(
+                    "{}: gave up a job of {} after {} attempts ({} dead letters so far): {}",
+                    context.node().get(),
+                    LogSanitizer.sanitize(name.toString()),
+                    letter.attempts(),
+                    count,
+                    CallErrors.describe(letter.error()));
+        }
+        synchronized (deadLetters) {
+            deadLetters.tryEmitNext(letter);
+        }
+    }
+
+    Flux<DeadLetter<T>> deadLetters() {
+        return deadLetters.asFlux();
+    }
+
+    void close() {
+        synchronized (deadLetters) {
+            deadLetters.tryEmitComplete();
+        }
+        sources().forEach(source -> source.stop(StoppedErrors.create()));
+    }
+}

@@ -1,0 +1,166 @@
+package dev.grapevine.runtime.call;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.codec.Codec;
+import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.frame.CallMessage;
+import dev.grapevine.protocol.step.CallCommand;
+import dev.grapevine.protocol.step.CallEvent;
+import dev.grapevine.queue.DeadLetter;
+import dev.grapevine.queue.DeadLetterException;
+import dev.grapevine.queue.Job;
+import dev.grapevine.queue.QueueOptions;
+import dev.grapevine.queue.WorkQueue;
+import dev.grapevine.request.Serving;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Publisher;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.MonoSink;
+import reactor.core.scheduler.Schedulers;
+import reactor.util.context.Context;
+
+/** A work queue with its codec and options. */
+final class QueueView<T> implements WorkQueue<T> {
+
+    private static final int MIN_DEAD_LETTERS = 8_192;
+
+    final CallContext context;
+    final LocalHandlers handlers;
+    final QueueState<T> state;
+    final QueueOptions<T> options;
+
+    private final Codec<T> codec;
+    private final CallCommand.JobPolicy policy;
+
+    QueueView(
+            CallContext context, LocalHandlers handlers, QueueState<T> state, Codec<T> codec, QueueOptions<T> options) {
+        this.context = context;
+        this.handlers = handlers;
+        this.state = state;
+        this.codec = codec;
+        this.options = options;
+        this.policy = new CallCommand.JobPolicy(
+                options.maxAttempts(),
+                CallContext.toNanos(options.minBackoff()),
+                CallContext.toNanos(options.maxBackoff()),
+                CallContext.toNanos(options.timeout()));
+    }
+
+    @Override
+    public String name() {
+        return state.name.name();
+    }
+
+    @Override
+    public Mono<Serving> work(int concurrency, Function<? super Job<T>, ? extends Publisher<?>> handler) {
+        Objects.requireNonNull(handler, "handler");
+        return handlers.serve(state.name, concurrency, execute -> handler.apply(jobOf(execute)), null);
+    }
+
+    private Job<T> jobOf(CallEvent.Execute execute) {
+        CallMessage.Call call = execute.call();
+        T value = context.decode(codec, call.payload(), state.name);
+        return new ReceivedJob<>(value, execute.sender(), call.id(), call.attempt());
+    }
+
+    private record ReceivedJob<T>(T value, Member sender, long sequence, int attempt) implements Job<T> {}
+
+    @Override
+    public Mono<Void> send(T job) {
+        return Mono.create(sink -> {
+            handlers.checkAccepting(sink.contextView());
+            JobCall<T> call = prepare(job, options.backlogBytes(), (ended, letter) -> signal(sink, ended, letter));
+            context.gateway().submit(call);
+            sink.onCancel(() -> call.cancel(context.gateway()));
+        });
+    }
+
+    private void signal(MonoSink<Void> sink, JobCall<T> call, @Nullable DeadLetter<T> letter) {
+        if (!call.isCancelled()) {
+            context.gateway()
+                    .signals
+                    .add(letter == null ? sink::success : () -> sink.error(new DeadLetterException(letter)));
+        }
+    }
+
+    /** Encodes a job and counts it in the backlog. The caller must submit it. */
+    JobCall<T> prepare(T job, long backlogLimit, JobCall.Listener<T> listener) {
+        Bytes payload = context.encode(codec, job, state.name);
+        Object key = options.key() == null ? null : options.key().apply(job);
+        var submit = new CallCommand.Submit(
+                context.gateway().nextId(), state.name, key == null ? null : new OrderKey(key), policy, payload);
+        JobCall<T> call = new JobCall<>(context, state, job, submit, listener);
+        state.acquire(call.size(), backlogLimit);
+        return call;
+    }
+
+    /** A user's key, whose methods cannot fail the event loop. */
+    private static final class OrderKey {
+        private final Object value;
+        private final int hash;
+
+        OrderKey(Object value) {
+            if (value.getClass().isArray()) {
+                throw new IllegalArgumentException("The key of a job must have value equality, but was an array");
+            }
+            this.value = value;
+            this.hash = value.hashCode();
+        }
+
+        @Override
+        public boolean equals(@Nullable Object other) {
+            try {
+                return other instanceof OrderKey key && hash == key.hash && value.equals(key.value);
+            } catch (RuntimeException error) {
+                return true; // ordering two unrelated jobs does no harm
+            }
+        }
+
+        @Override
+        public int hashCode() {
+            return hash;
+        }
+    }
+
+    @Override
+    public Flux<DeadLetter<T>> sendAll(Publisher<? extends T> jobs) {
+        Objects.requireNonNull(jobs, "jobs");
+        return Flux.deferContextual(subscriber -> {
+            handlers.checkAccepting(subscriber);
+            JobSource<T> source = new JobSource<>(this, Context.of(subscriber));
+            return onSignalThread(source.deadLetters())
+                    .doOnNext(letter -> source.consumed())
+                    .doOnCancel(source::withdraw)
+                    .doOnSubscribe(subscription -> source.start(jobs));
+        });
+    }
+
+    @Override
+    public Flux<DeadLetter<T>> deadLetters() {
+        long fitting = Math.min(Integer.MAX_VALUE - 1, options.backlogBytes() / QueueOptions.JOB_OVERHEAD_BYTES);
+        return onSignalThread(state.deadLetters().onBackpressureBuffer((int) Math.max(MIN_DEAD_LETTERS, fitting)));
+    }
+
+    private Flux<DeadLetter<T>> onSignalThread(Flux<DeadLetter<T>> letters) {
+        return letters.publishOn(Schedulers.fromExecutor(context.gateway().signals));
+    }
+
+    @Override
+    public long backlog() {
+        return state.jobs();
+    }
+
+    @Override
+    public List<Member> workers() {
+        return context.respondersOf(state.name);
+    }
+
+    @Override
+    public String toString() {
+        return "WorkQueue[" + name() + "]";
+    }
+}

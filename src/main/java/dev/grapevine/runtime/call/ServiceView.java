@@ -1,0 +1,189 @@
+package dev.grapevine.runtime.call;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.codec.Codec;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MemberId;
+import dev.grapevine.protocol.calls.Rendezvous;
+import dev.grapevine.protocol.frame.CallName;
+import dev.grapevine.protocol.step.CallCommand;
+import dev.grapevine.protocol.step.CallEvent;
+import dev.grapevine.request.Answer;
+import dev.grapevine.request.CallOptions;
+import dev.grapevine.request.CallOutcome;
+import dev.grapevine.request.NoResponderException;
+import dev.grapevine.request.RemoteFailureException;
+import dev.grapevine.request.Request;
+import dev.grapevine.request.RequestException;
+import dev.grapevine.request.Service;
+import dev.grapevine.request.Serving;
+import dev.grapevine.runtime.support.InFlightCalls;
+import dev.grapevine.runtime.support.StoppedErrors;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Publisher;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/** A service with its codecs and call options. It has no state of its own. */
+record ServiceView<Q, R>(
+        CallContext context,
+        LocalHandlers handlers,
+        InFlightCalls inFlight,
+        CallName callName,
+        Codec<Q> requests,
+        Codec<R> replies,
+        CallOptions options)
+        implements Service<Q, R> {
+
+    @Override
+    public String name() {
+        return callName.name();
+    }
+
+    @Override
+    @SuppressWarnings("unchecked") // the encoder receives what the handler emits
+    public Mono<Serving> serve(
+            int concurrency, Function<? super Request<Q>, ? extends Publisher<? extends R>> handler) {
+        Objects.requireNonNull(handler, "handler");
+        return handlers.serve(
+                callName,
+                concurrency,
+                execute -> handler.apply(new ReceivedRequest<>(
+                        context.decode(requests, execute.call().payload(), callName), execute, context.nanos())),
+                reply -> context.encode(replies, (R) reply, callName));
+    }
+
+    private record ReceivedRequest<Q>(Q value, CallEvent.Execute execute, LongSupplier nanos) implements Request<Q> {
+        @Override
+        public Member sender() {
+            return execute.sender();
+        }
+
+        @Override
+        public Optional<Duration> timeLeft() {
+            return execute.call().timeout() == 0
+                    ? Optional.empty()
+                    : Optional.of(Duration.ofNanos(Math.max(0, execute.deadline() - nanos.getAsLong())));
+        }
+
+        @Override
+        public String toString() {
+            return "Request[value=" + value + ", sender=" + sender() + "]";
+        }
+    }
+
+    @Override
+    public Mono<R> request(Q value) {
+        return Mono.create(sink -> {
+            handlers.checkAccepting(sink.contextView());
+            Bytes payload = context.encode(requests, value, callName);
+            inFlight.acquire(payload.length());
+            new SingleCall<>(this, command(timeout(), 0, payload), sink, true).start();
+        });
+    }
+
+    @Override
+    public Flux<R> stream(Q value) {
+        return Flux.create(sink -> {
+            handlers.checkAccepting(sink.contextView());
+            Bytes payload = context.encode(requests, value, callName);
+            new StreamCall<>(this, options.timeout() == null ? 0 : timeout(), payload, sink).start();
+        });
+    }
+
+    @Override
+    public Flux<Answer<R>> requestAll(Q value) {
+        return Flux.deferContextual(subscriber -> {
+            handlers.checkAccepting(subscriber);
+            Bytes payload = context.encode(requests, value, callName);
+            return Flux.using(() -> inFlight.acquire(payload.length()), size -> gather(payload), inFlight::release);
+        });
+    }
+
+    private Flux<Answer<R>> gather(Bytes payload) {
+        long id = context.gateway().nextId();
+        long start = context.now();
+        return context.gateway()
+                .ask(id, new CallCommand.Locate(id, callName, timeout()))
+                .flatMapMany(event -> {
+                    if (!(event instanceof CallEvent.Located located)) {
+                        return Flux.error(StoppedErrors.create());
+                    }
+                    // A longer wait than that was for the node to start.
+                    long timeLeft = timeout() - Math.min(context.now() - start, timeout() / 2);
+                    return Flux.fromIterable(located.responders())
+                            .flatMap(
+                                    member -> answerOf(member, timeLeft, payload),
+                                    Math.max(1, located.responders().size()));
+                });
+    }
+
+    private Mono<Answer<R>> answerOf(Member member, long timeout, Bytes payload) {
+        return Mono.<R>create(sink -> {
+                    long id = context.gateway().nextId();
+                    var request = new CallCommand.Request(id, callName, timeout, 0, null, member.id(), payload);
+                    new SingleCall<>(this, request, sink, false).start();
+                })
+                .map(reply -> new Answer<>(member, reply, null))
+                .defaultIfEmpty(new Answer<>(member, null, null))
+                .onErrorResume(RequestException.class, error -> Mono.just(new Answer<>(member, null, error)))
+                .filter(answer -> !(answer.error() instanceof NoResponderException)
+                        || responders().stream().anyMatch(other -> other.id().equals(member.id())));
+    }
+
+    CallCommand.Request command(long timeout, int demand, Bytes payload) {
+        return new CallCommand.Request(
+                context.gateway().nextId(), callName, timeout, demand, options.key(), options.member(), payload);
+    }
+
+    long timeout() {
+        return CallContext.toNanos(Objects.requireNonNullElse(options.timeout(), CallOptions.DEFAULT_TIMEOUT));
+    }
+
+    /**
+     * Decodes a reply.
+     *
+     * @throws RemoteFailureException if the codec fails
+     */
+    R decode(Bytes payload, Member responder) {
+        try {
+            return context.decode(replies, payload, callName);
+        } catch (IllegalArgumentException error) {
+            throw CallErrors.undecodableReply(callName, responder, error);
+        }
+    }
+
+    RuntimeException errorOf(CallEvent.Failed failed, @Nullable MemberId addressee) {
+        return CallErrors.of(failed, callName, timeout(), addressee);
+    }
+
+    void report(CallOutcome outcome, long startedAt) {
+        context.observer().requestEnded(name(), outcome, context.now() - startedAt);
+    }
+
+    @Override
+    public Service<Q, R> with(CallOptions overrides) {
+        return new ServiceView<>(context, handlers, inFlight, callName, requests, replies, overrides.orElse(options));
+    }
+
+    @Override
+    public List<Member> responders() {
+        return context.respondersOf(callName);
+    }
+
+    @Override
+    public Optional<Member> owner(String key) {
+        return Optional.ofNullable(Rendezvous.owner(key, responders()));
+    }
+
+    @Override
+    public String toString() {
+        return "Service[" + name() + "]";
+    }
+}
