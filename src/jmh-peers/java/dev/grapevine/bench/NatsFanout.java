@@ -3,6 +3,7 @@ package dev.grapevine.bench;
 import io.nats.client.Connection;
 import io.nats.client.Dispatcher;
 import io.nats.client.Nats;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
@@ -16,13 +17,9 @@ final class NatsFanout implements Fanout {
     private final List<Connection> connections = new ArrayList<>();
 
     NatsFanout(Placement placement, Board board) throws Exception {
-        Broker.NATS.start(placement, """
-                "$0" --addr %s --port %d &
-                cat
-                kill -9 $!
-                """.formatted(Placement.HOST, placement.port(0)));
+        String url = server(placement);
         for (int member : placement.here().toArray()) {
-            Connection connection = Nats.connect("nats://" + placement.address(0));
+            Connection connection = Nats.connect(url);
             connections.add(connection);
             if (member > 0) {
                 Dispatcher dispatcher = connection.createDispatcher(
@@ -34,6 +31,16 @@ final class NatsFanout implements Fanout {
                 connection.flush(PATIENCE);
             }
         }
+    }
+
+    /** The URL of the server, which the publisher's process starts. */
+    static String server(Placement placement) throws IOException, InterruptedException {
+        Broker.NATS.start(placement, """
+                "$0" --addr %s --port %d &
+                cat
+                kill -9 $!
+                """.formatted(Placement.HOST, placement.port(0)));
+        return "nats://" + placement.address(0);
     }
 
     @Override

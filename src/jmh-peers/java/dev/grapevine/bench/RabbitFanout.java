@@ -42,11 +42,7 @@ final class RabbitFanout implements Fanout {
     private final Channel publisher;
 
     RabbitFanout(Placement placement, Board board) throws Exception {
-        String[] ports = FanoutCluster.freePorts(2).split(",");
-        Broker.RABBITMQ.start(placement, SCRIPT.formatted(ports[0], placement.port(0), ports[1]));
-        ConnectionFactory factory = new ConnectionFactory();
-        factory.setHost(Placement.HOST);
-        factory.setPort(placement.port(0));
+        ConnectionFactory factory = factory(placement);
         for (int member : placement.here().toArray()) {
             Connection connection = factory.newConnection();
             connections.add(connection);
@@ -56,6 +52,16 @@ final class RabbitFanout implements Fanout {
         }
         publisher = connections.get(0).createChannel();
         publisher.exchangeDeclare(EXCHANGE, "fanout");
+    }
+
+    /** Connects to the broker, which the publisher's process starts. */
+    static ConnectionFactory factory(Placement placement) throws IOException, InterruptedException {
+        String[] ports = FanoutCluster.freePorts(2).split(",");
+        Broker.RABBITMQ.start(placement, SCRIPT.formatted(ports[0], placement.port(0), ports[1]));
+        ConnectionFactory factory = new ConnectionFactory();
+        factory.setHost(Placement.HOST);
+        factory.setPort(placement.port(0));
+        return factory;
     }
 
     private static void receive(Channel channel, Board board, int receiver) throws IOException {

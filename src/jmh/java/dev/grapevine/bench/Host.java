@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /** A process with members of one cluster, as the benchmark holds it: it takes commands, a line each, and answers each with a line. */
@@ -59,6 +60,13 @@ final class Host implements AutoCloseable {
                 .flatMap(each -> each.info().totalCpuDuration().stream())
                 .mapToLong(Duration::toNanos)
                 .sum();
+    }
+
+    /** Ends it after its shutdown hooks have run, so that a profiler can write its recording. */
+    void terminate() {
+        process.toHandle().destroy(); // Process.destroy would also close its input, at which it halts
+        process.onExit().completeOnTimeout(process, 10, TimeUnit.SECONDS).join();
+        close();
     }
 
     @Override

@@ -1,0 +1,40 @@
+package dev.grapevine.bench;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.codec.Codecs;
+import dev.grapevine.request.Service;
+import reactor.core.publisher.Mono;
+
+/** A Grapevine service with default settings. */
+final class GrapevineRequests implements Requests {
+
+    private final Service<Bytes, Bytes> service;
+
+    GrapevineRequests(Placement placement, Tally tally) {
+        service = join(placement).service("load", Codecs.bytes(), Codecs.bytes());
+        if (!placement.publishesHere()) {
+            service.serve(request -> {
+                        tally.add(Numbered.number(request.value()));
+                        return Mono.just(request.value());
+                    })
+                    .block(Fanout.PATIENCE);
+        }
+    }
+
+    /** Starts the node of this process, and waits until it knows all members. */
+    static Grapevine join(Placement placement) {
+        Grapevine node = Grapevine.builder("bench")
+                .bind(placement.address(placement.first()))
+                .seeds(placement.address(0))
+                .build();
+        node.start().block(Fanout.PATIENCE);
+        node.views().takeUntil(view -> view.size() == placement.members()).blockLast(Fanout.PATIENCE);
+        return node;
+    }
+
+    @Override
+    public Mono<Long> request(byte[] message) {
+        return service.request(Bytes.wrap(message)).map(Numbered::number);
+    }
+}
