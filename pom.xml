@@ -886,6 +886,7 @@
               <include>dev.grapevine.spring</include>
               <include>dev.grapevine.spring.cache</include>
               <include>dev.grapevine.spring.event</include>
+              <include>dev.grapevine.spring.handler</include>
               <include>dev.grapevine.test</include>
               <include>dev.grapevine.tls</include>
               <include>dev.grapevine.topic</include>

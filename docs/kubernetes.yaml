@@ -37,7 +37,7 @@ spec:
     metadata:
       labels: {app: orders}
     spec:
-      terminationGracePeriodSeconds: 75
+      terminationGracePeriodSeconds: 95
       containers:
         - name: orders
           image: registry.example/orders:1.0.0

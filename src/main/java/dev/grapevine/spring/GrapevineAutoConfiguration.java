@@ -73,13 +73,18 @@ public class GrapevineAutoConfiguration {
     @Bean
     @ConditionalOnBean(value = Grapevine.class, search = SearchStrategy.CURRENT)
     GrapevineLifecycle grapevineTransportLifecycle(
-            Grapevine grapevine, GrapevineTlsProperties tls, ApplicationContext context) {
-        return GrapevineLifecycle.transport(grapevine).checking(() -> {
-            // Mocks and simulated nodes open no port.
-            if (!Mocks.isMock(grapevine) && !context.containsBean("grapevineSimulatedNode")) {
-                TlsRequirement.check(grapevine, tls, context.getEnvironment());
-            }
-        });
+            Grapevine grapevine,
+            GrapevineProperties properties,
+            GrapevineTlsProperties tls,
+            ApplicationContext context) {
+        return GrapevineLifecycle.transport(grapevine)
+                .draining(properties.drainTimeout())
+                .checking(() -> {
+                    // Mocks and simulated nodes open no port.
+                    if (!Mocks.isMock(grapevine) && !context.containsBean("grapevineSimulatedNode")) {
+                        TlsRequirement.check(grapevine, tls, context.getEnvironment());
+                    }
+                });
     }
 
     /** Joins the cluster late in startup and leaves it early in shutdown. */

@@ -3,6 +3,7 @@ package dev.grapevine.spring;
 import dev.grapevine.Grapevine;
 import dev.grapevine.spring.restart.RestartableGrapevine;
 import dev.grapevine.spring.support.Mocks;
+import dev.grapevine.spring.support.Waiter;
 import java.time.Duration;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -46,9 +47,16 @@ public final class GrapevineLifecycle implements SmartLifecycle {
     private final int phase;
     private final Mono<Void> starting;
     private final Mono<Void> stopping;
+    private final Duration drainTimeout;
     private volatile boolean running;
 
     private GrapevineLifecycle(String name, int phase, Mono<Void> starting, Mono<Void> stopping) {
+        this(name, phase, starting, stopping, Duration.ZERO);
+    }
+
+    private GrapevineLifecycle(
+            String name, int phase, Mono<Void> starting, Mono<Void> stopping, Duration drainTimeout) {
+        this.drainTimeout = drainTimeout;
         this.name = name;
         this.phase = phase;
         this.starting = starting;
@@ -86,7 +94,15 @@ public final class GrapevineLifecycle implements SmartLifecycle {
     /** Adds a check that runs after the start. If it throws, this lifecycle stops and startup fails. */
     GrapevineLifecycle checking(Runnable check) {
         Mono<Void> checked = Mono.<Void>fromRunnable(check).onErrorResume(error -> stopping.then(Mono.error(error)));
-        return new GrapevineLifecycle(name, phase, starting.then(checked), stopping);
+        return new GrapevineLifecycle(name, phase, starting.then(checked), stopping, drainTimeout);
+    }
+
+    /**
+     * Blocks for up to the drain timeout when it is stopped. Spring's timeout of the phase begins only after that, so
+     * it can neither destroy the beans of running handlers nor be used up by them.
+     */
+    GrapevineLifecycle draining(Duration timeout) {
+        return new GrapevineLifecycle(name, phase, starting, stopping, timeout);
     }
 
     private static Mono<Void> step(Grapevine grapevine, Supplier<Mono<Void>> step) {
@@ -116,7 +132,7 @@ public final class GrapevineLifecycle implements SmartLifecycle {
      * @return a lifecycle with the same phase
      */
     public GrapevineLifecycle waiting(UnaryOperator<Mono<Void>> passing) {
-        return new GrapevineLifecycle(name, phase, passing.apply(starting), passing.apply(stopping));
+        return new GrapevineLifecycle(name, phase, passing.apply(starting), passing.apply(stopping), drainTimeout);
     }
 
     @Override
@@ -156,7 +172,7 @@ public final class GrapevineLifecycle implements SmartLifecycle {
     }
 
     /**
-     * Leaves or stops without blocking.
+     * Leaves or stops without blocking, except that the auto-configured node is awaited for up to its drain timeout.
      *
      * @param callback called on completion or failure; a failure is logged
      */
@@ -167,8 +183,11 @@ public final class GrapevineLifecycle implements SmartLifecycle {
             return;
         }
         running = false;
-        stopping.doFinally(signal -> callback.run())
-                .subscribe(nothing -> {}, failure -> LOG.warn("Failed to stop Grapevine's {} cleanly", name, failure));
+        Mono<Void> stopped = stopping.doOnError(
+                        failure -> LOG.warn("Failed to stop Grapevine's {} cleanly", name, failure))
+                .onErrorComplete()
+                .doFinally(signal -> callback.run());
+        Waiter.awaitAtMost(stopped, drainTimeout);
     }
 
     @Override

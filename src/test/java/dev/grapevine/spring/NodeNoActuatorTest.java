@@ -54,6 +54,7 @@ class NodeNoActuatorTest {
                             "grapevineEventScheduler",
                             "grapevineEventsLifecycle",
                             "grapevineEventTopic",
+                            "grapevineHandlerLifecycle",
                             "grapevineListenerFactory",
                             "grapevineMembershipLifecycle",
                             "grapevineReadiness",

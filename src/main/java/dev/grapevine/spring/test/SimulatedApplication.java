@@ -5,6 +5,7 @@ import dev.grapevine.simulation.SimulatedCluster;
 import dev.grapevine.simulation.SimulatedClusterBuilder;
 import dev.grapevine.spring.GrapevineAutoConfiguration;
 import dev.grapevine.spring.GrapevineLifecycle;
+import dev.grapevine.spring.support.Waiter;
 import java.time.Duration;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanPostProcessor;
@@ -59,6 +60,11 @@ final class SimulatedApplication {
                         : bean;
             }
         };
+    }
+
+    @Bean
+    Waiter grapevineWaiter(SimulatedCluster cluster) {
+        return step -> cluster.await(step, TIMEOUT);
     }
 
     @Bean

@@ -1,0 +1,119 @@
+package dev.grapevine.spring.handler;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.request.Serving;
+import dev.grapevine.spring.handler.HandlerScanner.Handler;
+import dev.grapevine.spring.support.Mocks;
+import dev.grapevine.spring.support.Waiter;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.boot.context.event.ApplicationReadyEvent;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.core.Ordered;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/**
+ * Registers a context's workers and responders once the application is ready, and again after each restart.
+ *
+ * <p>They are drained by the node when it stops, which lets them work off the node's own backlog. Only a child context
+ * drains them itself, because the node outlives it.
+ */
+final class HandlerLifecycle
+        implements SmartInitializingSingleton, SmartLifecycle, ApplicationListener<ApplicationReadyEvent>, Ordered {
+
+    private final ConfigurableApplicationContext context;
+    private final Grapevine grapevine;
+    private final HandlerScanner scanner;
+    private final Waiter waiter;
+    private final Duration drainTimeout;
+    private final List<Serving> registrations = new CopyOnWriteArrayList<>();
+    private volatile List<Handler> handlers = List.of();
+    private volatile boolean awaitsRunners;
+    private volatile boolean running;
+
+    HandlerLifecycle(
+            ConfigurableApplicationContext context,
+            Grapevine grapevine,
+            HandlerScanner scanner,
+            Waiter waiter,
+            Duration drainTimeout) {
+        this.context = context;
+        this.grapevine = grapevine;
+        this.scanner = scanner;
+        this.waiter = waiter;
+        this.drainTimeout = drainTimeout;
+        // Only a context that SpringApplication runs has this bean, runners and a ready event.
+        this.awaitsRunners = context.containsLocalBean("springApplicationArguments");
+    }
+
+    /** Fails on an invalid method before the node has joined. */
+    @Override
+    public void afterSingletonsInstantiated() {
+        handlers = scanner.scan();
+    }
+
+    @Override
+    public void start() {
+        running = true;
+        if (!awaitsRunners) {
+            register();
+        }
+    }
+
+    @Override
+    public void onApplicationEvent(ApplicationReadyEvent ready) {
+        if (ready.getApplicationContext().equals(context)) {
+            awaitsRunners = false;
+            register();
+        }
+    }
+
+    private void register() {
+        if (!running || handlers.isEmpty() || Mocks.isMock(grapevine)) {
+            return;
+        }
+        Flux<Serving> all = Flux.fromIterable(handlers).flatMap(handler -> handler.registration()
+                .onErrorMap(error -> handler.method().invalid(String.valueOf(error.getMessage()), error)));
+        waiter.await(
+                grapevine.ready().thenMany(all).doOnNext(registrations::add).then());
+    }
+
+    @Override
+    public void stop() {
+        running = false;
+        if (context.getBeanNamesForType(Grapevine.class).length == 0) {
+            List<Mono<Void>> drained =
+                    registrations.stream().map(Serving::drain).toList();
+            Waiter.awaitAtMost(Mono.when(drained), drainTimeout);
+            registrations.forEach(Serving::dispose);
+        }
+        registrations.clear();
+    }
+
+    @Override
+    public boolean isRunning() {
+        return running;
+    }
+
+    /** The node keeps running in a paused test context, and so do its handlers. */
+    @Override
+    public boolean isPauseable() {
+        return false;
+    }
+
+    /** The application's own listeners of the ready event can call the handlers. */
+    @Override
+    public int getOrder() {
+        return HIGHEST_PRECEDENCE;
+    }
+
+    @Override
+    public boolean supportsAsyncExecution() {
+        return false;
+    }
+}

@@ -1,0 +1,170 @@
+package dev.grapevine.spring.handler;
+
+import dev.grapevine.queue.Job;
+import dev.grapevine.request.Request;
+import java.lang.annotation.Annotation;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.Type;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Future;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Publisher;
+import org.slf4j.LoggerFactory;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.core.GenericTypeResolver;
+import org.springframework.core.MethodIntrospector;
+import org.springframework.core.MethodIntrospector.MetadataLookup;
+import org.springframework.core.ReactiveAdapter;
+import org.springframework.core.ReactiveAdapterRegistry;
+import org.springframework.core.ResolvableType;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ObjectUtils;
+import org.springframework.util.ReflectionUtils;
+import reactor.core.publisher.Mono;
+
+/** An annotated method of a bean class: the types in its signature, and how to call it. */
+record HandlerMethod(Class<?> beanClass, Method method, Annotation annotation) {
+
+    private static final ReactiveAdapterRegistry ADAPTERS = ReactiveAdapterRegistry.getSharedInstance();
+
+    /** Finds the workers and responders of a class, including inherited ones. */
+    static List<HandlerMethod> of(Class<?> beanClass) {
+        Class<?> type = ClassUtils.getUserClass(beanClass);
+        return Stream.of(GrapevineWorker.class, GrapevineResponder.class)
+                .filter(kind -> AnnotationUtils.isCandidateClass(type, kind))
+                .flatMap(kind -> annotated(type, kind))
+                .toList();
+    }
+
+    private static Stream<HandlerMethod> annotated(Class<?> type, Class<? extends Annotation> kind) {
+        MetadataLookup<Annotation> lookup = method -> AnnotatedElementUtils.findMergedAnnotation(method, kind);
+        try {
+            return MethodIntrospector.selectMethods(type, lookup).entrySet().stream()
+                    .map(found -> new HandlerMethod(type, found.getKey(), found.getValue()));
+        } catch (IllegalStateException | TypeNotPresentException | LinkageError unreadable) {
+            // Libraries have beans whose methods name the classes of absent, optional dependencies.
+            LoggerFactory.getLogger(HandlerMethod.class).debug("Cannot read the methods of {}", type, unreadable);
+            return Stream.empty();
+        }
+    }
+
+    boolean isWorker() {
+        return annotation instanceof GrapevineWorker;
+    }
+
+    /** Returns the type of the jobs or requests, or throws if the parameters do not tell it. */
+    Type valueType() {
+        if (method.getParameterCount() != 1) {
+            throw invalid("it has " + method.getParameterCount() + " parameters. " + parameterRemedy(), null);
+        }
+        ResolvableType parameter = resolved(method.getGenericParameterTypes()[0]);
+        ResolvableType value = takesEnvelope() ? parameter.getGeneric() : parameter;
+        Class<?> type = value.resolve();
+        if (type == null || type == Job.class || type == Request.class || ADAPTERS.getAdapter(type) != null) {
+            throw invalid("its parameter is a " + parameter + ". " + parameterRemedy(), null);
+        }
+        return boxed(value);
+    }
+
+    private String parameterRemedy() {
+        return "Declare one parameter: the value, or a " + envelope().getSimpleName() + "<T> with the value's type";
+    }
+
+    private Class<?> envelope() {
+        return isWorker() ? Job.class : Request.class;
+    }
+
+    private boolean takesEnvelope() {
+        return method.getParameterTypes()[0] == envelope();
+    }
+
+    /** Returns the type of the replies, or throws if the end of the method cannot be awaited. */
+    Type replyType() {
+        ResolvableType result = resolved(method.getGenericReturnType());
+        if (isAsynchronous() || result.toClass() == Optional.class) {
+            ResolvableType element = result.getGeneric();
+            return element.resolve() == null ? Object.class : element.getType();
+        }
+        if (Future.class.isAssignableFrom(result.toClass())) {
+            throw invalid("it returns a " + result + ". Return a CompletableFuture instead", null);
+        }
+        return boxed(result);
+    }
+
+    private boolean isAsynchronous() {
+        return ADAPTERS.getAdapter(method.getReturnType()) != null;
+    }
+
+    /** Replaces the type variables of a generic superclass. */
+    private ResolvableType resolved(Type type) {
+        return ResolvableType.forType(GenericTypeResolver.resolveType(type, beanClass));
+    }
+
+    /** A sender's codec for {@code Long} must equal that of a method that takes {@code long}. */
+    private static Type boxed(ResolvableType type) {
+        return type.getType() instanceof Class<?> plain
+                ? ClassUtils.resolvePrimitiveIfNecessary(plain)
+                : type.getType();
+    }
+
+    /** Returns a function that calls the method with a {@code Job} or {@code Request}, through the bean's proxy. */
+    Function<Object, Publisher<?>> on(Object bean) {
+        Method invocable = invocableOn(bean);
+        ReflectionUtils.makeAccessible(invocable);
+        boolean takesEnvelope = takesEnvelope();
+        return call -> {
+            try {
+                return publisher(invocable.invoke(bean, takesEnvelope ? call : value(call)));
+            } catch (InvocationTargetException thrown) {
+                return Mono.error(thrown.getTargetException());
+            } catch (IllegalAccessException denied) {
+                return Mono.error(denied);
+            }
+        };
+    }
+
+    private static Object value(Object call) {
+        return call instanceof Job<?> job ? job.value() : ((Request<?>) call).value();
+    }
+
+    private Method invocableOn(Object bean) {
+        if (AopUtils.isJdkDynamicProxy(bean)) {
+            return Stream.of(bean.getClass().getInterfaces())
+                    .flatMap(type -> Stream.of(type.getMethods()))
+                    .filter(declared ->
+                            AopUtils.getMostSpecificMethod(declared, beanClass).equals(method))
+                    .findFirst()
+                    .orElseThrow(() -> invalid("its bean's proxy does not have it. Declare it in an interface", null));
+        }
+        if (AopUtils.isCglibProxy(bean) && (method.getModifiers() & (Modifier.PRIVATE | Modifier.FINAL)) != 0) {
+            throw invalid("its bean's proxy cannot intercept it. Make it neither private nor final", null);
+        }
+        return method;
+    }
+
+    private Publisher<?> publisher(@Nullable Object result) {
+        if (result == null && isAsynchronous()) {
+            return Mono.error(new IllegalStateException(this + " returned null instead of a "
+                    + method.getReturnType().getSimpleName()));
+        }
+        ReactiveAdapter adapter = result == null ? null : ADAPTERS.getAdapter(null, result);
+        return adapter != null ? adapter.toPublisher(result) : Mono.justOrEmpty(ObjectUtils.unwrapOptional(result));
+    }
+
+    IllegalStateException invalid(String reason, @Nullable Throwable cause) {
+        return new IllegalStateException("Cannot register " + this + ": " + reason, cause);
+    }
+
+    @Override
+    public String toString() {
+        return "@" + annotation.annotationType().getSimpleName() + " method " + beanClass.getName() + "."
+                + method.getName();
+    }
+}

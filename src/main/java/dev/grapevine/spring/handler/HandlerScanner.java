@@ -1,0 +1,114 @@
+package dev.grapevine.spring.handler;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.codec.Codec;
+import dev.grapevine.queue.WorkQueue;
+import dev.grapevine.request.Service;
+import dev.grapevine.request.Serving;
+import dev.grapevine.spring.GrapevineJson;
+import java.lang.reflect.Type;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Publisher;
+import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
+import org.springframework.aop.scope.ScopedProxyUtils;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.ParameterizedTypeReference;
+import reactor.core.publisher.Mono;
+
+/** Finds and validates the annotated methods of one context's beans. */
+final class HandlerScanner {
+
+    /**
+     * A worker or responder that is ready to be registered.
+     *
+     * @param registration registers it with the current node, on each subscription
+     */
+    record Handler(HandlerMethod method, String destination, Mono<Serving> registration) {}
+
+    private final ConfigurableApplicationContext context;
+    private final Grapevine grapevine;
+    private final @Nullable GrapevineJson json;
+
+    HandlerScanner(ConfigurableApplicationContext context, Grapevine grapevine, @Nullable GrapevineJson json) {
+        this.context = context;
+        this.grapevine = grapevine;
+        this.json = json;
+    }
+
+    /** Returns the handlers. Lazy beans that have one are created. */
+    List<Handler> scan() {
+        Map<String, Handler> handlers = new LinkedHashMap<>();
+        for (String bean : context.getBeanNamesForType(Object.class)) {
+            for (HandlerMethod method : methods(bean)) {
+                Handler handler = handler(method, context.getBean(bean));
+                Handler other = handlers.putIfAbsent(handler.destination(), handler);
+                if (other != null) {
+                    throw method.invalid(
+                            handler.destination() + " is already handled by " + other.method()
+                                    + ". Use one method per name",
+                            null);
+                }
+            }
+        }
+        return List.copyOf(handlers.values());
+    }
+
+    /** A scoped bean is called through its proxy, but only its target has the annotations. */
+    private List<HandlerMethod> methods(String bean) {
+        ConfigurableListableBeanFactory beans = context.getBeanFactory();
+        if (ScopedProxyUtils.isScopedTarget(bean)) {
+            return List.of();
+        }
+        String target = ScopedProxyUtils.getTargetBeanName(bean);
+        Class<?> type =
+                AutoProxyUtils.determineTargetClass(beans, beans.containsBeanDefinition(target) ? target : bean);
+        return type == null ? List.of() : HandlerMethod.of(type);
+    }
+
+    private Handler handler(HandlerMethod method, Object bean) {
+        Codec<Object> values = codec(method, method.valueType());
+        Codec<Object> replies = codec(method, method.replyType());
+        Function<Object, Publisher<?>> call = method.on(bean);
+        try {
+            if (method.annotation() instanceof GrapevineWorker worker) {
+                String name = resolve(worker.value());
+                int concurrency = concurrency(worker.concurrency());
+                WorkQueue<Object> queue = grapevine.queue(name, values);
+                return new Handler(method, "queue '" + name + "'", Mono.defer(() -> queue.work(concurrency, call)));
+            }
+            GrapevineResponder responder = (GrapevineResponder) method.annotation();
+            String name = resolve(responder.value());
+            int concurrency = concurrency(responder.concurrency());
+            Service<Object, Object> service = grapevine.service(name, values, replies);
+            return new Handler(method, "service '" + name + "'", Mono.defer(() -> service.serve(concurrency, call)));
+        } catch (IllegalArgumentException wrong) {
+            throw method.invalid(String.valueOf(wrong.getMessage()), wrong);
+        }
+    }
+
+    private Codec<Object> codec(HandlerMethod method, Type type) {
+        if (json == null) {
+            throw method.invalid("Jackson 3 is not on the class path. Add tools.jackson.core:jackson-databind", null);
+        }
+        return json.codec(ParameterizedTypeReference.forType(type));
+    }
+
+    private int concurrency(String attribute) {
+        String text = resolve(attribute).strip();
+        int concurrency = text.matches("\\d{1,9}") ? Integer.parseInt(text) : 0;
+        if (concurrency < 1 || concurrency > Serving.MAX_CONCURRENCY) {
+            throw new IllegalArgumentException(
+                    "concurrency must be a number from 1 to " + Serving.MAX_CONCURRENCY + ", but was '" + text + "'");
+        }
+        return concurrency;
+    }
+
+    private String resolve(String text) {
+        return context.getEnvironment().resolveRequiredPlaceholders(text);
+    }
+}

@@ -1,0 +1,23 @@
+package dev.grapevine.spring.handler;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.test.GrapevineCluster;
+import dev.grapevine.test.LoopbackCluster;
+import org.springframework.beans.factory.annotation.Autowired;
+
+@GrapevineCluster(members = 2)
+class LoopbackHandlersTest extends HandlerContract {
+
+    @Autowired
+    LoopbackCluster cluster;
+
+    @Override
+    Grapevine caller() {
+        return cluster.node(1);
+    }
+
+    @Override
+    void settle() {
+        // real time passes by itself
+    }
+}

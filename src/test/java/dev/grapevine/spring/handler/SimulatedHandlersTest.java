@@ -1,0 +1,24 @@
+package dev.grapevine.spring.handler;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.simulation.SimulatedCluster;
+import dev.grapevine.test.GrapevineCluster;
+import java.time.Duration;
+import org.springframework.beans.factory.annotation.Autowired;
+
+@GrapevineCluster(members = 2, simulated = true)
+class SimulatedHandlersTest extends HandlerContract {
+
+    @Autowired
+    SimulatedCluster cluster;
+
+    @Override
+    Grapevine caller() {
+        return cluster.node(1);
+    }
+
+    @Override
+    void settle() {
+        cluster.advance(Duration.ofSeconds(1));
+    }
+}
