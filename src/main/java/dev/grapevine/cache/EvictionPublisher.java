@@ -30,6 +30,7 @@ final class EvictionPublisher {
     private final Topic<Eviction> topic;
     private final Scheduler scheduler;
     private final BooleanSupplier stopped;
+    private final BooleanSupplier leaving;
     private final CacheStats stats;
     private final EvictionLog published = new EvictionLog();
     private EvictionKeys<Bytes> keys = new EvictionKeys<>();
@@ -37,10 +38,16 @@ final class EvictionPublisher {
     private boolean waiting;
 
     /** Nothing is published while the node is stopped. Pending evictions are sent when members join after a restart. */
-    EvictionPublisher(Topic<Eviction> topic, Scheduler scheduler, BooleanSupplier stopped, CacheStats stats) {
+    EvictionPublisher(
+            Topic<Eviction> topic,
+            Scheduler scheduler,
+            BooleanSupplier stopped,
+            BooleanSupplier leaving,
+            CacheStats stats) {
         this.topic = topic;
         this.scheduler = scheduler;
         this.stopped = stopped;
+        this.leaving = leaving;
         this.stats = stats;
     }
 
@@ -100,7 +107,8 @@ final class EvictionPublisher {
 
     private synchronized @Nullable Eviction take(boolean immediately) {
         boolean nothing = keys.isEmpty() && newcomers.isEmpty();
-        if (nothing || stopped.getAsBoolean() || (waiting && !immediately)) {
+        // A node that has left stops as soon as its last handler ends, which would lose a batch.
+        if (nothing || stopped.getAsBoolean() || (waiting && !immediately && !leaving.getAsBoolean())) {
             return null;
         }
         waiting |= !immediately;

@@ -95,7 +95,8 @@ public final class SharedCache<K> {
         this.registered = registered;
         this.topic = grapevine.topic("grapevine.cache." + name, Eviction.CODEC);
         this.stats = new CacheStats(name);
-        this.publisher = new EvictionPublisher(topic, scheduler, this::isStopped, stats);
+        this.publisher = new EvictionPublisher(
+                topic, scheduler, this::isStopped, () -> grapevine.currentState() == JoinState.LEFT, stats);
         this.evictor = new LocalEvictor<>(scheduler, evict, clear, stats);
     }
 
