@@ -50,8 +50,8 @@ public interface Service<Q, R> {
      *
      * @param concurrency the number of requests to handle at the same time, 1 to {@value Serving#MAX_CONCURRENCY};
      *     further requests wait
-     * @param handler returns the replies to a request. It is called on a handler thread, which it may block; the
-     *     thread is interrupted if the call is cancelled
+     * @param handler returns the replies to a request. It is called on a handler thread, which it may block (up to
+     *     1,024 at a time); the thread is interrupted if the call is cancelled
      * @return a {@code Mono} that emits the registration once the other members know of it, or immediately if the node
      *     has not joined yet. It fails with {@link IllegalStateException} if this node already serves the service or is
      *     stopping

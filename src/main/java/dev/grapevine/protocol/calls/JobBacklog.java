@@ -53,7 +53,7 @@ final class JobBacklog {
     }
 
     /** Returns the set in which an eligible job waits for a worker. */
-    TreeSet<OpenJob> waitingWith(OpenJob job) {
+    Set<OpenJob> waitingWith(OpenJob job) {
         return job.attempts == 0 ? fresh : retries;
     }
 

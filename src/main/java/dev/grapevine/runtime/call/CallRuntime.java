@@ -31,7 +31,7 @@ import reactor.core.scheduler.Scheduler;
 public final class CallRuntime {
 
     /** The limit of the node's threads for calls, which callers and handlers may block. */
-    public static final int MAX_THREADS = 2_048;
+    public static final int MAX_THREADS = 8_192;
 
     private static final int MAX_SIGNAL_THREADS = 1_024;
     private static final int MAX_QUEUES = 65_536;
