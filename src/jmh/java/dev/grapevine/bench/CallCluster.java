@@ -43,13 +43,16 @@ final class CallCluster implements AutoCloseable {
         awaitHandled(sent);
     }
 
-    /** Waits until this many calls have been handled since the start. */
+    /** Waits until this many calls have been handled since the start, for as long as there is progress. */
     void awaitHandled(long count) throws IOException {
-        long deadline = System.nanoTime() + Fanout.PATIENCE.toNanos();
+        long progressAt = System.nanoTime();
+        long previous = -1;
         for (long handled = sum("count"); handled < count; handled = sum("count")) {
-            if (System.nanoTime() > deadline) {
-                throw new IllegalStateException(
-                        "%s handled only %d of %d calls within %s".formatted(kind, handled, count, Fanout.PATIENCE));
+            if (handled > previous) {
+                previous = handled;
+                progressAt = System.nanoTime();
+            } else if (System.nanoTime() - progressAt > Fanout.PATIENCE.toNanos()) {
+                throw new IllegalStateException(kind + " stalled after " + handled + " of " + sent + " calls");
             }
             LockSupport.parkNanos(POLL_NANOS);
         }
