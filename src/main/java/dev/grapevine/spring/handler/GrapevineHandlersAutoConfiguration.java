@@ -13,7 +13,6 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
-import reactor.core.publisher.Mono;
 
 /** Auto-configures the {@link GrapevineWorker} and {@link GrapevineResponder} methods of the context's beans. */
 @AutoConfiguration(after = {GrapevineAutoConfiguration.class, GrapevineJsonAutoConfiguration.class})
@@ -36,7 +35,7 @@ public class GrapevineHandlersAutoConfiguration {
                 context,
                 grapevine,
                 new HandlerScanner(context, grapevine, json.getIfAvailable()),
-                waiter.getIfAvailable(() -> Mono::block),
+                waiter.getIfAvailable(() -> step -> step.block()),
                 properties.drainTimeout());
     }
 }
