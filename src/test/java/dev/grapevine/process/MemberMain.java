@@ -91,7 +91,7 @@ final class MemberMain {
         Runtime.getRuntime().halt(0);
     }
 
-    private static void tell(String what, Member about) {
+    static void tell(String what, Member about) {
         long now = System.currentTimeMillis();
         System.out.println(MARK + " " + now + " " + about.name() + " " + about.id() + " "
                 + about.origin().epoch() + " " + what);

@@ -4,9 +4,11 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.GrapevineBuilder;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.membership.Member;
+import dev.grapevine.membership.NodeHealth;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.protocol.step.ProtocolEvent;
+import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.tls.Tls;
 import dev.grapevine.tls.TlsStatus;
@@ -96,6 +98,12 @@ final class RollingMember {
     /** How many connections a member with TLS has counted as refused. */
     static final String REFUSED = "refused";
 
+    /** How many connections and frames it has rejected, except for the second link of a simultaneous dial. */
+    static final String REJECTED = "rejected";
+
+    /** 1 if it reports no isolation, flapping or divergence, else 0. Members of 0.1.0 do not report it. */
+    static final String HEALTHY = "healthy";
+
     private static final Duration PATIENCE = Duration.ofMinutes(1);
     private static final Duration PERIOD = Duration.ofMillis(50);
     private static final int LARGE_EVERY = 10;
@@ -155,7 +163,15 @@ final class RollingMember {
         private final LongAdder transferred = new LongAdder();
         private final LongAdder linked = new LongAdder();
         private final LongAdder unlinked = new LongAdder();
+        private final LongAdder rejected = new LongAdder();
         private int links;
+
+        @Override
+        public void rejected(RejectReason reason, String detail) {
+            if (reason != RejectReason.DUPLICATE_LINK) {
+                rejected.increment();
+            }
+        }
 
         @Override
         public void protocol(ProtocolEvent event, long count) {
@@ -181,6 +197,14 @@ final class RollingMember {
 
         static long lives(Grapevine node) {
             return node.counter(LIVES).value();
+        }
+
+        static boolean isHealthy(Grapevine node) {
+            NodeHealth health = node.currentHealth();
+            return !health.isolated()
+                    && !health.linksFlapping()
+                    && health.flapping().isEmpty()
+                    && health.diverged().isEmpty();
         }
 
         static void secure(GrapevineBuilder builder, Path folder) {
@@ -335,6 +359,7 @@ final class RollingMember {
         account.put(CONTENT, (long) entries.hashCode());
         if (Later.isHere()) {
             account.put(LIVES, Later.lives(node));
+            account.put(HEALTHY, Later.isHealthy(node) ? 1L : 0L);
         }
         if (System.getProperty(TLS) != null) {
             account.putAll(Later.links(node));
@@ -343,6 +368,7 @@ final class RollingMember {
         account.putAll(missed);
         account.put(MISSED, missed.values().stream().mapToLong(Long::longValue).sum());
         account.put(TRANSFERRED, seen.transferred.sum());
+        account.put(REJECTED, seen.rejected.sum());
         account.put(LINKED, seen.linked.sum());
         account.put(UNLINKED, seen.unlinked.sum());
         return account;
