@@ -89,7 +89,7 @@ final class Counterexamples {
                 "clock",
                 "crdt",
                 "protocol",
-                "topic, replicated, observe, codec, discovery, tls",
+                "topic, request, queue, replicated, observe, codec, discovery, tls",
                 "wire",
                 "transport",
                 "runtime",

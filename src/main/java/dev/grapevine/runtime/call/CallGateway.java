@@ -15,6 +15,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
@@ -174,9 +175,9 @@ final class CallGateway {
         signals.flush();
     }
 
-    /** Submits a command on subscription, and emits its terminal event on a signal thread. */
-    Mono<CallEvent.Terminal> ask(long id, CallCommand command) {
-        return Mono.create(sink -> submit(new PendingCall(id) {
+    /** Submits a command. The listener receives its terminal event like {@link PendingCall#end}. */
+    void submit(long id, CallCommand command, Consumer<CallEvent.Terminal> listener) {
+        submit(new PendingCall(id) {
             @Override
             CallCommand command() {
                 return command;
@@ -184,8 +185,13 @@ final class CallGateway {
 
             @Override
             void end(CallEvent.Terminal event) {
-                signals.add(() -> sink.success(event));
+                listener.accept(event);
             }
-        }));
+        });
+    }
+
+    /** Submits a command on subscription, and emits its terminal event on a signal thread. */
+    Mono<CallEvent.Terminal> ask(long id, CallCommand command) {
+        return Mono.create(sink -> submit(id, command, event -> signals.add(() -> sink.success(event))));
     }
 }

@@ -171,17 +171,8 @@ public final class CallRuntime {
                 sink.success();
                 return;
             }
-            gateway.submit(new PendingCall(gateway.nextId()) {
-                @Override
-                CallCommand command() {
-                    return new CallCommand.Shutdown(id, CallContext.toNanos(timeout));
-                }
-
-                @Override
-                void end(CallEvent.Terminal event) {
-                    sink.success();
-                }
-            });
+            long id = gateway.nextId();
+            gateway.submit(id, new CallCommand.Shutdown(id, CallContext.toNanos(timeout)), event -> sink.success());
         });
     }
 

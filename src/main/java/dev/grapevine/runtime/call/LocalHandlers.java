@@ -19,7 +19,6 @@ import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.MonoSink;
-import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Scheduler;
 import reactor.util.context.Context;
 import reactor.util.context.ContextView;
@@ -80,7 +79,7 @@ final class LocalHandlers {
             boolean isBound = gateway.isOpen();
             register(registration, concurrency, isBound ? sink : null);
             if (isBound) {
-                sink.onCancel(() -> registration.drain().subscribe());
+                sink.onCancel(() -> registration.withdraw(false, () -> {}));
             } else {
                 sink.success(registration);
             }
@@ -101,19 +100,11 @@ final class LocalHandlers {
         }
         offered.put(name, registration);
         registrations.put(registration.id, registration);
-        gateway.submit(new PendingCall(registration.id) {
-            @Override
-            CallCommand command() {
-                return new CallCommand.Serve(id, name, concurrency);
-            }
-
-            @Override
-            void end(CallEvent.Terminal event) {
-                if (sink != null && event instanceof CallEvent.Completed) {
-                    gateway.signals.add(() -> sink.success(registration));
-                } else if (sink != null) {
-                    gateway.signals.add(() -> sink.error(StoppedErrors.create()));
-                }
+        gateway.submit(registration.id, new CallCommand.Serve(registration.id, name, concurrency), event -> {
+            if (sink != null && event instanceof CallEvent.Completed) {
+                gateway.signals.add(() -> sink.success(registration));
+            } else if (sink != null) {
+                gateway.signals.add(() -> sink.error(StoppedErrors.create()));
             }
         });
     }
@@ -198,26 +189,29 @@ final class LocalHandlers {
 
         @Override
         public Mono<Void> drain() {
-            return Mono.defer(() -> withdraw(false));
+            return Mono.create(sink -> {
+                boolean isBound = gateway.isOpen();
+                withdraw(false, sink::success);
+                if (!isBound) {
+                    sink.success();
+                }
+            });
         }
 
         @Override
         public void dispose() {
-            withdraw(true).subscribe();
+            withdraw(true, () -> {});
         }
 
-        private Mono<Void> withdraw(boolean isImmediate) {
-            Sinks.Empty<Void> drained = Sinks.empty();
+        private void withdraw(boolean isImmediate, Runnable onDrained) {
             long command = gateway.nextId();
             synchronized (LocalHandlers.this) {
                 offered.remove(name, this);
-                gateway.ask(command, new CallCommand.Drain(command, id, isImmediate))
-                        .subscribe(event -> {
-                            registrations.remove(id);
-                            drained.tryEmitEmpty();
-                        });
+                gateway.submit(command, new CallCommand.Drain(command, id, isImmediate), event -> {
+                    registrations.remove(id);
+                    gateway.signals.add(onDrained);
+                });
             }
-            return gateway.isOpen() ? drained.asMono() : Mono.empty();
         }
 
         @Override
