@@ -553,7 +553,7 @@ public final class NodeCore {
 
         @Override
         public boolean isSeeking() {
-            return overlay.isSeeking();
+            return overlay.isSeeking() && !isPartial(); // with partial views, a seed may never be linked
         }
 
         @Override

@@ -117,7 +117,8 @@ final class RequestCaller {
             return false;
         }
         if (call.isLookup) {
-            end(call, new CallEvent.Located(request.id(), candidates));
+            // Stays open until it is cancelled, so that a shutdown waits for the requests that follow it.
+            step.emit(new CallEvent.Located(request.id(), candidates));
         } else if (candidates.isEmpty() || isLate) {
             fail(call, candidates.isEmpty() ? Cause.NO_RESPONDER : Cause.UNREACHABLE, Bytes.EMPTY);
         } else {

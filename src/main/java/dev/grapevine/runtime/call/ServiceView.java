@@ -121,7 +121,8 @@ record ServiceView<Q, R>(
                             .flatMap(
                                     member -> answerOf(member, timeLeft, payload),
                                     Math.max(1, located.responders().size()));
-                });
+                })
+                .doFinally(signal -> context.gateway().send(new CallCommand.Cancel(id)));
     }
 
     private Mono<Answer<R>> answerOf(Member member, long timeout, Bytes payload) {
