@@ -94,7 +94,7 @@ final class CallExecutor {
             Offer withdrawal = new Offer(handler.name, 0);
             sessions.announce(withdrawal);
             sessions.send(sessions.local, withdrawal);
-            handler.waiting(any -> true).forEach(execution -> abort(execution, Status.NOT_SERVED));
+            handBack(handler, any -> true);
         }
         if (isImmediate) {
             abandon(execution -> execution.handler == handler);
@@ -107,10 +107,25 @@ final class CallExecutor {
             isLeaving = true;
             for (Handler handler : offered.values()) {
                 sessions.announce(new Offer(handler.name, 0));
-                handler.waiting(execution -> execution.session != sessions.local)
-                        .forEach(execution -> abort(execution, Status.NOT_SERVED));
+                handBack(handler, execution -> execution.session != sessions.local);
                 dirty.add(handler);
             }
+        }
+    }
+
+    private void handBack(Handler handler, Predicate<Execution> condition) {
+        handler.waiting(condition).forEach(execution -> abort(execution, Status.NOT_SERVED));
+        if (handler.name.isQueue()) {
+            running.values().stream()
+                    .filter(execution -> execution.handler == handler && condition.test(execution))
+                    .forEach(this::recall);
+        }
+    }
+
+    private void recall(Execution execution) {
+        if (execution.isPrefetched) {
+            execution.isPrefetched = false;
+            step.emit(new CallEvent.Recall(execution.id));
         }
     }
 
@@ -131,8 +146,11 @@ final class CallExecutor {
         } else if (handler.admit(session)) {
             Execution execution = new Execution(++lastExecution, handler, session, call, step.now());
             session.executions.put(call.id(), execution);
-            handler.enqueue(execution);
-            handler.start(this::start); // at once, so that a burst for free capacity does not count as waiting
+            if (handler.canStart(session)) {
+                start(execution);
+            } else {
+                handler.enqueue(execution);
+            }
         } else {
             handler.awaitGrant(session);
             dirty.add(handler);
@@ -152,10 +170,11 @@ final class CallExecutor {
 
     private void start(Execution execution) {
         execution.isRunning = true;
+        execution.handler.started(execution);
         running.put(execution.id, execution);
         Call call = execution.call;
-        if (execution.isJob()) {
-            execution.deadline = step.now() + call.timeout();
+        if (execution.isPrefetched) { // it starts or is recalled within this time
+            execution.deadline += 2 * RETURN_NANOS;
         }
         Member sender = Objects.requireNonNull(execution.session).peer;
         step.emit(new CallEvent.Execute(execution.id, execution.handler.id, sender, call, execution.deadline));
@@ -204,6 +223,10 @@ final class CallExecutor {
                 orphans.remove(new JobId(execution.sender, execution.call.id()), execution);
             }
             execution.handler.finished(execution, emit.status() == Status.COMPLETED, step.now());
+            if (emit.status() == Status.BUSY && execution.session != null) {
+                execution.handler.stopPrefetching();
+                execution.handler.awaitGrant(execution.session);
+            }
             dirty.add(execution.handler);
             detach(execution, emit.status(), emit.payload());
         } else if (execution.session != null) {
@@ -238,7 +261,8 @@ final class CallExecutor {
     /** Cancels the peer's requests. Its running jobs finish, because nobody repeats them if the peer is gone. */
     void sessionEnded(Session session) {
         for (Execution execution : List.copyOf(session.executions.values())) {
-            if (execution.isJob() && execution.isRunning) {
+            if (execution.isJob()) {
+                recall(execution);
                 detach(execution, null, Bytes.EMPTY);
                 orphans.put(new JobId(execution.sender, execution.call.id()), execution);
             } else {
@@ -255,7 +279,7 @@ final class CallExecutor {
     void dispatch() {
         if (!dirty.isEmpty()) {
             for (Handler handler : dirty) {
-                handler.start(this::start);
+                handler.startWaiting(this::start);
                 if (offered.get(handler.name) == handler) {
                     handler.grant(step.now(), sessions);
                 }
@@ -268,12 +292,14 @@ final class CallExecutor {
         for (Execution execution : running.values()) {
             if (isLate(execution)) {
                 abort(execution, Status.TIMED_OUT);
+            } else if (step.hasPassed(execution.acceptedAt + RETURN_NANOS)) {
+                recall(execution);
             }
         }
         handlers.values().removeIf(handler -> handler.isIdle() && offered.get(handler.name) != handler);
         for (Handler handler : offered.values()) {
             handler.expireReservations(step.now());
-            handler.waiting(this::hasWaitedTooLong).forEach(this::refuseWaiting);
+            handler.waiting(this::hasWaitedTooLong).forEach(execution -> abort(execution, Status.BUSY));
         }
     }
 
@@ -286,17 +312,8 @@ final class CallExecutor {
     }
 
     private boolean hasWaitedTooLong(Execution execution) {
-        if (execution.isJob()) {
-            return step.hasPassed(execution.acceptedAt + RETURN_NANOS);
-        }
         return execution.call.timeout() == 0
                 ? step.hasPassed(execution.acceptedAt + CallCore.START_NANOS)
                 : isLate(execution);
-    }
-
-    private void refuseWaiting(Execution execution) {
-        execution.handler.stopPrefetching();
-        execution.handler.awaitGrant(Objects.requireNonNull(execution.session));
-        abort(execution, Status.BUSY);
     }
 }

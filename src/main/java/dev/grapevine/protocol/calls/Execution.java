@@ -22,7 +22,12 @@ final class Execution {
     /** When the handler is cancelled, if the call has a timeout. */
     long deadline;
 
+    /** Whether the runtime has the call. */
     boolean isRunning;
+
+    /** Whether it is a job that may still be waiting in the runtime, and has not been recalled. */
+    boolean isPrefetched;
+
     boolean isAborted;
 
     Execution(long id, Handler handler, Session session, CallMessage.Call call, long now) {

@@ -45,6 +45,7 @@ final class Handler {
     private final Map<Session, Reservation> reservations = new LinkedHashMap<>();
 
     private int running;
+    private long runningBytes;
     private long waitingBytes;
     private int prefetch;
     private int reserved;
@@ -70,7 +71,7 @@ final class Handler {
             return waiting.size() < MAX_WAITING_REQUESTS && waitingBytes < MAX_WAITING_BYTES;
         }
         Reservation reservation = reservations.isEmpty() ? null : reservations.get(sender);
-        if (reservation != null && reservation.jobs > 0 && waitingBytes < MAX_WAITING_BYTES) {
+        if (reservation != null && reservation.jobs > 0 && hasMemory()) {
             reservation.jobs--;
             reserved--;
             return true;
@@ -79,7 +80,11 @@ final class Handler {
     }
 
     private int free() {
-        return waitingBytes < MAX_WAITING_BYTES ? window() - running - waiting.size() - reserved : 0;
+        return hasMemory() ? window() - running - reserved : 0;
+    }
+
+    private boolean hasMemory() {
+        return running < concurrency || runningBytes < MAX_WAITING_BYTES;
     }
 
     void enqueue(Execution execution) {
@@ -97,21 +102,31 @@ final class Handler {
         return waiting.stream().filter(condition).toList();
     }
 
-    /** Starts waiting calls while there is capacity, except the requests of callers that are behind on their replies. */
-    void start(Consumer<Execution> starter) {
+    /** Starts waiting requests while there is capacity, except those of callers that are behind on their replies. */
+    void startWaiting(Consumer<Execution> starter) {
         for (Iterator<Execution> each = waiting.iterator(); running < concurrency && each.hasNext(); ) {
             Execution execution = each.next();
-            if (name.isQueue() || execution.session == null || !execution.session.isCongested()) {
+            if (execution.session == null || !execution.session.isCongested()) {
                 each.remove();
                 waitingBytes -= execution.call.payload().length();
-                running++;
                 starter.accept(execution);
             }
         }
     }
 
+    /** Returns whether a call can be handed to the runtime without waiting here. */
+    boolean canStart(Session sender) {
+        return name.isQueue() || (running < concurrency && waiting.isEmpty() && !sender.isCongested());
+    }
+
+    void started(Execution execution) {
+        execution.isPrefetched = running++ >= concurrency;
+        runningBytes += execution.call.payload().length();
+    }
+
     void finished(Execution execution, boolean isSuccess, long now) {
         running--;
+        runningBytes -= execution.call.payload().length();
         boolean isShort = isSuccess && now - execution.acceptedAt < PREFETCH_NANOS;
         prefetch = Math.max(0, Math.min(MAX_PREFETCH, prefetch + (isShort ? 1 : -1)));
     }

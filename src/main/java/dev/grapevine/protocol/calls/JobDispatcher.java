@@ -120,6 +120,7 @@ final class JobDispatcher {
     void granted(Session session, CallMessage.Grant grant) {
         Responder worker = session.offers.get(grant.name());
         if (worker == null) {
+            sessions.send(session, new CallMessage.GrantEnd(grant.name(), false));
             return;
         }
         OpenJob next = nextFor(worker);

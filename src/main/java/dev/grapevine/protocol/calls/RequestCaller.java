@@ -117,7 +117,6 @@ final class RequestCaller {
             return false;
         }
         if (call.isLookup) {
-            // Stays open until it is cancelled, so that a shutdown waits for the requests that follow it.
             step.emit(new CallEvent.Located(request.id(), candidates));
         } else if (candidates.isEmpty() || isLate) {
             fail(call, candidates.isEmpty() ? Cause.NO_RESPONDER : Cause.UNREACHABLE, Bytes.EMPTY);
@@ -248,7 +247,7 @@ final class RequestCaller {
     }
 
     void tick() {
-        select(call -> call.responder != null && call.request.timeout() != 0 && step.hasPassed(call.deadline))
+        select(call -> call.request.timeout() != 0 && step.hasPassed(call.deadline) && !parked.contains(call))
                 .forEach(call -> abort(call, Cause.TIMED_OUT, Bytes.EMPTY));
     }
 

@@ -33,7 +33,10 @@ public sealed interface CallCommand {
             Bytes payload)
             implements CallCommand {}
 
-    /** Finds the responders of a service. Answered by {@link CallEvent.Located}, unless it is cancelled. */
+    /**
+     * Finds the responders of a service. After {@link CallEvent.Located} it still counts as an open call until it is
+     * cancelled or times out, so that a shutdown waits for the requests that follow it.
+     */
     record Locate(long id, CallName name, long timeout) implements CallCommand {}
 
     /** Requests more replies of a stream. */

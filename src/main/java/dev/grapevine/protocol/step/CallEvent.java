@@ -68,7 +68,8 @@ public sealed interface CallEvent {
     record RespondersChanged(CallName name, List<Member> responders) implements CallEvent {}
 
     /**
-     * Runs a handler.
+     * Runs a handler. A prefetched job exceeds the concurrency, and starts as soon as another one ends: waiting for the
+     * core to start it would take longer than the job.
      *
      * @param execution an id that is unique within this node
      * @param deadline the monotonic time at which the execution is cancelled, if the call has a timeout
@@ -78,6 +79,9 @@ public sealed interface CallEvent {
 
     /** The caller of a stream requested more replies. */
     record Demand(long execution, int replies) implements CallEvent {}
+
+    /** Asks for a prefetched job back. If it has not started, its execution ends with the status {@code BUSY}. */
+    record Recall(long execution) implements CallEvent {}
 
     /** Cancels a running handler, whose result is no longer needed. */
     record Abort(long execution) implements CallEvent {}

@@ -145,6 +145,8 @@ public final class CallRuntime {
             handlers.demand(demand);
         } else if (event instanceof CallEvent.Abort abort) {
             handlers.abort(abort.execution());
+        } else if (event instanceof CallEvent.Recall recall) {
+            handlers.recall(recall.execution());
         } else if (event instanceof CallEvent.Retrying retrying) {
             context.observer().jobRetried(retrying.queue().name());
         } else if (event instanceof CallEvent.RespondersChanged changed) {

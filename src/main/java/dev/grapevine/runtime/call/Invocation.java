@@ -45,6 +45,9 @@ final class Invocation extends Operators.DeferredSubscription implements CoreSub
     private volatile boolean isAborted;
     private boolean isMono;
 
+    /** Whether the invocation counts towards its handler's concurrency. Guarded by the {@link ConcurrencyLimiter}. */
+    boolean hasSlot;
+
     Invocation(
             CallContext context,
             LocalHandlers.Registration registration,
@@ -113,6 +116,13 @@ final class Invocation extends Operators.DeferredSubscription implements CoreSub
             request(replies);
         } catch (Throwable error) {
             onError(error);
+        }
+    }
+
+    /** Returns a prefetched job to its sender, unless it has started. */
+    void recall() {
+        if (registration.limiter.withdraw(this)) {
+            end(Status.BUSY, Bytes.EMPTY);
         }
     }
 
@@ -201,7 +211,7 @@ final class Invocation extends Operators.DeferredSubscription implements CoreSub
 
     private void end(Status status, Bytes payload) {
         if (hasEnded.compareAndSet(false, true)) {
-            registration.ended(execute.execution());
+            registration.ended(execute.execution(), this);
             context.gateway().send(new CallCommand.Emit(execute.execution(), status, payload));
         }
     }

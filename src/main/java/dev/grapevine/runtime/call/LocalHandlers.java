@@ -12,6 +12,7 @@ import dev.grapevine.runtime.support.StoppedErrors;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
@@ -75,9 +76,9 @@ final class LocalHandlers {
                     "concurrency must be between 1 and " + Serving.MAX_CONCURRENCY + ", but was " + concurrency);
         }
         return Mono.create(sink -> {
-            Registration registration = new Registration(name, handler, encoder);
+            Registration registration = new Registration(name, concurrency, handler, encoder);
             boolean isBound = gateway.isOpen();
-            register(registration, concurrency, isBound ? sink : null);
+            register(registration, isBound ? sink : null);
             if (isBound) {
                 sink.onCancel(() -> registration.withdraw(false, () -> {}));
             } else {
@@ -87,7 +88,7 @@ final class LocalHandlers {
     }
 
     /** Holds the lock while it submits, so that the core sees the handlers of a name in the order of their registration. */
-    private synchronized void register(Registration registration, int concurrency, @Nullable MonoSink<Serving> sink) {
+    private synchronized void register(Registration registration, @Nullable MonoSink<Serving> sink) {
         CallName name = registration.name;
         if (isStopping) {
             throw StoppedErrors.create();
@@ -100,13 +101,14 @@ final class LocalHandlers {
         }
         offered.put(name, registration);
         registrations.put(registration.id, registration);
-        gateway.submit(registration.id, new CallCommand.Serve(registration.id, name, concurrency), event -> {
-            if (sink != null && event instanceof CallEvent.Completed) {
-                gateway.signals.add(() -> sink.success(registration));
-            } else if (sink != null) {
-                gateway.signals.add(() -> sink.error(StoppedErrors.create()));
-            }
-        });
+        gateway.submit(
+                registration.id, new CallCommand.Serve(registration.id, name, registration.concurrency), event -> {
+                    if (sink != null && event instanceof CallEvent.Completed) {
+                        gateway.signals.add(() -> sink.success(registration));
+                    } else if (sink != null) {
+                        gateway.signals.add(() -> sink.error(StoppedErrors.create()));
+                    }
+                });
     }
 
     /** Runs on the event loop. */
@@ -117,8 +119,17 @@ final class LocalHandlers {
         if (!isStopping) {
             lastBeforeStop = execute.execution();
         }
-        registration.dispatcher.add(invocation);
-        gateway.afterStep(registration.flush);
+        if (registration.limiter.admit(invocation)) {
+            registration.dispatcher.add(invocation);
+            gateway.afterStep(registration.flush);
+        }
+    }
+
+    void recall(long execution) {
+        Invocation invocation = invocations.get(execution);
+        if (invocation != null) {
+            invocation.recall();
+        }
     }
 
     void demand(CallEvent.Demand demand) {
@@ -159,7 +170,9 @@ final class LocalHandlers {
 
     void close() {
         beginStop();
-        new TreeSet<>(invocations.keySet()).forEach(this::abort);
+        Set<Long> executions = new TreeSet<>(invocations.keySet());
+        executions.forEach(this::recall);
+        executions.forEach(this::abort);
     }
 
     /** A handler, from its registration until its last invocation has ended. */
@@ -169,22 +182,31 @@ final class LocalHandlers {
         final Function<CallEvent.Execute, @Nullable Publisher<?>> handler;
         final @Nullable Function<Object, Bytes> encoder;
         final LogThrottle failures = new LogThrottle();
+        final ConcurrencyLimiter limiter;
 
+        private final int concurrency;
         private final long id = gateway.nextId();
         private final TaskDispatcher dispatcher = new TaskDispatcher(threads, MAX_THREADS);
         private final Runnable flush = dispatcher::flush;
 
         private Registration(
                 CallName name,
+                int concurrency,
                 Function<CallEvent.Execute, @Nullable Publisher<?>> handler,
                 @Nullable Function<Object, Bytes> encoder) {
             this.name = name;
+            this.concurrency = concurrency;
+            this.limiter = new ConcurrencyLimiter(concurrency);
             this.handler = handler;
             this.encoder = encoder;
         }
 
-        void ended(long execution) {
+        void ended(long execution, Invocation invocation) {
             invocations.remove(execution);
+            Invocation next = limiter.release(invocation);
+            if (next != null) {
+                dispatcher.execute(next);
+            }
         }
 
         @Override
