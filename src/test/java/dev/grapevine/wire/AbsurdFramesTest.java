@@ -21,7 +21,16 @@ class AbsurdFramesTest {
     private final FrameCodec codec = new FrameCodec();
 
     static Stream<Arguments> absurdities() {
-        return Stream.of(batches(), membership(), tables(), members(), topics(), stores(), epidemics(), overlay())
+        return Stream.of(
+                        batches(),
+                        calls(),
+                        membership(),
+                        tables(),
+                        members(),
+                        topics(),
+                        stores(),
+                        epidemics(),
+                        overlay())
                 .flatMap(each -> each);
     }
 
@@ -34,6 +43,30 @@ class AbsurdFramesTest {
                         WireBytes.frame().raw(FrameType.ACK, 0xff, 0xff, 0xff),
                         "frame needs 16777215 bytes, but only 0 remain"),
                 arguments(WireBytes.frame().raw(0xee, 0, 0, 2, 0), "frame needs 2 bytes, but only 1 remain"));
+    }
+
+    private static Stream<Arguments> calls() {
+        return Stream.of(
+                frame(
+                        FrameType.CALL_SEGMENT,
+                        WireBytes.part().raw(1, 1, 1, 0).number(4097),
+                        "messages must be at most 4096, but was 4097"),
+                frame(
+                        FrameType.CALL_SEGMENT,
+                        WireBytes.part().raw(1, 1, 1, 0).number(4096),
+                        "messages: 4096 elements do not fit in 0 bytes"),
+                callMessage(1, WireBytes.part().raw(2), "is queue must be 0 or 1, but was 2"),
+                callMessage(4, WireBytes.part().number(100), "part needs 100 bytes, but only 0 remain"),
+                callMessage(
+                        5,
+                        WireBytes.part().raw(1, 0).text("s").raw(0).number(1025),
+                        "demand must be at most 1024, but was 1025"),
+                callMessage(6, WireBytes.part().raw(1, 9), "status must be at most 8, but was 9"),
+                callMessage(7, WireBytes.part().raw(1).number(1025), "demand must be at most 1024, but was 1025"));
+    }
+
+    private static Arguments callMessage(int type, WireBytes body, String reason) {
+        return frame(FrameType.CALL_SEGMENT, WireBytes.part().raw(1, 1, 1, 0, 1).typed(type, body), reason);
     }
 
     private static Stream<Arguments> membership() {

@@ -7,6 +7,8 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StateOffer;
+import dev.grapevine.protocol.frame.CallMessage;
+import dev.grapevine.protocol.frame.CallSegment;
 import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.MemberRumor;
 import dev.grapevine.protocol.frame.MembershipFrame.Gossip;
@@ -17,6 +19,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** What this release reads of what a later one may write. */
@@ -96,6 +99,37 @@ class ForwardCompatibilityTest {
         Member known = new Member(ORIGIN, "orders-3", new Address("host", 7946), "", Map.of());
         assertThat(codec.decode(wire.buffer()).frames())
                 .containsExactly(new Gossip(List.of(new MemberRumor.Alive(known, 7))));
+    }
+
+    @Test
+    void aCallMessageOfAnUnknownTypeIsSkippedAndCounted() {
+        WireBytes segment = WireBytes.part()
+                .raw(1, 2, 3, 4, 2)
+                .typed(UNKNOWN, WireBytes.part().text("of a later release"))
+                .typed(7, WireBytes.part().raw(5, 6));
+        assertThat(codec.decode(
+                        WireBytes.frame().typed(FrameType.CALL_SEGMENT, segment).buffer()))
+                .isEqualTo(new Decoded(List.of(new CallSegment(1, 2, 3, 4, List.of(new CallMessage.More(5, 6)))), 1));
+    }
+
+    @Test
+    void fieldsAppendedToAnyCallMessageAreSkipped() {
+        Stream.generate(new RandomFrames(1)::callMessage).limit(200).forEach(message -> {
+            ByteBuf known = codec.encode(
+                    List.of(new CallSegment(1, 2, 3, 4, List.of(message))), UnpooledByteBufAllocator.DEFAULT);
+            WireBytes body = WireBytes.part();
+            body.buffer().writeBytes(known, 14, known.getUnsignedMedium(11));
+            WireBytes segment = WireBytes.part()
+                    .raw(1, 2, 3, 4, 2)
+                    .typed(known.getByte(10), body.text("appended"))
+                    .typed(2, WireBytes.part());
+            known.release();
+            assertThat(codec.decode(WireBytes.frame()
+                                    .typed(FrameType.CALL_SEGMENT, segment)
+                                    .buffer())
+                            .frames())
+                    .containsExactly(new CallSegment(1, 2, 3, 4, List.of(message, new CallMessage.Sync())));
+        });
     }
 
     @Test

@@ -7,6 +7,9 @@ import dev.grapevine.TestScale;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.CallMessage;
+import dev.grapevine.protocol.frame.CallName;
+import dev.grapevine.protocol.frame.CallSegment;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.frame.Frame;
@@ -21,6 +24,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class FrameCodecTest {
@@ -114,6 +118,36 @@ class FrameCodecTest {
     @Test
     void everyTypeOfFrameIsTried() {
         assertThat(new RandomFrames(1).oneOfEach()).extracting(Object::getClass).hasSameElementsAs(FrameTypes.all());
+    }
+
+    @Test
+    void everyTypeOfCallMessageIsTried() {
+        assertThat(Stream.generate(new RandomFrames(1)::callMessage).limit(200))
+                .extracting(Object::getClass)
+                .hasSameElementsAs(FrameTypes.callMessages());
+    }
+
+    @Test
+    void aCallMessageWithTheLargestFieldsTakesNoMoreBytesThanItsSizeSays() {
+        long most = Long.MAX_VALUE;
+        CallName name = new CallName(true, "漢".repeat(DisseminationFrame.MAX_NAME_LENGTH));
+        Bytes payload = Bytes.wrap(new byte[1 << 21]);
+        CallSegment empty = new CallSegment(most, most, most, most, List.of());
+        assertThat(encodedSize(empty) - 1).isLessThanOrEqualTo(empty.size());
+        for (CallMessage message : List.of(
+                new CallMessage.Offer(name, Integer.MAX_VALUE),
+                new CallMessage.Part(payload),
+                new CallMessage.Call(most, name, most, CallMessage.MAX_DEMAND, Integer.MAX_VALUE, payload),
+                new CallMessage.Reply(most, CallMessage.Status.NOT_SERVED, Integer.MAX_VALUE, payload),
+                new CallMessage.More(most, CallMessage.MAX_DEMAND),
+                new CallMessage.Grant(name, Integer.MAX_VALUE),
+                new CallMessage.GrantEnd(name, true))) {
+            CallSegment segment = new CallSegment(most, most, most, most, List.of(message));
+            assertThat(encodedSize(segment) - encodedSize(empty))
+                    .as(message.getClass().getSimpleName())
+                    .isLessThanOrEqualTo(message.size());
+            assertThat(throughTheWire(segment)).containsExactly(segment);
+        }
     }
 
     @Test

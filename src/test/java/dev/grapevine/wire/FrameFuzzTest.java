@@ -3,6 +3,7 @@ package dev.grapevine.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.frame.CallSegment;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.MembershipFrame;
@@ -14,6 +15,7 @@ import java.lang.management.ManagementFactory;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -52,6 +54,35 @@ class FrameFuzzTest {
         }
         assertThat(read).as("inputs that were read").isGreaterThan(INPUTS / 10);
         assertThat(refused).as("inputs that were refused").isGreaterThan(INPUTS / 10);
+    }
+
+    @Test
+    void mutatedCallSegmentsAreReadOrRefused() {
+        byte[][] corpus = new byte[50][];
+        for (int i = 0; i < corpus.length; i++) {
+            var messages = Stream.generate(new RandomFrames(SEED + i)::callMessage)
+                    .limit(3)
+                    .toList();
+            ByteBuf wire =
+                    codec.encode(List.of(new CallSegment(1, 2, 3, 4, messages)), UnpooledByteBufAllocator.DEFAULT);
+            corpus[i] = ByteBufUtil.getBytes(wire);
+            wire.release();
+        }
+        for (int i = 0; i < INPUTS / 10; i++) {
+            check(i, mutated(corpus[random.nextInt(corpus.length)], corpus), codec::decode);
+        }
+        assertThat(read).as("inputs that were read").isGreaterThan(INPUTS / 100);
+        assertThat(refused).as("inputs that were refused").isGreaterThan(INPUTS / 100);
+    }
+
+    @Test
+    void aSegmentOfTheSmallestCallsStaysWithinTheFactor() {
+        WireBytes calls = WireBytes.part().raw(1, 1, 1, 0).number(CallSegment.MAX_MESSAGES);
+        for (int i = 0; i < CallSegment.MAX_MESSAGES; i++) {
+            calls.typed(5, WireBytes.part().raw(1, 0, 1, 'a' + i % 2, 0, 0, 0, 1, i));
+        }
+        check(1, bytesOf(WireBytes.frame().typed(FrameType.CALL_SEGMENT, calls)), codec::decode);
+        assertThat(refused).isZero();
     }
 
     @Test

@@ -1,5 +1,6 @@
 package dev.grapevine.wire;
 
+import dev.grapevine.protocol.frame.CallMessage;
 import dev.grapevine.protocol.frame.Frame;
 import java.util.List;
 import java.util.stream.Stream;
@@ -11,6 +12,10 @@ final class FrameTypes {
 
     static List<Class<?>> all() {
         return leaves(Frame.class).toList();
+    }
+
+    static List<Class<?>> callMessages() {
+        return leaves(CallMessage.class).toList();
     }
 
     private static Stream<Class<?>> leaves(Class<?> type) {

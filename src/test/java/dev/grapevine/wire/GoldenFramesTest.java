@@ -31,6 +31,10 @@ import dev.grapevine.protocol.frame.AntiEntropyFrame.StateOutline;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StateRequest;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreDigest;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreSummary;
+import dev.grapevine.protocol.frame.CallMessage;
+import dev.grapevine.protocol.frame.CallMessage.Status;
+import dev.grapevine.protocol.frame.CallName;
+import dev.grapevine.protocol.frame.CallSegment;
 import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.DisseminationFrame.Announcement;
 import dev.grapevine.protocol.frame.DisseminationFrame.Chunk;
@@ -87,6 +91,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
@@ -125,6 +130,18 @@ class GoldenFramesTest {
             300);
     private static final Verdict VERDICT = new Verdict(new Name("flags", new Dot(A, 12)), false, 65_536);
 
+    private static final List<CallMessage> CALL_MESSAGES = List.of(
+            new CallMessage.Offer(new CallName(false, "prices"), 1_024),
+            new CallMessage.Sync(),
+            new CallMessage.Synced(),
+            new CallMessage.Part(Bytes.utf8("app")),
+            new CallMessage.Call(300, new CallName(false, "prices"), 10_000_000_000L, 16, 0, Bytes.utf8("le")),
+            new CallMessage.Call(301, new CallName(true, "Bücher"), 0, 0, 2, Bytes.EMPTY),
+            new CallMessage.Reply(7, Status.LAST, 130, Bytes.utf8("1.20")),
+            new CallMessage.More(300, 512),
+            new CallMessage.Grant(new CallName(true, "mail"), 3),
+            new CallMessage.GrantEnd(new CallName(true, "mail"), true));
+
     private final FrameCodec codec = new FrameCodec();
 
     @TestFactory
@@ -161,6 +178,11 @@ class GoldenFramesTest {
         Set<Class<?>> covered = new HashSet<>();
         frames().values().forEach(batch -> batch.forEach(frame -> covered.add(frame.getClass())));
         assertThat(covered).containsExactlyInAnyOrderElementsOf(FrameTypes.all());
+    }
+
+    @Test
+    void everyTypeOfCallMessageIsInAFile() {
+        assertThat(CALL_MESSAGES).extracting(Object::getClass).hasSameElementsAs(FrameTypes.callMessages());
     }
 
     private static Map<String, List<Frame>> frames() {
@@ -240,6 +262,7 @@ class GoldenFramesTest {
                         new Cursor(Bytes.utf8("e"), new Dot(B, 7)),
                         List.of(new Entry(Bytes.utf8("dark"), new Dot(A, 12), STAMP, Bytes.utf8("on"))),
                         CONTEXT),
+                new CallSegment(1, 2, 300, 299, CALL_MESSAGES),
                 new Offer(List.of(TOLD), true, false),
                 new Answer(List.of(TOLD), List.of(VERDICT), true),
                 new Verdicts(List.of(VERDICT, new Verdict(new Name("Bücher", new Dot(B, 1)), true, 0))))) {
@@ -259,8 +282,26 @@ class GoldenFramesTest {
         frames.put(
                 "state-chunk-that-has-forgotten",
                 List.of(new StateChunk("flags", 77, null, null, List.of(), forgetful)));
+        frames.put("call-segment-with-every-status", List.of(everyStatus()));
         frames.put("batch", List.of(new Ack(1, List.of()), new StateOffer("flags"), new Pull(A, "chat", 2, 3)));
         return frames;
+    }
+
+    /** Names the statuses, so that a change of their order changes the bytes. */
+    private static CallSegment everyStatus() {
+        List<CallMessage> replies = Stream.of(
+                        Status.VALUE,
+                        Status.LAST,
+                        Status.COMPLETED,
+                        Status.FAILED,
+                        Status.FAILED_PERMANENTLY,
+                        Status.TIMED_OUT,
+                        Status.ABANDONED,
+                        Status.BUSY,
+                        Status.NOT_SERVED)
+                .<CallMessage>map(status -> new CallMessage.Reply(7, status, 0, Bytes.EMPTY))
+                .toList();
+        return new CallSegment(1, 2, 3, 4, replies);
     }
 
     private static String fileNameOf(Frame frame) {

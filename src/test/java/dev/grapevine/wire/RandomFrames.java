@@ -12,6 +12,9 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.AntiEntropyFrame;
+import dev.grapevine.protocol.frame.CallMessage;
+import dev.grapevine.protocol.frame.CallName;
+import dev.grapevine.protocol.frame.CallSegment;
 import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.DisseminationFrame.Credit;
@@ -111,7 +114,26 @@ final class RandomFrames {
                 this::chunk,
                 () -> new EpidemicFrame.Offer(listOf(this::told), random.nextBoolean(), random.nextBoolean()),
                 () -> new EpidemicFrame.Answer(listOf(this::told), listOf(this::verdict), random.nextBoolean()),
-                () -> new EpidemicFrame.Verdicts(listOf(this::verdict)));
+                () -> new EpidemicFrame.Verdicts(listOf(this::verdict)),
+                () -> new CallSegment(number(), number(), number(), number(), listOf(this::callMessage)));
+    }
+
+    CallMessage callMessage() {
+        CallName name = new CallName(random.nextBoolean(), name());
+        int count = (int) number() & Integer.MAX_VALUE;
+        int demand = random.nextInt(CallMessage.MAX_DEMAND + 1);
+        CallMessage.Status[] statuses = CallMessage.Status.values();
+        return switch (random.nextInt(9)) {
+            case 0 -> new CallMessage.Offer(name, count);
+            case 1 -> new CallMessage.Sync();
+            case 2 -> new CallMessage.Synced();
+            case 3 -> new CallMessage.Part(bytes(200));
+            case 4 -> new CallMessage.Call(number(), name, number(), demand, count, bytes(200));
+            case 5 -> new CallMessage.Reply(number(), statuses[random.nextInt(statuses.length)], count, bytes(200));
+            case 6 -> new CallMessage.More(number(), demand);
+            case 7 -> new CallMessage.Grant(name, count);
+            default -> new CallMessage.GrantEnd(name, random.nextBoolean());
+        };
     }
 
     private AntiEntropyFrame.Span span() {
