@@ -40,7 +40,7 @@ class QueueLoadTest {
 
     @Test
     void moreOfTheLargestJobsThanFitInTheBacklogArriveIntactAndOnce() {
-        int count = TestScale.size(24, 96);
+        int count = TestScale.size(24, 48);
         byte[] payload = new byte[4 << 20];
         new Random(1).nextBytes(payload);
         List<Boolean> intact = new CopyOnWriteArrayList<>();

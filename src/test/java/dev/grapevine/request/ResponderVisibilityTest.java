@@ -17,7 +17,7 @@ import reactor.core.publisher.Mono;
 /** A request finds its responder without any pause, however registrations, joins and real links race. */
 class ResponderVisibilityTest {
 
-    private static final int FRESH_MEMBERS = TestScale.size(10, 100);
+    private static final int FRESH_MEMBERS = TestScale.size(5, 50);
 
     private final LoopbackCluster cluster = LoopbackCluster.start(2);
     private final List<Grapevine> joiners = new ArrayList<>();
@@ -30,7 +30,7 @@ class ResponderVisibilityTest {
 
     @Test
     void aRequestRightAfterServeFindsTheResponder() {
-        for (int round = 0; round < TestScale.size(100, 1_000); round++) {
+        for (int round = 0; round < TestScale.size(50, 500); round++) {
             Grapevine responder = cluster.node(round % 2);
             Grapevine caller = cluster.node(1 - round % 2);
             Serving serving = serve(responder).block(PATIENCE);

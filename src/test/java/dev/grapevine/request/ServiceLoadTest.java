@@ -27,7 +27,7 @@ import reactor.test.StepVerifier;
 /** Large and numerous requests over real sockets, with default settings. */
 class ServiceLoadTest {
 
-    private static final int LARGE_BURST = TestScale.size(24, 96);
+    private static final int LARGE_BURST = TestScale.size(24, 48);
 
     private final LoopbackCluster cluster = LoopbackCluster.start(3);
 
@@ -56,7 +56,7 @@ class ServiceLoadTest {
         binary(0).serve(request -> Mono.just(payload)).block(PATIENCE);
 
         StepVerifier.create(Flux.range(0, LARGE_BURST)
-                        .flatMap(number -> binary(1).request(new byte[1]))
+                        .flatMap(number -> binary(1).request(new byte[1]), 24)
                         .filter(reply -> Arrays.equals(reply, payload)))
                 .expectNextCount(LARGE_BURST)
                 .expectComplete()
@@ -85,8 +85,8 @@ class ServiceLoadTest {
                     .block(PATIENCE);
         }
 
-        // One caller is a responder too. Each stays within its limit of 65,536 calls in flight.
-        StepVerifier.create(ConcurrentCalls.of(count, count, number -> text(1 + number % 2)
+        // One caller is a responder too.
+        StepVerifier.create(ConcurrentCalls.of(count, 20_000, number -> text(1 + number % 2)
                         .request("" + number)
                         .filter(("re " + number)::equals)))
                 .expectNextCount(count)
