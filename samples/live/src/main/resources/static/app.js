@@ -1,9 +1,10 @@
-// The page of one instance. Updates arrive as server-sent events; only the flag replicas are polled.
+// The page of one instance. Updates arrive as server-sent events; only the flag replicas and the jobs are polled.
 
 import {byId, element} from './dom.js';
 import {Chat} from './chat.js';
 import {Copies} from './copies.js';
 import {Flags} from './flags.js';
+import {Jobs} from './jobs.js';
 import {Members} from './members.js';
 import {Mesh} from './mesh.js';
 import {notice} from './send.js';
@@ -16,9 +17,11 @@ const mesh = new Mesh(members);
 const chat = new Chat();
 const copies = new Copies(() => {
   flags.show();
+  jobs.show();
   members.cutOff(copies.cut());
 });
 const flags = new Flags(copies);
+const jobs = new Jobs(copies);
 let settledAt = Infinity;
 
 // The stream starts by replaying the current state, which should not be animated.

@@ -111,6 +111,7 @@ public final class LiveCluster {
                     .append('\n');
         }
         text.append("\nIsolate an instance on any page, change flags on both sides, then heal the partition.\n");
+        text.append("Submit jobs and isolate another instance to see its jobs move.\n");
         text.append("Kill an instance and watch the others:  kill -9 ")
                 .append(instances[SIZE - 1].pid())
                 .append('\n');

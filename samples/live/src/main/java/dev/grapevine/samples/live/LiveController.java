@@ -25,7 +25,7 @@ import reactor.core.publisher.Mono;
 
 /**
  * The page's HTTP API: one event stream and a few commands. Cross-origin requests from localhost are allowed, because
- * each page shows the flag replicas of all instances side by side.
+ * each page shows the flag replicas and jobs of all instances side by side.
  */
 @RestController
 @CrossOrigin(
@@ -37,6 +37,7 @@ class LiveController {
     private static final Duration HEARTBEAT = Duration.ofSeconds(2);
     private static final int MAX_AUTHOR = 40;
     private static final int MAX_TEXT = 500;
+    private static final int MAX_JOBS = 100;
     private static final Pattern FLAG_NAME = Pattern.compile("[a-z0-9][a-z0-9._-]{0,39}");
 
     /** A request to publish a chat line. */
@@ -48,6 +49,9 @@ class LiveController {
     /** A request to set a flag. */
     record FlagRequest(boolean enabled) {}
 
+    /** A request to submit jobs. */
+    record JobsRequest(int count) {}
+
     /** A request to isolate this instance or to heal the partition. */
     record LinkRequest(boolean cut) {}
 
@@ -55,6 +59,7 @@ class LiveController {
     private final Members members;
     private final Chat chat;
     private final Flags flags;
+    private final Jobs jobs;
     private final LoadMonitor load;
     private final Replica replica;
     private final PartitionSwitch partition;
@@ -64,6 +69,7 @@ class LiveController {
             Members members,
             Chat chat,
             Flags flags,
+            Jobs jobs,
             LoadMonitor load,
             Replica replica,
             PartitionSwitch partition) {
@@ -71,6 +77,7 @@ class LiveController {
         this.members = members;
         this.chat = chat;
         this.flags = flags;
+        this.jobs = jobs;
         this.load = load;
         this.replica = replica;
         this.partition = partition;
@@ -121,6 +128,16 @@ class LiveController {
     @ResponseStatus(HttpStatus.NO_CONTENT)
     Mono<Void> remove(@PathVariable String name) {
         return flags.remove(checkedFlag(name));
+    }
+
+    @PostMapping("/jobs")
+    @ResponseStatus(HttpStatus.ACCEPTED)
+    void submit(@RequestBody JobsRequest request) {
+        if (request.count() < 1 || request.count() > MAX_JOBS) {
+            throw new ResponseStatusException(
+                    HttpStatus.BAD_REQUEST, "count must be 1 to " + MAX_JOBS + ", but was " + request.count());
+        }
+        jobs.submit(request.count());
     }
 
     @GetMapping("/replica")

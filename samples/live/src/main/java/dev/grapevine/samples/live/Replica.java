@@ -2,12 +2,13 @@ package dev.grapevine.samples.live;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.membership.Member;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import org.springframework.stereotype.Component;
 
-/** Reports this instance's flags and connectivity, for a page that compares all instances. */
+/** Reports this instance's flags, jobs and connectivity, for a page that compares all instances. */
 @Component
 class Replica {
 
@@ -18,18 +19,31 @@ class Replica {
      * @param cutSince the start of the partition in epoch milliseconds, or 0 if there is none
      * @param sees the number of members in this instance's view, including itself
      * @param flags the contents of the local replica
+     * @param backlog the number of unfinished jobs that this instance has sent
+     * @param attempts the latest jobs that this instance has run
      * @param ports the HTTP ports of all instances seen so far, so that the page can also poll unreachable members
      */
-    record View(String name, long cutSince, int sees, Map<String, Flags.Flag> flags, Set<String> ports) {}
+    record View(
+            String name,
+            long cutSince,
+            int sees,
+            Map<String, Flags.Flag> flags,
+            long backlog,
+            List<JobWorker.Attempt> attempts,
+            Set<String> ports) {}
 
     private final Grapevine grapevine;
     private final Flags flags;
+    private final Jobs jobs;
+    private final JobWorker worker;
     private final PartitionSwitch partition;
     private final Set<String> ports = new TreeSet<>();
 
-    Replica(Grapevine grapevine, Flags flags, PartitionSwitch partition) {
+    Replica(Grapevine grapevine, Flags flags, Jobs jobs, JobWorker worker, PartitionSwitch partition) {
         this.grapevine = grapevine;
         this.flags = flags;
+        this.jobs = jobs;
+        this.worker = worker;
         this.partition = partition;
     }
 
@@ -42,6 +56,8 @@ class Replica {
                 partition.since(),
                 grapevine.members().size(),
                 flags.snapshot(),
+                jobs.backlog(),
+                worker.attempts(),
                 Set.copyOf(ports));
     }
 }

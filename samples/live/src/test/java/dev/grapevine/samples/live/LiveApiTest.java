@@ -1,6 +1,7 @@
 package dev.grapevine.samples.live;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
 import java.util.List;
@@ -153,6 +154,23 @@ class LiveApiTest {
     }
 
     @Test
+    void aSingleInstanceRunsItsOwnJobsTwoAtATime() {
+        submit(3).expectStatus().isAccepted();
+
+        await().atMost(SOON).untilAsserted(() -> replica()
+                .jsonPath("$.attempts[*].done")
+                .isEqualTo(List.of(false, true, true))
+                .jsonPath("$.backlog")
+                .isEqualTo(1));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {-1, 0, 101})
+    void aNumberOfJobsOutOfRangeIsRefused(int count) {
+        submit(count).expectStatus().isBadRequest();
+    }
+
+    @Test
     void healthAndTheEndpointShowTheNode() {
         client.get()
                 .uri("/actuator/health/readiness")
@@ -187,6 +205,13 @@ class LiveApiTest {
         link(false);
         replica().jsonPath("$.cutSince").isEqualTo(0);
         link(false);
+    }
+
+    private WebTestClient.ResponseSpec submit(int count) {
+        return client.post()
+                .uri("/api/jobs")
+                .bodyValue(new LiveController.JobsRequest(count))
+                .exchange();
     }
 
     private void link(boolean cut) {

@@ -66,12 +66,12 @@ class LivePageTest {
         browser = new ChromeDriver(
                 new ChromeDriverService.Builder().usingDriverExecutable(DRIVER).build(), options());
         await("all instances to be ready", () -> cluster.answers(0) && cluster.answers(1) && cluster.answers(2));
-        resize(1280, 1090);
+        resize(1280, 1470);
         browser.get(cluster.instance(0).url());
         firstTab = browser.getWindowHandle();
         browser.switchTo().newWindow(WindowType.TAB);
         secondTab = browser.getWindowHandle();
-        resize(1280, 1090);
+        resize(1280, 1470);
         browser.get(cluster.instance(1).url());
     }
 
@@ -193,6 +193,30 @@ class LivePageTest {
 
     @Test
     @Order(6)
+    void theJobsOfAnIsolatedInstanceAreRetriedByTheOthers() throws IOException {
+        browser.switchTo().window(firstTab);
+        browser.findElement(By.id("submit-jobs")).click();
+        await("each instance to run two jobs", () -> Stream.of("live-1", "live-2", "live-3")
+                .allMatch(name -> texts(".worker[data-name=" + name + "] [data-state=running]")
+                                .size()
+                        == 2));
+        assertThat(texts(".backlog").get(0)).matches("backlog [1-9]\\d?");
+        cutButton("live-3").click();
+        toggle("dark-launch", "live-3"); // so that the README's screenshot also shows diverged replicas
+
+        await("two retries", () -> texts(".worker[data-cut=false] .attempt").equals(List.of("attempt 2", "attempt 2")));
+        assertThat(texts(".worker[data-name=live-3] .job")).containsAll(texts(".retried .job"));
+        shoot("jobs-moved", "light");
+        shoot("jobs-moved-dark", "dark");
+        await("the others to finish all jobs", () -> texts(".backlog")
+                .equals(List.of("backlog 0", "backlog 0", "backlog 0")));
+
+        cutButton("live-3").click();
+        await("the third to be seen", () -> alive().equals(List.of("live-1", "live-2", "live-3")));
+    }
+
+    @Test
+    @Order(7)
     void aKilledInstanceIsSeenDeadAndItsReturnIsSeenToo() throws Exception {
         browser.switchTo().window(firstTab);
         cluster.kill(2);
@@ -209,7 +233,7 @@ class LivePageTest {
     }
 
     @Test
-    @Order(7)
+    @Order(8)
     void aPageWhoseOwnInstanceIsKilledSaysSoAndRecoversWithIt() throws Exception {
         browser.switchTo().window(secondTab);
         await("the stream", () -> linkState().equals("live"));
@@ -232,12 +256,12 @@ class LivePageTest {
     }
 
     @Test
-    @Order(8)
+    @Order(9)
     void thePageFitsATelephoneAndHasNoErrorsOfItsOwn() throws IOException {
         browser.switchTo().window(firstTab);
         await("three members", () -> alive().size() == 3);
         for (int width : List.of(1400, 400, 360)) {
-            resize(width, 1900);
+            resize(width, 3000);
             assertThat(wider()).as("what is wider than a window of " + width).isEqualTo(List.of());
         }
         shoot("telephone", "light");
@@ -267,6 +291,13 @@ class LivePageTest {
         return browser.findElements(By.cssSelector("#lines .text")).stream()
                 .map(WebElement::getText)
                 .toList();
+    }
+
+    /** Reads all matches in one step, because the jobs panel is redrawn on every poll. */
+    private static List<String> texts(String selector) {
+        String script = "return [...document.querySelectorAll(arguments[0])].map(each => each.textContent)";
+        return ((List<?>) browser.executeScript(script, selector))
+                .stream().map(String::valueOf).toList();
     }
 
     private static void addFlag(String name) {

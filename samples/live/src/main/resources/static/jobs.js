@@ -1,0 +1,42 @@
+// The jobs panel: a column per instance, with the backlog of the jobs it sent and the latest attempts it ran.
+
+import {byId, element} from './dom.js';
+import {send} from './send.js';
+
+export class Jobs {
+  constructor(copies) {
+    this.copies = copies;
+    const submit = byId('submit-jobs');
+    submit.addEventListener('click', () => send('POST', '/api/jobs', {count: Number(submit.value)}));
+  }
+
+  show() {
+    byId('workers').replaceChildren(...this.copies.answering().map(({copy}) => this.column(copy)));
+  }
+
+  column({name, cutSince, backlog, attempts}) {
+    const column = element('li', 'worker');
+    column.dataset.name = name;
+    column.dataset.cut = cutSince > 0;
+    const head = element('p', 'reading');
+    head.append(
+      element('span', 'copy-name', name),
+      element('span', 'sees', cutSince > 0 ? 'isolated' : ''),
+      element('span', 'value backlog', `backlog ${backlog}`));
+    const list = element('ol', 'attempts');
+    list.append(...attempts.map(each => this.row(each)));
+    column.append(head, list);
+    return column;
+  }
+
+  row({sender, number, attempt, start, end, done}) {
+    const state = done ? 'done' : 'running';
+    const row = element('li', attempt > 1 ? 'retried' : '');
+    row.dataset.state = state;
+    row.style.setProperty('--progress', `${100 * (Date.now() - start) / (end - start)}%`);
+    row.append(element('span', 'job', `${sender} #${number}`));
+    if (attempt > 1) row.append(element('span', 'attempt', `attempt ${attempt}`));
+    row.append(element('span', 'state', state));
+    return row;
+  }
+}
