@@ -69,7 +69,8 @@ public interface Service<Q, R> {
     Mono<R> request(Q value);
 
     /**
-     * Sends a request to one responder and streams its replies. Demand and cancellation reach the handler.
+     * Sends a request to one responder and streams its replies. The first demand starts the call, and demand and
+     * cancellation reach the handler.
      *
      * @param value the request
      * @return the replies in order, possibly ending with a {@link RequestException}. Unless a

@@ -34,7 +34,17 @@ final class CallWire {
     /** A type and a length. */
     private static final int MIN_MESSAGE_BYTES = 4;
 
-    private static final Status[] STATUSES = Status.values();
+    /** Indexed by their codes. */
+    private static final List<Status> STATUSES = List.of(
+            Status.VALUE,
+            Status.LAST,
+            Status.COMPLETED,
+            Status.FAILED,
+            Status.FAILED_PERMANENTLY,
+            Status.TIMED_OUT,
+            Status.ABANDONED,
+            Status.BUSY,
+            Status.NOT_SERVED);
 
     private CallWire() {}
 
@@ -91,7 +101,7 @@ final class CallWire {
     private static int openReply(WireWriter out, Reply reply) {
         int block = out.open(REPLY);
         out.writeVarint(reply.id(), "id");
-        out.writeVarint(reply.status().ordinal(), "status");
+        out.writeVarint(STATUSES.indexOf(reply.status()), "status");
         out.writeVarint(reply.window(), "window");
         out.writeBytes(reply.payload());
         return block;
@@ -147,7 +157,7 @@ final class CallWire {
             case REPLY ->
                 new Reply(
                         in.readVarint("id"),
-                        STATUSES[in.readInt(STATUSES.length - 1, "status")],
+                        STATUSES.get(in.readInt(STATUSES.size() - 1, "status")),
                         in.readInt(Integer.MAX_VALUE, "window"),
                         in.readBytes("payload"));
             case MORE -> new More(in.readVarint("id"), in.readInt(CallMessage.MAX_DEMAND, "demand"));

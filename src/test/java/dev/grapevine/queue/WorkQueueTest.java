@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
@@ -149,13 +150,18 @@ class WorkQueueTest {
 
     @Test
     void aNonRetryableFailureEndsTheJobAtOnce() {
-        work(1, 1, job -> Mono.error(new NonRetryableException("invalid")));
+        work(
+                1,
+                1,
+                job -> Mono.just(CompletableFuture.failedFuture(new NonRetryableException("invalid"))
+                        .join()));
 
         assertThat(deadLetterOf(at(0).send("a"), LIMIT).attempts()).isEqualTo(1);
     }
 
     @Test
-    void aBrokenWorkerDoesNotUseUpTheAttemptsOfTheBacklog() {
+    void brokenWorkersDoNotUseUpTheAttemptsOfTheBacklog() {
+        work(0, 4, job -> null);
         work(1, 4, job -> null);
         work(2, 4, job -> take(Duration.ofSeconds(1)));
 
@@ -291,6 +297,7 @@ class WorkQueueTest {
         cluster.await(cluster.node(0).stop(), Duration.ofSeconds(1));
 
         assertThat(await(letters)).extracting(DeadLetter::value).containsExactly("0", "1");
+        assertThat(await(letters).get(0).error()).hasMessage("This node is stopping, and queue 'jobs' has no worker");
         StepVerifier.create(sent).expectErrorMessage("The node has stopped").verify(LIMIT);
         StepVerifier.create(at(0).send("a"))
                 .expectErrorMessage("The node has stopped")

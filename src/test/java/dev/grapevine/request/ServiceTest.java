@@ -94,6 +94,33 @@ class ServiceTest {
     }
 
     @Test
+    void aResponderThatFailsFastDoesNotAttractTheCalls() {
+        serve(0, request -> after(200, "ok"));
+        serve(1, request -> after(200, "ok"));
+        serve(2, request -> Mono.error(new IllegalStateException("database down")));
+
+        Flux<String> replies = Flux.interval(Duration.ofMillis(10), cluster.scheduler())
+                .take(1_000)
+                .flatMap(tick -> at(0).request("").onErrorComplete());
+
+        assertThat(await(replies.count())).isGreaterThan(900);
+    }
+
+    @Test
+    void aSmallFirstReplyDoesNotOpenTheWindowForLargeOnes() {
+        AtomicInteger produced = new AtomicInteger();
+        String chunk = "x".repeat(1 << 20);
+        serve(1, request -> Flux.range(0, 100)
+                .map(i -> i == 0 ? "header" : chunk)
+                .doOnNext(reply -> produced.incrementAndGet()));
+
+        await(at(0).stream("").take(2, false).then());
+        cluster.advance(Duration.ofSeconds(5));
+
+        assertThat(produced.get()).isLessThanOrEqualTo(20);
+    }
+
+    @Test
     void allMembersAgreeOnTheOwnerAndOnlyTheKeysOfALeavingResponderMove() {
         serveName(0);
         serveName(1);

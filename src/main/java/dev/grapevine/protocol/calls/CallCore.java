@@ -189,6 +189,7 @@ public final class CallCore {
     public void linkDown(Origin peer) {
         isTouched = true;
         sessions.linkDown(peer);
+        directory.memberChanged(peer);
     }
 
     public void receive(Origin peer, CallSegment segment) {

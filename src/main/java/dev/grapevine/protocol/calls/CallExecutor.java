@@ -150,6 +150,7 @@ final class CallExecutor {
                 start(execution);
             } else {
                 handler.enqueue(execution);
+                dirty.add(handler);
             }
         } else {
             handler.awaitGrant(session);

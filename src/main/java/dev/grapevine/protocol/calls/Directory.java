@@ -198,8 +198,17 @@ final class Directory {
                 return responder;
             }
         }
-        sessions.requestLink(member);
+        if (!member.origin().equals(sessions.local.peer.origin())) {
+            sessions.requestLink(member);
+        }
         return null;
+    }
+
+    /** Returns whether a queue has a worker that is not known to be failing. */
+    boolean hasHealthyWorker(CallName name) {
+        Entry entry = find(name);
+        return entry != null
+                && entry.responders.stream().filter(worker -> worker.isFailing).count() < entry.members.size();
     }
 
     /** Returns the least busy responder that can take a call now and is eligible. Equally busy ones take turns. */
@@ -217,7 +226,7 @@ final class Directory {
             Responder responder = entry.responders.get(at);
             if (responder.session.acceptsCalls()) {
                 usable++;
-                if ((best == null || responder.isLessBusyThan(best)) && isEligible.test(responder)) {
+                if ((best == null || responder.isLessBusyThan(best, step.now())) && isEligible.test(responder)) {
                     best = responder;
                     entry.rotation = at + 1;
                 }

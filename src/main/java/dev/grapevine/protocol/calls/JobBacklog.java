@@ -10,6 +10,16 @@ import java.util.TreeSet;
 /** This member's unfinished jobs of one queue. Only the oldest job of each key is eligible to be sent. */
 final class JobBacklog {
 
+    /** The unfinished jobs of a key, oldest first. */
+    static final class Line {
+        private final Object key;
+        private final Set<OpenJob> jobs = new LinkedHashSet<>(2);
+
+        private Line(Object key) {
+            this.key = key;
+        }
+    }
+
     final CallName name;
 
     /** The eligible jobs that have had no attempt, oldest first. */
@@ -18,7 +28,7 @@ final class JobBacklog {
     /** The jobs whose backoff has ended, oldest first. */
     final TreeSet<OpenJob> retries = new TreeSet<>(OpenJob.BY_ID);
 
-    private final Map<Object, LinkedHashSet<OpenJob>> byKey = new HashMap<>();
+    private final Map<Object, Line> byKey = new HashMap<>();
     private int size;
 
     /** The last time that a job succeeded. */
@@ -43,9 +53,10 @@ final class JobBacklog {
         size++;
         Object key = job.submit.key();
         if (key != null) {
-            Set<OpenJob> line = byKey.computeIfAbsent(key, unused -> new LinkedHashSet<>(2));
-            line.add(job);
-            if (line.size() > 1) {
+            Line line = byKey.computeIfAbsent(key, Line::new);
+            job.line = line;
+            line.jobs.add(job);
+            if (line.jobs.size() > 1) {
                 return;
             }
         }
@@ -60,17 +71,16 @@ final class JobBacklog {
     /** Removes a job that has ended, and makes the next job of its key eligible. */
     void remove(OpenJob job) {
         size--;
-        Object key = job.submit.key();
-        Set<OpenJob> line = key == null ? null : byKey.get(key);
+        Line line = job.line;
         if (line == null) {
             return;
         }
-        boolean wasOldest = line.iterator().next() == job;
-        line.remove(job);
-        if (line.isEmpty()) {
-            byKey.remove(key);
+        boolean wasOldest = line.jobs.iterator().next() == job;
+        line.jobs.remove(job);
+        if (line.jobs.isEmpty()) {
+            byKey.remove(line.key);
         } else if (wasOldest) {
-            fresh.add(line.iterator().next());
+            fresh.add(line.jobs.iterator().next());
         }
     }
 }

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class JobDispatcher {
 
-    /** How long a retry avoids the worker that failed it, unless other workers keep completing jobs. */
+    /** How long a retry avoids the workers that are failing, unless other workers keep completing jobs. */
     private static final long AVOID_NANOS = 30_000_000_000L;
 
     /** How long jobs wait in a queue without workers until that is reported. */
@@ -99,9 +99,8 @@ final class JobDispatcher {
 
     /** A broken worker fails fast and is therefore always the least busy one. It would use up every job's attempts. */
     private boolean avoids(OpenJob job, Responder worker) {
-        return worker == job.failedOn
-                && worker.completed == job.completedAtFailure
-                && directory.members(worker.name).size() > 1
+        return worker.isFailing
+                && directory.hasHealthyWorker(worker.name)
                 && !(step.hasPassed(job.retryAt + AVOID_NANOS)
                         && step.hasPassed(job.backlog.succeededAt + AVOID_NANOS));
     }
@@ -174,7 +173,7 @@ final class JobDispatcher {
 
     private void succeeded(OpenJob job, Responder worker) {
         takeBack(job, worker);
-        worker.completed++;
+        worker.isFailing = false;
         job.backlog.succeededAt = step.now();
         end(job, new CallEvent.Completed(job.id()));
     }
@@ -202,8 +201,7 @@ final class JobDispatcher {
             end(job, new CallEvent.Failed(job.id(), cause, worker.member(), detail, job.attempts));
         } else {
             step.emit(new CallEvent.Retrying(job.backlog.name));
-            job.failedOn = worker;
-            job.completedAtFailure = worker.completed;
+            worker.isFailing = true;
             // The first loss of a worker is hardly the job's fault. Later, jitter separates it from a poison job.
             boolean isFailover = job.attempts == 1 && (cause == Cause.RESPONDER_LOST || cause == Cause.ABANDONED);
             long backoff = isFailover ? 0 : backoff(job);
@@ -259,10 +257,10 @@ final class JobDispatcher {
     /** Gives up the waiting jobs of queues without workers, or all jobs. */
     void stop(boolean onlyWithoutWorkers) {
         for (OpenJob job : List.copyOf(open.values())) {
-            if (!onlyWithoutWorkers
-                    || (job.worker == null
-                            && directory.members(job.backlog.name).isEmpty())) {
+            if (!onlyWithoutWorkers) {
                 giveUp(job, job.isCancelled ? Cause.CANCELLED : Cause.STOPPED);
+            } else if (job.worker == null && directory.members(job.backlog.name).isEmpty()) {
+                giveUp(job, Cause.NO_RESPONDER);
             }
         }
     }

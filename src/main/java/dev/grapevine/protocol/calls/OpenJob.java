@@ -18,10 +18,8 @@ final class OpenJob {
     /** The worker that has the job now. */
     @Nullable Responder worker;
 
-    /** The worker of the last failed attempt, and how many jobs it had completed by then. */
-    @Nullable Responder failedOn;
-
-    long completedAtFailure;
+    /** The jobs with the same key, or null if it has none. */
+    JobBacklog.@Nullable Line line;
 
     /** The end of the backoff after the last failed attempt. */
     long retryAt;

@@ -198,6 +198,11 @@ final class RequestCaller {
             step.reject(RejectReason.FORGED_ORIGIN, session, "reply to a call that was sent to another member");
             return true;
         }
+        if (reply.status() == CallMessage.Status.FAILED) {
+            responder.requestFailed(step.now());
+        } else if (reply.status() == CallMessage.Status.LAST || reply.status() == CallMessage.Status.COMPLETED) {
+            responder.requestSucceeded();
+        }
         switch (reply.status()) {
             case VALUE, LAST -> value(call, responder, reply);
             case COMPLETED -> end(call, new CallEvent.Completed(reply.id()));

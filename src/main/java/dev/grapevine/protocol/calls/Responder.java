@@ -6,6 +6,8 @@ import dev.grapevine.protocol.frame.CallName;
 /** A caller's view of one member's offer of a service or queue. */
 final class Responder {
 
+    private static final long PENALTY_HALF_LIFE_NANOS = 1_000_000_000L;
+
     final Session session;
     final CallName name;
     final int concurrency;
@@ -19,8 +21,13 @@ final class Responder {
     /** Whether the worker has refused a job, and gets further ones only through grants. */
     boolean isFull;
 
-    /** The number of jobs that the worker has completed for this member. */
-    long completed;
+    /** Whether the last attempt of a job on this worker failed. */
+    boolean isFailing;
+
+    /** The recent failures of requests, less the successes. */
+    private int penalty;
+
+    private long penaltyHalvesAt;
 
     Responder(Session session, CallName name, int concurrency) {
         this.session = session;
@@ -48,7 +55,25 @@ final class Responder {
         return !isFull && open < window;
     }
 
-    boolean isLessBusyThan(Responder other) {
-        return (long) open * other.concurrency < (long) other.open * concurrency;
+    void requestSucceeded() {
+        penalty = Math.max(0, penalty - 1);
+    }
+
+    void requestFailed(long now) {
+        if (penalty++ == 0) {
+            penaltyHalvesAt = now + PENALTY_HALF_LIFE_NANOS;
+        }
+    }
+
+    boolean isLessBusyThan(Responder other, long now) {
+        return load(now) * other.concurrency < other.load(now) * concurrency;
+    }
+
+    /** Counts recent failures as open calls. A broken responder fails fast, and would otherwise attract all calls. */
+    private long load(long now) {
+        for (; penalty > 0 && now - penaltyHalvesAt >= 0; penaltyHalvesAt += PENALTY_HALF_LIFE_NANOS) {
+            penalty /= 2;
+        }
+        return (long) open + penalty;
     }
 }

@@ -35,7 +35,7 @@ final class Session {
     /** Whether the peer has answered on the current link, which shows that it still has this session. */
     boolean isConfirmed;
 
-    /** Whether the peer's initial offers have arrived. */
+    /** Whether the peer's offers have arrived since the link came up. */
     boolean isIntroduced;
 
     int pendingSyncs;

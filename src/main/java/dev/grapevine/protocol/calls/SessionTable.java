@@ -44,6 +44,9 @@ final class SessionTable {
     /** How long a session outlives its link to a member that is still present. */
     private static final long RECONNECT_NANOS = 10_000_000_000L;
 
+    /** How long messages may queue up for a linked peer that acknowledges nothing. */
+    private static final long UNACKNOWLEDGED_NANOS = 60_000_000_000L;
+
     /** How long the offers of a new member are waited for. */
     private static final long INTRODUCTION_NANOS = 3_000_000_000L;
 
@@ -110,7 +113,7 @@ final class SessionTable {
     }
 
     boolean isAwaitingOffers() {
-        return !awaited.isEmpty();
+        return !awaited.isEmpty() && !cluster.isPartial();
     }
 
     boolean isIntroduced(Origin member) {
@@ -164,6 +167,7 @@ final class SessionTable {
         if (session != null) {
             session.isLinked = false;
             session.isConfirmed = false;
+            session.isIntroduced = false;
             session.unlinkedAt = step.now();
         }
     }
@@ -194,7 +198,7 @@ final class SessionTable {
             step.reject(RejectReason.INVALID_RANGE, session, "acknowledgement of a call segment that was not sent");
             return;
         }
-        hasNewCapacity |= !session.acceptsCalls() || session.isStalled(step.now());
+        hasNewCapacity |= !session.isConfirmed || session.isStalled(step.now());
         session.isConfirmed = true;
         if (channel.accept(segment, step.now())) {
             for (int i = 0; i < segment.messages().size(); i++) {
@@ -334,11 +338,21 @@ final class SessionTable {
             if (now - session.usedAt < PATIENCE_NANOS) {
                 requestLink(session.peer);
             }
-            if (session.isLinked) {
-                channelOf(session).tick(now, linkOf(session));
-            } else if (now - session.unlinkedAt >= RECONNECT_NANOS) {
+            tick(session, now);
+        }
+    }
+
+    private void tick(Session session, long now) {
+        ReliableChannel channel = channelOf(session);
+        if (!session.isLinked) {
+            if (now - session.unlinkedAt >= RECONNECT_NANOS) {
                 end(session.peer.origin());
             }
+        } else if (channel.isWaiting() && channel.sinceProgress(now) >= UNACKNOWLEDGED_NANOS) {
+            end(session.peer.origin());
+            open(session.peer);
+        } else {
+            channel.tick(now, linkOf(session));
         }
     }
 

@@ -84,7 +84,7 @@ public sealed interface CallMessage {
         }
     }
 
-    /** The kind of a reply. All but {@link #VALUE} end the call. The ordinals are part of the wire format. */
+    /** The kind of a reply. All but {@link #VALUE} end the call. */
     enum Status {
         /** A value of a stream. */
         VALUE,

@@ -11,7 +11,10 @@ import dev.grapevine.request.RemoteFailureException;
 import dev.grapevine.runtime.support.LogSanitizer;
 import dev.grapevine.runtime.support.StoppedErrors;
 import java.time.Duration;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
+import reactor.core.Exceptions;
 
 /** Converts between failures of calls and the exceptions that users see. */
 final class CallErrors {
@@ -24,6 +27,13 @@ final class CallErrors {
     static String describe(Throwable error) {
         String type = error.getClass().getSimpleName();
         return printable(error.getMessage() == null ? type : type + ": " + error.getMessage());
+    }
+
+    /** Returns the error of a handler without the wrappers that Reactor and futures add. */
+    static Throwable unwrap(Throwable thrown) {
+        Throwable error = Exceptions.unwrap(thrown);
+        boolean isWrapper = error instanceof CompletionException || error instanceof ExecutionException;
+        return isWrapper && error.getCause() != null ? error.getCause() : error;
     }
 
     private static String printable(String text) {
@@ -71,7 +81,11 @@ final class CallErrors {
     }
 
     private static RuntimeException unsent(CallEvent.Cause cause, CallName name, @Nullable MemberId addressee) {
-        if (cause == CallEvent.Cause.UNREACHABLE) {
+        if (name.isQueue()) {
+            return cause == CallEvent.Cause.NO_RESPONDER
+                    ? new NoResponderException("This node is stopping, and " + name + " has no worker")
+                    : new IllegalStateException("The job was still waiting when this node stopped (drainTimeout)");
+        } else if (cause == CallEvent.Cause.UNREACHABLE) {
             return new NoResponderException("No responder of " + name + " was reachable before the deadline");
         } else if (cause != CallEvent.Cause.NO_RESPONDER) {
             return StoppedErrors.create();

@@ -6,9 +6,13 @@ import dev.grapevine.protocol.step.CallCommand;
 import dev.grapevine.protocol.step.CallEvent;
 import dev.grapevine.queue.NonRetryableException;
 import dev.grapevine.runtime.support.LogSanitizer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
@@ -16,19 +20,19 @@ import org.reactivestreams.Subscription;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import reactor.core.CoreSubscriber;
-import reactor.core.Exceptions;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Operators;
 import reactor.util.context.Context;
 
 /** Runs a handler for one call, subscribes to its result, and passes the signals to the core. */
-final class Invocation extends Operators.DeferredSubscription implements CoreSubscriber<Object>, Runnable {
+final class Invocation implements CoreSubscriber<Object>, Runnable {
 
     private static final Logger log = LoggerFactory.getLogger(Invocation.class);
     private static final ThreadLocal<Boolean> IS_INVOKING = ThreadLocal.withInitial(() -> false);
 
+    final LocalHandlers.Registration registration;
+
     private final CallContext context;
-    private final LocalHandlers.Registration registration;
     private final CallEvent.Execute execute;
 
     /** Whether the thread belongs to the node, which may therefore interrupt it. */
@@ -39,8 +43,13 @@ final class Invocation extends Operators.DeferredSubscription implements CoreSub
 
     private final AtomicBoolean hasEnded = new AtomicBoolean();
 
-    /** The thread that is in the handler or its subscribe method. Guarded by this object. */
-    private @Nullable Thread invoker;
+    private final AtomicReference<@Nullable Subscription> upstream = new AtomicReference<>();
+
+    /** The demand that the handler's publisher has not received yet. */
+    private final AtomicLong unrequested = new AtomicLong();
+
+    /** The threads that are in the handler's code: subscribing to it, or requesting from it. Guarded by this object. */
+    private final List<Thread> invokers = new ArrayList<>(1);
 
     private volatile boolean isAborted;
     private boolean isMono;
@@ -73,7 +82,8 @@ final class Invocation extends Operators.DeferredSubscription implements CoreSub
                     Objects.requireNonNull(registration.handler.apply(execute), "The handler returned null");
             isMono = result instanceof Mono;
             if (execute.call().isStream()) {
-                demand(execute.call().demand());
+                credit.addAndGet(execute.call().demand());
+                request(execute.call().demand());
             } else {
                 request(registration.encoder == null ? Long.MAX_VALUE : 1);
             }
@@ -89,7 +99,7 @@ final class Invocation extends Operators.DeferredSubscription implements CoreSub
 
     private synchronized boolean enter() {
         if (!isAborted) {
-            invoker = Thread.currentThread();
+            invokers.add(Thread.currentThread());
             IS_INVOKING.set(true);
         }
         return !isAborted;
@@ -99,8 +109,8 @@ final class Invocation extends Operators.DeferredSubscription implements CoreSub
         IS_INVOKING.set(false);
         boolean wasAborted;
         synchronized (this) {
-            invoker = null;
-            wasAborted = isAborted;
+            invokers.remove(Thread.currentThread());
+            wasAborted = isAborted && invokers.isEmpty();
         }
         if (ownsThread) {
             Thread.interrupted(); // the next task on this thread is not meant
@@ -110,12 +120,34 @@ final class Invocation extends Operators.DeferredSubscription implements CoreSub
         }
     }
 
+    /** Requests more replies. A synchronous publisher produces them on this thread, and may block it. */
     void demand(int replies) {
-        credit.addAndGet(replies);
+        if (!enter()) {
+            return;
+        }
         try {
+            credit.addAndGet(replies);
             request(replies);
         } catch (Throwable error) {
             onError(error);
+        } finally {
+            exit();
+        }
+    }
+
+    private void request(long replies) {
+        unrequested.addAndGet(replies);
+        Subscription subscription = upstream.get();
+        long demand = subscription == null ? 0 : unrequested.getAndSet(0);
+        if (subscription != null && demand > 0) {
+            subscription.request(demand);
+        }
+    }
+
+    private void cancel() {
+        Subscription subscription = upstream.getAndSet(Operators.cancelledSubscription());
+        if (subscription != null) {
+            subscription.cancel();
         }
     }
 
@@ -131,9 +163,9 @@ final class Invocation extends Operators.DeferredSubscription implements CoreSub
         boolean isInvoking;
         synchronized (this) {
             isAborted = true;
-            isInvoking = invoker != null;
-            if (invoker != null && ownsThread) {
-                invoker.interrupt();
+            isInvoking = !invokers.isEmpty();
+            if (ownsThread) {
+                invokers.forEach(Thread::interrupt);
             }
         }
         try {
@@ -152,7 +184,11 @@ final class Invocation extends Operators.DeferredSubscription implements CoreSub
 
     @Override
     public void onSubscribe(Subscription subscription) {
-        set(subscription);
+        if (upstream.compareAndSet(null, subscription)) {
+            request(0);
+        } else {
+            subscription.cancel();
+        }
     }
 
     @Override
@@ -189,7 +225,7 @@ final class Invocation extends Operators.DeferredSubscription implements CoreSub
 
     @Override
     public void onError(Throwable thrown) {
-        Throwable error = Exceptions.unwrap(thrown);
+        Throwable error = CallErrors.unwrap(thrown);
         if (isAborted) {
             log.debug("The handler of {} failed after it was cancelled", registration.name, error);
             return;
@@ -199,7 +235,7 @@ final class Invocation extends Operators.DeferredSubscription implements CoreSub
         long failures = registration.failures.occurred(context.now());
         if (failures > 0) {
             log.warn(
-                    "{}: the handler of {} failed ({} failures so far)",
+                    "{}: the handler of {} failed (failures so far: {})",
                     context.node().get(),
                     LogSanitizer.sanitize(registration.name.toString()),
                     failures,

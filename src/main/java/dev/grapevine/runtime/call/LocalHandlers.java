@@ -120,8 +120,7 @@ final class LocalHandlers {
             lastBeforeStop = execute.execution();
         }
         if (registration.limiter.admit(invocation)) {
-            registration.dispatcher.add(invocation);
-            gateway.afterStep(registration.flush);
+            registration.run(invocation);
         }
     }
 
@@ -135,7 +134,7 @@ final class LocalHandlers {
     void demand(CallEvent.Demand demand) {
         Invocation invocation = invocations.get(demand.execution());
         if (invocation != null) {
-            gateway.signals.add(() -> invocation.demand(demand.replies()));
+            invocation.registration.run(() -> invocation.demand(demand.replies()));
         }
     }
 
@@ -199,6 +198,12 @@ final class LocalHandlers {
             this.limiter = new ConcurrencyLimiter(concurrency);
             this.handler = handler;
             this.encoder = encoder;
+        }
+
+        /** Runs a task on a thread of this handler, after the current step. */
+        void run(Runnable task) {
+            dispatcher.add(task);
+            gateway.afterStep(flush);
         }
 
         void ended(long execution, Invocation invocation) {

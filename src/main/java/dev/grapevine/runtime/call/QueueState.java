@@ -101,7 +101,7 @@ final class QueueState<T> {
         long count = warnings.occurred(context.now());
         if (count > 0) {
             log.warn(
-                    "{}: gave up a job of {} after {} attempts ({} dead letters so far): {}",
+                    "{}: gave up a job of {} (attempts: {}, dead letters so far: {}): {}",
                     context.node().get(),
                     LogSanitizer.sanitize(name.toString()),
                     letter.attempts(),

@@ -36,7 +36,10 @@ final class StreamCall<R> {
     private boolean isCancelled;
     private long unforwarded;
     private int outstanding;
-    private int largestReply;
+    private int largestReply = 1;
+
+    /** Limits the window while few replies have arrived, because a small header may precede large chunks. */
+    private int slowStart = INITIAL_WINDOW;
 
     // Confined to the delivery of events, which follows the start.
     private long startedAt;
@@ -68,14 +71,13 @@ final class StreamCall<R> {
 
     private synchronized void delivered(int bytes) {
         outstanding--;
-        largestReply = Math.max(largestReply, bytes + 1);
+        largestReply = Math.max(largestReply, bytes);
+        slowStart = Math.min(slowStart + 1, CallMessage.MAX_DEMAND);
         forward();
     }
 
     private void forward() {
-        int window = largestReply == 0
-                ? INITIAL_WINDOW
-                : Math.max(2, Math.min(CallMessage.MAX_DEMAND, WINDOW_BYTES / largestReply));
+        int window = Math.max(2, Math.min(slowStart, WINDOW_BYTES / largestReply));
         int replies = (int) Math.min(unforwarded, window - outstanding);
         if (isCancelled || replies <= 0 || (replies < unforwarded && replies < window / 2)) {
             return;

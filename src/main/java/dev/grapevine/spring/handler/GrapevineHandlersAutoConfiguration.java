@@ -35,7 +35,7 @@ public class GrapevineHandlersAutoConfiguration {
                 context,
                 grapevine,
                 new HandlerScanner(context, grapevine, json.getIfAvailable()),
-                waiter.getIfAvailable(() -> step -> step.block()),
+                waiter.getIfAvailable(() -> step -> step.blockOptional()),
                 properties.drainTimeout());
     }
 }
