@@ -90,6 +90,37 @@ class QueueThreadsTest {
     }
 
     @Test
+    void aJobIsNotRetriedWhileItsHandlerIgnoresTheInterruption() {
+        List<String> events = new CopyOnWriteArrayList<>();
+        queue(0, "slow")
+                .work(
+                        2,
+                        job -> Mono.fromRunnable(() -> {
+                            events.add("start " + job.attempt());
+                            if (job.attempt() == 1) {
+                                blocking.handle("until it is interrupted");
+                                Thread.interrupted();
+                                blocking.handle("until it is released");
+                            }
+                            events.add("end " + job.attempt());
+                        }))
+                .block(PATIENCE);
+        queue(0, "quick").work(job -> Mono.empty()).block(PATIENCE);
+        QueueOptions<String> brief = QueueOptions.<String>defaults()
+                .withTimeout(Duration.ofSeconds(1))
+                .withBackoff(Duration.ZERO, Duration.ZERO);
+        CompletableFuture<Void> sent =
+                cluster.node(1).queue("slow", Codecs.utf8(), brief).send("v").toFuture();
+
+        blocking.awaitInterrupted(1);
+        Flux.range(0, 10).concatMap(trip -> queue(1, "quick").send("v")).blockLast(PATIENCE);
+        blocking.release();
+
+        assertThat(sent).succeedsWithin(PATIENCE);
+        assertThat(events).containsExactly("start 1", "end 1", "start 2", "end 2");
+    }
+
+    @Test
     void sendersThatBlockOnCompletionDoNotDelayOtherSenders() {
         queue(0, "quick").work(job -> Mono.empty()).block(PATIENCE);
         for (int i = 0; i < 8; i++) {

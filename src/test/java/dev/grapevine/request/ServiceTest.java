@@ -107,6 +107,17 @@ class ServiceTest {
     }
 
     @Test
+    void anOverloadedResponderKeepsItsThroughputAndRefusesTheRestUnstarted() {
+        await(at(1).serve(16, request -> after(200, "ok"))); // 80 requests per second
+
+        Flux<String> replies = Flux.interval(Duration.ofMillis(5), cluster.scheduler())
+                .take(8_000)
+                .flatMap(tick -> at(0).request("").onErrorComplete(NoResponderException.class), 8_000);
+
+        assertThat(await(replies.count())).isGreaterThan(40 * 80);
+    }
+
+    @Test
     void aSmallFirstReplyDoesNotOpenTheWindowForLargeOnes() {
         AtomicInteger produced = new AtomicInteger();
         String chunk = "x".repeat(1 << 20);

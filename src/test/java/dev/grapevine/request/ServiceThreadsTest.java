@@ -11,6 +11,7 @@ import dev.grapevine.topic.Message;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -122,6 +123,44 @@ class ServiceThreadsTest {
                 .thenCancel()
                 .verify(PATIENCE);
         blocking.awaitInterrupted(1);
+    }
+
+    @Test
+    void cancellingAStreamInterruptsAGeneratorThatBlocksOnLaterDemand() {
+        service(0, "slow")
+                .serve(request -> Flux.just("first")
+                        .concatWith(Flux.generate(
+                                out -> out.next(blocking.handle("late").block()))))
+                .block(PATIENCE);
+
+        StepVerifier.create(service(1, "slow").stream("v"), 1)
+                .expectNext("first")
+                .thenRequest(1)
+                .then(() -> blocking.awaitBlocked(1))
+                .thenCancel()
+                .verify(PATIENCE);
+        blocking.awaitInterrupted(1);
+    }
+
+    @Test
+    void cancellingAStreamStopsASynchronousSource() {
+        AtomicInteger produced = new AtomicInteger();
+        Serving serving = service(0, "slow")
+                .serve(request -> Flux.range(0, 16).map(number -> {
+                    if (produced.incrementAndGet() == 1) {
+                        blocking.handle("until it is interrupted");
+                    }
+                    return "v";
+                }))
+                .block(PATIENCE);
+
+        StepVerifier.create(service(1, "slow").stream("v"))
+                .then(() -> blocking.awaitBlocked(1))
+                .thenCancel()
+                .verify(PATIENCE);
+        serving.drain().block(PATIENCE);
+
+        assertThat(produced).hasValue(1);
     }
 
     @Test

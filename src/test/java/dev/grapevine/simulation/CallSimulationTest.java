@@ -76,6 +76,19 @@ class CallSimulationTest {
     }
 
     @Test
+    void withPartialViewsAllMembersReachTheFewThatServeThroughTheirRestarts() {
+        seeds(10, seed -> {
+            CallScenario scenario = fewServing(seed);
+            scenario.load(BUSY);
+            scenario.cluster.advance(Duration.ofSeconds(2));
+            for (int index : new int[] {3, 4, 8, 13}) {
+                scenario.restartGracefully(index);
+            }
+            settle(scenario);
+        });
+    }
+
+    @Test
     void withPartialViewsCrashesLoseNoJob() {
         seeds(10, seed -> crashTwice(fewServing(seed)));
     }

@@ -28,6 +28,9 @@ final class CallExecutor {
     /** How long a prefetched job may wait until it is returned to its sender. */
     private static final long RETURN_NANOS = 100_000_000L;
 
+    /** How long the timeout of a job is withheld from its sender while the handler has not ended. */
+    private static final long CANCEL_NANOS = 30_000_000_000L;
+
     private record JobId(Origin sender, long id) {}
 
     private final SessionTable sessions;
@@ -169,7 +172,16 @@ final class CallExecutor {
         return true;
     }
 
+    private void startOrRefuse(Execution request) {
+        if (request.handler.isTooLateFor(request, step.now())) {
+            abort(request, Status.BUSY);
+        } else {
+            start(request);
+        }
+    }
+
     private void start(Execution execution) {
+        execution.startedAt = step.now();
         execution.isRunning = true;
         execution.handler.started(execution);
         running.put(execution.id, execution);
@@ -229,7 +241,8 @@ final class CallExecutor {
                 execution.handler.awaitGrant(execution.session);
             }
             dirty.add(execution.handler);
-            detach(execution, emit.status(), emit.payload());
+            // An interrupted handler may complete without having done its work.
+            detach(execution, execution.isAborted ? Status.TIMED_OUT : emit.status(), emit.payload());
         } else if (execution.session != null) {
             execution.demand--;
             sessions.send(execution.session, new Reply(execution.call.id(), Status.VALUE, 0, emit.payload()));
@@ -239,9 +252,15 @@ final class CallExecutor {
     /** Ends a call for its caller. A running handler is cancelled, and keeps its capacity until it has ended. */
     private void abort(Execution execution, @Nullable Status status) {
         detach(execution, status, Bytes.EMPTY);
-        if (!execution.isRunning) {
+        if (execution.isRunning) {
+            cancel(execution);
+        } else {
             execution.handler.dequeue(execution);
-        } else if (!execution.isAborted) {
+        }
+    }
+
+    private void cancel(Execution execution) {
+        if (!execution.isAborted) {
             execution.isAborted = true;
             step.emit(new CallEvent.Abort(execution.id));
         }
@@ -280,7 +299,7 @@ final class CallExecutor {
     void dispatch() {
         if (!dirty.isEmpty()) {
             for (Handler handler : dirty) {
-                handler.startWaiting(this::start);
+                handler.startWaiting(this::startOrRefuse);
                 if (offered.get(handler.name) == handler) {
                     handler.grant(step.now(), sessions);
                 }
@@ -292,7 +311,7 @@ final class CallExecutor {
     void tick() {
         for (Execution execution : running.values()) {
             if (isLate(execution)) {
-                abort(execution, Status.TIMED_OUT);
+                timedOut(execution);
             } else if (step.hasPassed(execution.acceptedAt + RETURN_NANOS)) {
                 recall(execution);
             }
@@ -300,7 +319,8 @@ final class CallExecutor {
         handlers.values().removeIf(handler -> handler.isIdle() && offered.get(handler.name) != handler);
         for (Handler handler : offered.values()) {
             handler.expireReservations(step.now());
-            handler.waiting(this::hasWaitedTooLong).forEach(execution -> abort(execution, Status.BUSY));
+            handler.waiting(request -> handler.isTooLateFor(request, step.now()))
+                    .forEach(execution -> abort(execution, Status.BUSY));
         }
     }
 
@@ -312,9 +332,12 @@ final class CallExecutor {
         return execution.call.timeout() != 0 && step.hasPassed(execution.deadline);
     }
 
-    private boolean hasWaitedTooLong(Execution execution) {
-        return execution.call.timeout() == 0
-                ? step.hasPassed(execution.acceptedAt + CallCore.START_NANOS)
-                : isLate(execution);
+    /** The retry of a job, and the next job of its key, wait for a blocking handler that ignores its interruption. */
+    private void timedOut(Execution execution) {
+        if (execution.isJob() && !step.hasPassed(execution.deadline + CANCEL_NANOS)) {
+            cancel(execution);
+        } else {
+            abort(execution, Status.TIMED_OUT);
+        }
     }
 }

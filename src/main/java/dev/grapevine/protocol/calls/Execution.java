@@ -28,6 +28,8 @@ final class Execution {
     /** Whether it is a job that may still be waiting in the runtime, and has not been recalled. */
     boolean isPrefetched;
 
+    long startedAt;
+
     boolean isAborted;
 
     Execution(long id, Handler handler, Session session, CallMessage.Call call, long now) {

@@ -50,6 +50,9 @@ final class Handler {
     private int prefetch;
     private int reserved;
 
+    /** The moving average of the time that a request runs, in nanoseconds. */
+    private long duration;
+
     Handler(long id, CallName name, int concurrency) {
         this.id = id;
         this.name = name;
@@ -126,9 +129,24 @@ final class Handler {
 
     void finished(Execution execution, boolean isSuccess, long now) {
         running--;
+        if (!execution.call.isStream()) {
+            duration += (now - execution.startedAt - duration) / 8;
+        }
         runningBytes -= execution.call.payload().length();
         boolean isShort = isSuccess && now - execution.acceptedAt < PREFETCH_NANOS;
         prefetch = Math.max(0, Math.min(MAX_PREFETCH, prefetch + (isShort ? 1 : -1)));
+    }
+
+    /**
+     * Returns whether a waiting request has too little time left to be started. Under overload, the oldest requests
+     * would otherwise take all the capacity only to be cancelled at their deadlines.
+     */
+    boolean isTooLateFor(Execution request, long now) {
+        long timeout = request.call.timeout();
+        if (timeout == 0) {
+            return now - request.acceptedAt >= CallCore.START_NANOS;
+        }
+        return request.deadline - now <= Math.min(timeout / 2, Math.max(timeout / 10, 2 * duration));
     }
 
     void stopPrefetching() {

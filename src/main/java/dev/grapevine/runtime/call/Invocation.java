@@ -160,21 +160,23 @@ final class Invocation implements CoreSubscriber<Object>, Runnable {
 
     /** Cancels the handler. One that blocks its thread still counts towards the concurrency until it returns. */
     void abort() {
-        boolean isInvoking;
         synchronized (this) {
             isAborted = true;
-            isInvoking = !invokers.isEmpty();
-            if (ownsThread) {
-                invokers.forEach(Thread::interrupt);
-            }
         }
         try {
-            cancel();
+            cancel(); // first, so that an interrupted source does not go on with its next element
         } finally {
-            if (!isInvoking) {
+            if (!interruptInvokers()) {
                 end(Status.ABANDONED, Bytes.EMPTY);
             }
         }
+    }
+
+    private synchronized boolean interruptInvokers() {
+        if (ownsThread) {
+            invokers.forEach(Thread::interrupt);
+        }
+        return !invokers.isEmpty();
     }
 
     @Override
