@@ -1,0 +1,196 @@
+package dev.grapevine.protocol.calls;
+
+import static dev.grapevine.protocol.calls.CallFixtures.MAX_PAYLOAD;
+import static dev.grapevine.protocol.calls.CallFixtures.QUEUE;
+import static dev.grapevine.protocol.calls.CallFixtures.SECOND;
+import static dev.grapevine.protocol.calls.CallFixtures.SERVICE;
+import static dev.grapevine.protocol.calls.CallFixtures.call;
+import static dev.grapevine.protocol.calls.CallFixtures.member;
+import static dev.grapevine.protocol.calls.CallFixtures.reply;
+import static dev.grapevine.protocol.calls.CallFixtures.request;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.frame.CallMessage.Call;
+import dev.grapevine.protocol.frame.CallMessage.Offer;
+import dev.grapevine.protocol.frame.CallMessage.Part;
+import dev.grapevine.protocol.frame.CallMessage.Reply;
+import dev.grapevine.protocol.frame.CallMessage.Status;
+import dev.grapevine.protocol.frame.CallMessage.Sync;
+import dev.grapevine.protocol.frame.CallMessage.Synced;
+import dev.grapevine.protocol.frame.CallSegment;
+import dev.grapevine.protocol.step.CallCommand;
+import dev.grapevine.protocol.step.CallEvent.Abort;
+import dev.grapevine.protocol.step.CallEvent.Cause;
+import dev.grapevine.protocol.step.CallEvent.Completed;
+import dev.grapevine.protocol.step.CallEvent.Execute;
+import dev.grapevine.protocol.step.CallEvent.Failed;
+import dev.grapevine.protocol.step.CallEvent.Replied;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+
+class CallSessionTest {
+
+    private static final Member PEER = member(2);
+    private static final Offer OFFER = new Offer(SERVICE, 64);
+
+    private final CoreDriver node = new CoreDriver(1);
+
+    @Test
+    void aMemberThatUsesNoCallsSendsNothingAndNeedsNoTimer() {
+        node.linkUp(PEER);
+        assertThat(node.takeSegments(PEER)).isEmpty();
+        assertThat(node.isAtRest()).isTrue();
+    }
+
+    @Test
+    void theHandshakeIsRepeatedUntilItIsAnsweredAndThenTheOffersFollow() {
+        node.apply(new CallCommand.Serve(1, SERVICE, 64));
+        node.linkUp(PEER);
+        node.advance(1_000);
+        CallSegment handshake = new CallSegment(1, 0, 0, 0, List.of());
+        assertThat(node.takeSegments(PEER)).containsExactly(handshake, handshake);
+
+        node.receive(PEER, new CallSegment(7, 1, 0, 0, List.of()));
+        assertThat(node.takeSegments(PEER)).containsExactly(new CallSegment(1, 7, 1, 0, List.of(OFFER, new Sync())));
+    }
+
+    @Test
+    void serveCompletesWhenThePeerHasConfirmedTheOffer() {
+        ScriptedPeer peer = new ScriptedPeer(node, 2);
+        node.apply(new CallCommand.Serve(1, SERVICE, 64));
+        assertThat(peer.take()).containsExactly(OFFER, new Sync());
+        assertThat(node.takeEvents()).isEmpty();
+        peer.send(new Synced());
+        assertThat(node.takeEvents()).containsExactly(new Completed(1));
+    }
+
+    @Test
+    void aSegmentIsRetransmittedAfterOneTwoAndThenEveryFourSecondsUntilItIsAcknowledged() {
+        ScriptedPeer peer = new ScriptedPeer(node, 2, OFFER);
+        node.apply(request(1, Bytes.EMPTY));
+        List<CallSegment> first = node.takeSegments(PEER);
+        assertThat(first).singleElement().extracting(CallSegment::messages).isEqualTo(List.of(call(1, SERVICE)));
+        for (int millis : new int[] {1_000, 2_000, 4_000, 4_000}) {
+            node.advance(millis - CoreDriver.TICK_MILLIS);
+            assertThat(node.takeSegments(PEER)).isEmpty();
+            node.advance(CoreDriver.TICK_MILLIS);
+            assertThat(node.takeSegments(PEER)).isEqualTo(first);
+        }
+        peer.acknowledge(first.get(0).sequence());
+        node.advance(10_000);
+        assertThat(node.takeSegments(PEER)).isEmpty();
+    }
+
+    @Test
+    void segmentsOutOfOrderAndDuplicatesAreAcknowledgedButNotDelivered() {
+        node.apply(new CallCommand.Serve(1, SERVICE, 64));
+        node.takeEvents();
+        node.linkUp(PEER);
+        node.receive(PEER, new CallSegment(7, 1, 2, 0, List.of(call(12, SERVICE))));
+        assertThat(node.takeEvents()).isEmpty();
+
+        CallSegment first = new CallSegment(7, 1, 1, 1, List.of(call(11, SERVICE)));
+        node.receive(PEER, first);
+        assertThat(node.takeExecute().call()).isEqualTo(call(11, SERVICE));
+        node.advance(CoreDriver.TICK_MILLIS);
+        node.takeSegments(PEER);
+
+        node.receive(PEER, first);
+        node.advance(CoreDriver.TICK_MILLIS);
+        assertThat(node.takeSegments(PEER)).containsExactly(new CallSegment(1, 7, 0, 1, List.of()));
+        assertThat(node.takeEvents()).isEmpty();
+        assertThat(node.rejections).isEmpty();
+    }
+
+    @Test
+    void aboutOneMebibyteIsUnacknowledgedAndEachAcknowledgementMovesTheWindow() {
+        ScriptedPeer peer = new ScriptedPeer(node, 2, OFFER);
+        node.apply(request(1, Bytes.wrap(new byte[MAX_PAYLOAD])));
+        List<CallSegment> window = node.takeSegments(PEER);
+        assertThat(window.stream().mapToInt(CallSegment::size).sum()).isBetween(1 << 20, (1 << 20) + (48 << 10));
+
+        peer.acknowledge(window.get(1).sequence());
+        long last = window.get(window.size() - 1).sequence();
+        assertThat(node.takeSegments(PEER)).extracting(CallSegment::sequence).containsExactly(last + 1, last + 2);
+    }
+
+    @Test
+    void aPayloadAtTheLimitIsReassembledFromItsParts() {
+        node.apply(new CallCommand.Serve(1, SERVICE, 64));
+        node.takeEvents();
+        ScriptedPeer peer = new ScriptedPeer(node, 2);
+        byte[] content = new byte[MAX_PAYLOAD];
+        new Random(1).nextBytes(content);
+        Bytes payload = Bytes.wrap(content);
+
+        peer.send(new Part(payload.slice(0, 10)), new Part(payload.slice(10, MAX_PAYLOAD - 11)));
+        peer.send(call(1, SERVICE).withPayload(payload.slice(MAX_PAYLOAD - 1, 1)));
+        assertThat(node.takeExecute().call().payload()).isEqualTo(payload);
+    }
+
+    @Test
+    void aCallContinuesIfItsLinkIsBackWithinTenSeconds() {
+        ScriptedPeer peer = new ScriptedPeer(node, 2, OFFER);
+        node.apply(request(1, Bytes.EMPTY));
+        node.takeSegments(PEER); // lost with the link
+        node.linkDown(PEER);
+        node.advance(9_950);
+        assertThat(node.takeSegments(PEER)).isEmpty();
+
+        node.linkUp(PEER);
+        assertThat(peer.take()).containsExactly(call(1, SERVICE), new Sync());
+        peer.send(reply(1, Status.LAST));
+        assertThat(node.takeEvents()).containsExactly(new Replied(1, PEER, Bytes.EMPTY));
+    }
+
+    @Test
+    void aSessionEndsAfterTenSecondsWithoutALinkAndTheNextHasAHigherNumber() {
+        new ScriptedPeer(node, 2, OFFER).take();
+        node.apply(request(1, Bytes.EMPTY));
+        node.takeSegments(PEER);
+        node.linkDown(PEER);
+        node.advance(10_000);
+        assertThat(node.takeEvents()).containsExactly(new Failed(1, Cause.RESPONDER_LOST, PEER, Bytes.EMPTY, 0));
+
+        node.linkUp(PEER);
+        assertThat(node.takeSegments(PEER)).containsExactly(new CallSegment(2, 0, 0, 0, List.of()));
+    }
+
+    @Test
+    void aHigherSessionNumberEndsTheOpenCallsAndSegmentsOfTheOldSessionAreIgnored() {
+        ScriptedPeer peer = new ScriptedPeer(node, 2, OFFER);
+        node.apply(request(1, Bytes.EMPTY));
+        peer.openSession(OFFER);
+        assertThat(node.takeEvents()).containsExactly(new Failed(1, Cause.RESPONDER_LOST, PEER, Bytes.EMPTY, 0));
+
+        node.apply(request(2, Bytes.EMPTY));
+        assertThat(peer.take()).containsExactly(call(2, SERVICE));
+        node.receive(PEER, new CallSegment(1, 1, 3, 0, List.of(reply(2, Status.LAST))));
+        assertThat(node.takeEvents()).isEmpty();
+        peer.send(reply(2, Status.LAST));
+        assertThat(node.takeEvents()).containsExactly(new Replied(2, PEER, Bytes.EMPTY));
+        assertThat(node.rejections).isEmpty();
+    }
+
+    @Test
+    void theEndOfASessionCancelsItsRequestsAndTheSenderResumesItsRunningJob() {
+        node.apply(new CallCommand.Serve(1, SERVICE, 1), new CallCommand.Serve(2, QUEUE, 1));
+        node.takeEvents();
+        ScriptedPeer peer = new ScriptedPeer(node, 2);
+        peer.send(call(11, SERVICE));
+        Execute request = node.takeExecute();
+        peer.send(call(12, QUEUE));
+        Execute job = node.takeExecute();
+
+        peer.openSession();
+        peer.send(new Call(12, QUEUE, 60 * SECOND, 0, 2, Bytes.EMPTY));
+        assertThat(node.takeEvents()).containsExactly(new Abort(request.execution()));
+        node.advance(100);
+        node.finish(request, Status.ABANDONED);
+        node.finish(job, Status.COMPLETED);
+        assertThat(peer.take()).containsExactly(new Reply(12, Status.COMPLETED, 1, Bytes.EMPTY));
+    }
+}

@@ -1,0 +1,146 @@
+package dev.grapevine.protocol.calls;
+
+import static dev.grapevine.protocol.calls.CallFixtures.MAX_PAYLOAD;
+import static dev.grapevine.protocol.calls.CallFixtures.SECOND;
+import static dev.grapevine.protocol.calls.CallFixtures.member;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.CallMessage.Status;
+import dev.grapevine.protocol.frame.CallSegment;
+import dev.grapevine.protocol.step.CallCommand;
+import dev.grapevine.protocol.step.CallCommand.Emit;
+import dev.grapevine.protocol.step.CallEvent;
+import dev.grapevine.protocol.step.CallEvent.Execute;
+import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.Time;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.function.Consumer;
+
+/** Runs a {@link CallCore} that has joined a full mesh, in virtual time, and records its effects. */
+final class CoreDriver implements ClusterView {
+
+    static final int TICK_MILLIS = 50;
+
+    final Member self;
+    final List<Effect.Rejected> rejections = new ArrayList<>();
+
+    private final CallCore core;
+    private final Map<Origin, Member> present = new LinkedHashMap<>();
+    private final Map<Origin, List<CallSegment>> segments = new HashMap<>();
+    private final List<CallEvent> events = new ArrayList<>();
+
+    /** The origin of the monotonic clock is arbitrary, so it overflows during most tests. */
+    private long now = Long.MAX_VALUE - SECOND / 2;
+
+    CoreDriver(int number) {
+        self = member(number);
+        present.put(self.origin(), self);
+        core = new CallCore(self, MAX_PAYLOAD, this, new Random(number), this::record);
+        step(CallCore::join);
+    }
+
+    private void record(Effect effect) {
+        if (effect instanceof Effect.Send send) {
+            segments.computeIfAbsent(send.to(), to -> new ArrayList<>()).add((CallSegment) send.frame());
+        } else if (effect instanceof Effect.Calls calls) {
+            events.addAll(calls.events());
+        } else {
+            rejections.add((Effect.Rejected) effect);
+        }
+    }
+
+    void step(Consumer<CallCore> input) {
+        core.begin(new Time(now, 0));
+        input.accept(core);
+        core.settle();
+    }
+
+    void apply(CallCommand... commands) {
+        step(calls -> calls.apply(List.of(commands)));
+    }
+
+    void linkUp(Member peer) {
+        present.put(peer.origin(), peer);
+        step(calls -> calls.linkUp(peer, true));
+    }
+
+    void linkDown(Member peer) {
+        step(calls -> calls.linkDown(peer.origin()));
+    }
+
+    void remove(Member peer) {
+        linkDown(peer);
+        present.remove(peer.origin());
+        step(calls -> calls.memberGone(peer.origin()));
+    }
+
+    void receive(Member peer, CallSegment segment) {
+        step(calls -> calls.receive(peer.origin(), segment));
+    }
+
+    /** Ticks only while the core asks for it, so that a forgotten timer shows. */
+    void advance(int millis) {
+        for (int passed = 0; passed < millis; passed += TICK_MILLIS) {
+            now += TICK_MILLIS * 1_000_000L;
+            if (!isAtRest()) {
+                step(CallCore::tick);
+            }
+        }
+    }
+
+    boolean isAtRest() {
+        return core.untilTick() == Long.MAX_VALUE;
+    }
+
+    List<CallSegment> takeSegments(Member peer) {
+        List<CallSegment> taken = segments.remove(peer.origin());
+        return taken == null ? List.of() : taken;
+    }
+
+    /** Returns the events since the last time, except the changes of responders. */
+    List<CallEvent> takeEvents() {
+        events.removeIf(CallEvent.RespondersChanged.class::isInstance);
+        List<CallEvent> taken = List.copyOf(events);
+        events.clear();
+        return taken;
+    }
+
+    /** Returns the only event since the last time, which must start a handler. */
+    Execute takeExecute() {
+        List<CallEvent> taken = takeEvents();
+        assertThat(taken).singleElement().isInstanceOf(Execute.class);
+        return (Execute) taken.get(0);
+    }
+
+    void finish(Execute execute, Status status) {
+        apply(new Emit(execute.execution(), status, Bytes.EMPTY));
+    }
+
+    @Override
+    public Map<Origin, Member> present() {
+        return present;
+    }
+
+    @Override
+    public boolean isPartial() {
+        return false;
+    }
+
+    @Override
+    public boolean isSeeking() {
+        return false;
+    }
+
+    @Override
+    public boolean isInInitialSync() {
+        return false;
+    }
+}
