@@ -236,9 +236,11 @@ final class CallExecutor {
                 orphans.remove(new JobId(execution.sender, execution.call.id()), execution);
             }
             execution.handler.finished(execution, emit.status() == Status.COMPLETED, step.now());
-            if (emit.status() == Status.BUSY && execution.session != null) {
-                execution.handler.stopPrefetching();
-                execution.handler.awaitGrant(execution.session);
+            Handler current = emit.status() == Status.BUSY ? offered.get(execution.handler.name) : null;
+            if (current != null && execution.session != null) {
+                current.stopPrefetching();
+                current.awaitGrant(execution.session);
+                dirty.add(current);
             }
             dirty.add(execution.handler);
             // An interrupted handler may complete without having done its work.

@@ -160,19 +160,18 @@ final class Invocation implements CoreSubscriber<Object>, Runnable {
 
     /** Cancels the handler. One that blocks its thread still counts towards the concurrency until it returns. */
     void abort() {
-        synchronized (this) {
-            isAborted = true;
-        }
+        boolean isInvoking = interruptInvokers(); // first, because a cancel hook may wait for a blocked handler
         try {
-            cancel(); // first, so that an interrupted source does not go on with its next element
+            cancel();
         } finally {
-            if (!interruptInvokers()) {
+            if (!isInvoking) {
                 end(Status.ABANDONED, Bytes.EMPTY);
             }
         }
     }
 
     private synchronized boolean interruptInvokers() {
+        isAborted = true;
         if (ownsThread) {
             invokers.forEach(Thread::interrupt);
         }
@@ -195,6 +194,10 @@ final class Invocation implements CoreSubscriber<Object>, Runnable {
 
     @Override
     public void onNext(Object value) {
+        if (isAborted) { // an interrupted source must not go on with its next element
+            cancel();
+            return;
+        }
         Function<Object, Bytes> encoder = registration.encoder;
         if (encoder == null || hasEnded.get()) {
             return;
