@@ -8,6 +8,7 @@ import static dev.grapevine.protocol.calls.CallFixtures.call;
 import static dev.grapevine.protocol.calls.CallFixtures.member;
 import static dev.grapevine.protocol.calls.CallFixtures.reply;
 import static dev.grapevine.protocol.calls.CallFixtures.request;
+import static dev.grapevine.protocol.calls.CallFixtures.stream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.bytes.Bytes;
@@ -157,6 +158,36 @@ class CallSessionTest {
 
         node.linkUp(PEER);
         assertThat(node.takeSegments(PEER)).containsExactly(new CallSegment(2, 0, 0, 0, List.of()));
+    }
+
+    @Test
+    void aSessionStartsOverWhenItsLinkedPeerAcknowledgesNothingForAMinute() {
+        new ScriptedPeer(node, 2, OFFER).take();
+        node.apply(stream(1, 1));
+        node.advance(59_950);
+        node.takeSegments(PEER);
+        assertThat(node.takeEvents()).isEmpty();
+        node.advance(CoreDriver.TICK_MILLIS);
+        assertThat(node.takeEvents()).containsExactly(new Failed(1, Cause.RESPONDER_LOST, PEER, Bytes.EMPTY, 0));
+        assertThat(node.takeSegments(PEER)).containsExactly(new CallSegment(2, 0, 0, 0, List.of()));
+    }
+
+    @Test
+    void aCallerThatIsBehindOnItsRepliesWaitsWithoutDelayingOthers() {
+        node.apply(new CallCommand.Serve(1, SERVICE, 64));
+        node.takeEvents();
+        ScriptedPeer slow = new ScriptedPeer(node, 2);
+        ScriptedPeer other = new ScriptedPeer(node, 3);
+        for (long id = 1; id <= 5; id++) {
+            slow.send(call(id, SERVICE));
+            node.apply(new CallCommand.Emit(
+                    node.takeExecute().execution(), Status.LAST, Bytes.wrap(new byte[MAX_PAYLOAD])));
+        }
+        slow.send(call(6, SERVICE));
+        other.send(call(1, SERVICE));
+        assertThat(node.takeExecute().sender()).isEqualTo(other.member);
+        slow.take();
+        assertThat(node.takeExecute().call()).isEqualTo(call(6, SERVICE));
     }
 
     @Test
