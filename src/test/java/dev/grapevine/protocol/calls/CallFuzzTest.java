@@ -41,6 +41,7 @@ class CallFuzzTest {
 
     private static final CallName OWN_SERVICE = new CallName(false, "own");
     private static final List<CallName> NAMES = List.of(SERVICE, QUEUE, OWN_SERVICE);
+    private static final List<Status> STATUSES = List.of(Status.values());
     private static final long[] EXTREMES = {0, 1, 2, 1_000, SECOND, Integer.MAX_VALUE, Long.MAX_VALUE};
 
     private final Set<RejectReason> reasons = new HashSet<>();
@@ -137,7 +138,7 @@ class CallFuzzTest {
             case 4 -> new Grant(name, count);
             case 5 -> new GrantEnd(name, random.nextBoolean());
             case 6, 7, 8 -> new Call(id(), name, extreme(), random.nextBoolean() ? 0 : demand, count, Bytes.EMPTY);
-            default -> new Reply(id(), Status.values()[random.nextInt(Status.values().length)], count, Bytes.EMPTY);
+            default -> new Reply(id(), STATUSES.get(random.nextInt(STATUSES.size())), count, Bytes.EMPTY);
         };
     }
 
