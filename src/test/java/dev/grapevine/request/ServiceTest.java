@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.simulation.SimulatedCluster;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -357,6 +358,31 @@ class ServiceTest {
                         .concatMap(caller -> at(caller).request(""))
                         .collectList()))
                 .containsOnly("m1");
+    }
+
+    @Test
+    void withPartialViewsANewHandlerIsFoundAtAMemberWhoseLinkWasJustReleased() {
+        SimulatedCluster large = SimulatedCluster.builder()
+                .members(24)
+                .seed(7)
+                .settings(NodeSettings.DEFAULT.withOverlay(overlay -> overlay.withMaxPeers(12)))
+                .start();
+        large.awaitMembership(LIMIT);
+        Function<String, Mono<Long>> serveAndCallAll = name -> Flux.range(1, 23)
+                .flatMap(member -> large.node(member)
+                        .service(name, Codecs.utf8(), Codecs.utf8())
+                        .serve(request -> Mono.just("")))
+                .then(Mono.delay(Duration.ofSeconds(2), large.scheduler()))
+                .thenMany(large.node(0)
+                        .service(name, Codecs.utf8(), Codecs.utf8())
+                        .requestAll(""))
+                .filter(Answer::isSuccess)
+                .count();
+        assertThat(large.await(serveAndCallAll.apply("first"), LIMIT)).isEqualTo(23);
+
+        large.advance(Duration.ofSeconds(6)); // idle links are released, and their sessions remain for 10 s
+
+        assertThat(large.await(serveAndCallAll.apply("second"), LIMIT)).isEqualTo(23);
     }
 
     @Test
