@@ -52,7 +52,7 @@ final class ScriptedPeer {
     /** Returns and acknowledges the new messages, until the core has no more to send. */
     List<CallMessage> take() {
         List<CallMessage> messages = new ArrayList<>();
-        for (List<CallSegment> segments; !(segments = node.takeSegments(member)).isEmpty(); ) {
+        for (var segments = node.takeSegments(member); !segments.isEmpty(); segments = node.takeSegments(member)) {
             for (CallSegment segment : segments) {
                 nodeNumber = segment.from();
                 if (segment.sequence() == received + 1) {
