@@ -880,6 +880,7 @@
               <include>dev.grapevine.micrometer</include>
               <include>dev.grapevine.observe</include>
               <include>dev.grapevine.queue</include>
+              <include>dev.grapevine.storage</include>
               <include>dev.grapevine.replicated</include>
               <include>dev.grapevine.request</include>
               <include>dev.grapevine.simulation</include>
@@ -964,7 +965,7 @@
           <doclint>${javadoc.doclint}</doclint>
           <additionalOptions>
             <!-- Internal packages need not document every parameter. -->
-            <additionalOption>-Xdoclint/package:-dev.grapevine.crdt,-dev.grapevine.protocol,-dev.grapevine.protocol.*,-dev.grapevine.wire,-dev.grapevine.runtime,-dev.grapevine.runtime.*,-dev.grapevine.transport.*,-dev.grapevine.simulation.*,-dev.grapevine.spring.restart</additionalOption>
+            <additionalOption>-Xdoclint/package:-dev.grapevine.crdt,-dev.grapevine.protocol,-dev.grapevine.protocol.*,-dev.grapevine.wire,-dev.grapevine.storage.log,-dev.grapevine.runtime,-dev.grapevine.runtime.*,-dev.grapevine.transport.*,-dev.grapevine.simulation.*,-dev.grapevine.spring.restart</additionalOption>
           </additionalOptions>
           <groups>
             <group>
@@ -973,7 +974,7 @@
             </group>
             <group>
               <title>Internal</title>
-              <packages>dev.grapevine.clock:dev.grapevine.crdt:dev.grapevine.protocol*:dev.grapevine.runtime*:dev.grapevine.wire:dev.grapevine.transport.*:dev.grapevine.simulation.*:dev.grapevine.spring.restart:dev.grapevine.spring.support:dev.grapevine.spring.test</packages>
+              <packages>dev.grapevine.clock:dev.grapevine.crdt:dev.grapevine.protocol*:dev.grapevine.runtime*:dev.grapevine.wire:dev.grapevine.storage.log:dev.grapevine.transport.*:dev.grapevine.simulation.*:dev.grapevine.spring.restart:dev.grapevine.spring.support:dev.grapevine.spring.test</packages>
             </group>
           </groups>
           <failOnWarnings>true</failOnWarnings>

@@ -21,6 +21,7 @@ import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.replicated.ReplicatedRegister;
 import dev.grapevine.replicated.ReplicatedSet;
 import dev.grapevine.request.Service;
+import dev.grapevine.storage.StorageStatus;
 import dev.grapevine.tls.TlsStatus;
 import dev.grapevine.topic.Order;
 import dev.grapevine.topic.Topic;
@@ -276,6 +277,11 @@ public interface Grapevine {
      */
     default Quorum currentQuorum() {
         throw new IllegalStateException("Cannot compute a majority: expectedMembers is not set");
+    }
+
+    /** {@return the status of this node's storage, or empty if it has none or is not bound yet} */
+    default Optional<StorageStatus> currentStorage() {
+        return Optional.empty();
     }
 
     /** {@return the TLS status of this node's links, or empty if TLS is disabled or the node is not bound yet} */

@@ -11,16 +11,21 @@ import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.SystemEnvironment;
 import dev.grapevine.runtime.node.NodeConfig;
+import dev.grapevine.storage.Disk;
+import dev.grapevine.storage.SyncPolicy;
+import dev.grapevine.storage.log.FileDisk;
 import dev.grapevine.tls.Tls;
 import dev.grapevine.transport.LinkLimits;
 import dev.grapevine.transport.Transport;
 import dev.grapevine.transport.rsocket.NettyVersionCheck;
 import dev.grapevine.transport.rsocket.RSocketTransport;
 import dev.grapevine.wire.Hello;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -66,6 +71,8 @@ public final class GrapevineBuilder {
     private GrapevineObserver observer = GrapevineObserver.NONE;
     private long backlogBytes = SystemEnvironment.defaultBacklogBytes();
     private Duration drainTimeout = DEFAULT_DRAIN_TIMEOUT;
+    private @Nullable Disk disk;
+    private SyncPolicy sync = SyncPolicy.EVERY_SECOND;
     private boolean daemon;
     private @Nullable Transport transport;
     private @Nullable Environment environment;
@@ -224,7 +231,7 @@ public final class GrapevineBuilder {
 
     /**
      * Sets the epoch, which distinguishes this run of the member from earlier ones. The default is the time of the bind
-     * in milliseconds.
+     * in milliseconds. With {@linkplain #storage(Path) storage}, either is raised above the epoch of the previous run.
      *
      * @param epoch a positive number, higher than in any earlier run with the same id or address
      * @return this builder
@@ -292,6 +299,47 @@ public final class GrapevineBuilder {
             throw new IllegalArgumentException("drainTimeout must not be negative, but was " + timeout);
         }
         this.drainTimeout = timeout;
+        return this;
+    }
+
+    /**
+     * Stores the replicated state on disk with {@link SyncPolicy#EVERY_SECOND}, so that it survives the end of all
+     * members. By default it is held only in memory.
+     *
+     * <p>{@link Grapevine#bind()} loads all data types except presence, and fails with a
+     * {@link dev.grapevine.storage.StorageException} if the directory cannot be used. Messages and jobs are not stored.
+     *
+     * @param directory a directory that no other node uses; created if it does not exist
+     * @return this builder
+     */
+    public GrapevineBuilder storage(Path directory) {
+        return storage(directory, SyncPolicy.EVERY_SECOND);
+    }
+
+    /**
+     * Stores the replicated state on disk, see {@link #storage(Path)}.
+     *
+     * @param directory a directory that no other node uses; created if it does not exist
+     * @param sync when writes are forced to disk
+     * @return this builder
+     */
+    public GrapevineBuilder storage(Path directory, SyncPolicy sync) {
+        if (directory.toString().isBlank()) {
+            throw new IllegalArgumentException("The storage directory must not be blank");
+        }
+        return storage(new FileDisk(directory), sync);
+    }
+
+    /**
+     * Stores the replicated state on a custom disk, such as the simulator's, see {@link #storage(Path)}.
+     *
+     * @param disk a disk that no other node uses
+     * @param sync when writes are forced to disk
+     * @return this builder
+     */
+    public GrapevineBuilder storage(Disk disk, SyncPolicy sync) {
+        this.disk = Objects.requireNonNull(disk, "disk");
+        this.sync = Objects.requireNonNull(sync, "sync");
         return this;
     }
 
@@ -416,6 +464,8 @@ public final class GrapevineBuilder {
                 settings,
                 backlogBytes,
                 drainTimeout,
+                disk,
+                sync,
                 () -> given != null ? given : RSocketTransport.create(limits, cluster, letsTheProcessEnd, security),
                 security != null,
                 used,

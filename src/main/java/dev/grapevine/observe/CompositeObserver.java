@@ -12,6 +12,7 @@ import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Tuning;
 import dev.grapevine.replicated.Comparison;
 import dev.grapevine.request.CallOutcome;
+import dev.grapevine.storage.StorageStatus;
 import dev.grapevine.tls.TlsStatus;
 import java.time.Duration;
 import java.util.List;
@@ -167,6 +168,26 @@ final class CompositeObserver implements GrapevineObserver {
     @Override
     public void jobBacklogChanged(String queue, long jobs, long bytes) {
         each(observer -> observer.jobBacklogChanged(queue, jobs, bytes));
+    }
+
+    @Override
+    public void storageLoaded(long entries, long nanos) {
+        each(observer -> observer.storageLoaded(entries, nanos));
+    }
+
+    @Override
+    public void storageChanged(StorageStatus status) {
+        each(observer -> observer.storageChanged(status));
+    }
+
+    @Override
+    public void storageSynced(long nanos) {
+        each(observer -> observer.storageSynced(nanos));
+    }
+
+    @Override
+    public void snapshotWritten(long bytes, long nanos) {
+        each(observer -> observer.snapshotWritten(bytes, nanos));
     }
 
     @Override

@@ -11,6 +11,7 @@ import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Tuning;
 import dev.grapevine.replicated.Comparison;
 import dev.grapevine.request.CallOutcome;
+import dev.grapevine.storage.StorageStatus;
 import dev.grapevine.tls.TlsStatus;
 import java.time.Duration;
 import java.util.List;
@@ -217,6 +218,36 @@ public interface GrapevineObserver {
      * @param bytes their size, as counted against the limit of the backlog
      */
     default void jobBacklogChanged(String queue, long jobs, long bytes) {}
+
+    /**
+     * Called when the stored state has been loaded, before the node binds.
+     *
+     * @param entries the number of keys in all stores
+     * @param nanos how long loading took
+     */
+    default void storageLoaded(long entries, long nanos) {}
+
+    /**
+     * Reports the status of the storage after the load, and then whenever it changes.
+     *
+     * @param status the new status
+     */
+    default void storageChanged(StorageStatus status) {}
+
+    /**
+     * Called when the log has been forced to disk.
+     *
+     * @param nanos how long the sync took
+     */
+    default void storageSynced(long nanos) {}
+
+    /**
+     * Called when a snapshot is on disk.
+     *
+     * @param bytes its size
+     * @param nanos how long writing it took
+     */
+    default void snapshotWritten(long bytes, long nanos) {}
 
     /**
      * Called when a connection or input from the network is rejected.

@@ -32,7 +32,7 @@ final class ArchitectureRules {
             List.of("clock"),
             List.of("crdt"),
             List.of("protocol"),
-            List.of("topic", "request", "queue", "replicated", "observe", "codec", "discovery", "tls"),
+            List.of("topic", "request", "queue", "replicated", "observe", "codec", "discovery", "tls", "storage"),
             List.of("wire"),
             List.of("transport"),
             List.of("runtime"),
@@ -51,7 +51,7 @@ final class ArchitectureRules {
                             List.of("support"),
                             List.of("ingress", "cluster"),
                             List.of("link"),
-                            List.of("topic", "store", "call"),
+                            List.of("topic", "store", "call", "storage"),
                             List.of("node")),
             "protocol.topics",
                     List.of(

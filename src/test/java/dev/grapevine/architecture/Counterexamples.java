@@ -89,7 +89,7 @@ final class Counterexamples {
                 "clock",
                 "crdt",
                 "protocol",
-                "topic, request, queue, replicated, observe, codec, discovery, tls",
+                "topic, request, queue, replicated, observe, codec, discovery, tls, storage",
                 "wire",
                 "transport",
                 "runtime",

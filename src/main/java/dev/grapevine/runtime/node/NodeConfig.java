@@ -6,6 +6,8 @@ import dev.grapevine.membership.MemberId;
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.runtime.Environment;
+import dev.grapevine.storage.Disk;
+import dev.grapevine.storage.SyncPolicy;
 import dev.grapevine.transport.Transport;
 import java.time.Duration;
 import java.util.List;
@@ -26,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param epoch the epoch of this start, or null to use the wall clock
  * @param backlogBytes the budget of the subscriber backlog
  * @param drainTimeout how long a stop waits for requests and jobs
+ * @param disk where the stores are persisted, or null to hold them only in memory
  * @param transport creates the transport when the node binds
  * @param requiresTls whether the bind fails if the transport has no TLS
  * @param environment the clocks, the randomness and the threads that run user code
@@ -47,6 +50,8 @@ public record NodeConfig(
         NodeSettings settings,
         long backlogBytes,
         Duration drainTimeout,
+        @Nullable Disk disk,
+        SyncPolicy sync,
         Supplier<Transport> transport,
         boolean requiresTls,
         Environment environment,

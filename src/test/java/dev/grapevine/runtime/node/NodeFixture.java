@@ -12,6 +12,7 @@ import dev.grapevine.protocol.step.Time;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.ingress.AdmissionController;
 import dev.grapevine.runtime.link.PeerLinks;
+import dev.grapevine.storage.SyncPolicy;
 import dev.grapevine.transport.Endpoint;
 import dev.grapevine.transport.LinkLimits;
 import dev.grapevine.transport.Transport;
@@ -62,6 +63,8 @@ final class NodeFixture {
                 NodeSettings.DEFAULT,
                 1L << 30,
                 Duration.ofSeconds(20),
+                null,
+                SyncPolicy.EVERY_SECOND,
                 this::transport,
                 false,
                 new Environment(caller, caller, caller, () -> 0, () -> 0, new SplittableRandom(1)),

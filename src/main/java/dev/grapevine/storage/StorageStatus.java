@@ -1,0 +1,30 @@
+package dev.grapevine.storage;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The status of a node's storage.
+ *
+ * @param location the directory
+ * @param sync the sync policy
+ * @param diskBytes the size of the snapshots and logs
+ * @param queuedBytes the approximate size of the changes that wait to be written
+ * @param failure why the log or a snapshot cannot be written, with the file's name; null if both can. The node keeps
+ *     running from memory and retries
+ * @param damagedFiles the files that were found to be damaged or missing at the start. Damaged files are listed at each
+ *     start until an operator deletes them
+ */
+public record StorageStatus(
+        String location,
+        SyncPolicy sync,
+        long diskBytes,
+        long queuedBytes,
+        @Nullable String failure,
+        List<String> damagedFiles) {
+
+    /** Copies the list. */
+    public StorageStatus {
+        damagedFiles = List.copyOf(damagedFiles);
+    }
+}
