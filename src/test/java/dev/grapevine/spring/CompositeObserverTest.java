@@ -17,6 +17,8 @@ import dev.grapevine.protocol.step.TopicPace;
 import dev.grapevine.protocol.step.Tuning;
 import dev.grapevine.replicated.Comparison;
 import dev.grapevine.request.CallOutcome;
+import dev.grapevine.storage.StorageStatus;
+import dev.grapevine.storage.SyncPolicy;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -92,6 +94,10 @@ class CompositeObserverTest {
         observer.jobEnded("mails", CallOutcome.SUCCESS, 1);
         observer.jobRetried("mails");
         observer.jobBacklogChanged("mails", 1, 300);
+        observer.storageLoaded(1, 1);
+        observer.storageChanged(new StorageStatus("/data", SyncPolicy.ALWAYS, 1, 0, null, List.of()));
+        observer.storageSynced(1);
+        observer.snapshotWritten(1, 1);
         observer.rejected(RejectReason.CLOCK_DRIFT, "late");
     }
 

@@ -22,6 +22,7 @@ import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.replicated.ReplicatedRegister;
 import dev.grapevine.replicated.ReplicatedSet;
 import dev.grapevine.request.Service;
+import dev.grapevine.storage.StorageStatus;
 import dev.grapevine.tls.TlsStatus;
 import dev.grapevine.topic.Order;
 import dev.grapevine.topic.Topic;
@@ -171,6 +172,11 @@ public final class RestartableGrapevine implements Grapevine {
     @Override
     public Flux<Comparison> comparisons() {
         return streams.stream(Grapevine::comparisons);
+    }
+
+    @Override
+    public Optional<StorageStatus> currentStorage() {
+        return node.currentStorage();
     }
 
     @Override
