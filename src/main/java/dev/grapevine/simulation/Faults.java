@@ -267,7 +267,32 @@ public final class Faults {
     }
 
     /**
-     * Restarts a crashed member with the same id and address, a higher epoch and no state.
+     * Cuts a member's power: it {@linkplain #crash crashes}, and its {@link SimulatedDisk} may lose unsynced changes.
+     *
+     * @param node the member; if it is not running, only its disk is affected
+     * @return this
+     */
+    public Faults cutPower(int node) {
+        note("cut the power of node " + checked(node));
+        crash(node);
+        nodes.cutPower(node);
+        return this;
+    }
+
+    /**
+     * Cuts the power of all members at the same instant; see {@link #cutPower}.
+     *
+     * @return this
+     */
+    public Faults cutAllPower() {
+        for (int node = 0; node < network.hosts().size(); node++) {
+            cutPower(node);
+        }
+        return this;
+    }
+
+    /**
+     * Restarts a crashed member with the same id and address, a higher epoch, and only the state on its disk, if any.
      *
      * @param node the member; ignored if it is running
      * @return this
@@ -285,8 +310,8 @@ public final class Faults {
     }
 
     /**
-     * Ends all partitions, stalls, loss, duplication and reordering, and lifts the bandwidth limit. Crashed members are
-     * not restarted.
+     * Ends all partitions, stalls, loss, duplication, reordering and disk faults, and lifts the bandwidth limit.
+     * Crashed members are not restarted, and files are not repaired.
      *
      * @return this
      */
@@ -298,6 +323,7 @@ public final class Faults {
             loss.end(now());
             loss = null;
         }
+        nodes.healDisks();
         network.conditions().heal();
         network.pathsChanged();
         return this;
@@ -345,5 +371,10 @@ public final class Faults {
         void crash(int node);
 
         void restart(int node);
+
+        /** Called after the crash. Nodes without a disk lose nothing more. */
+        default void cutPower(int node) {}
+
+        default void healDisks() {}
     }
 }

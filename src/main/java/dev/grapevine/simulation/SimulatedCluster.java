@@ -103,13 +103,29 @@ public final class SimulatedCluster {
     }
 
     /**
-     * Returns a member's current identity, as its peers know it.
+     * Returns a member's current identity, as its peers know it. With storage, the epoch is final once it has bound.
      *
      * @param index the zero-based index
      * @return its id and epoch
      */
     public Origin origin(int index) {
         return nodes.get(index).origin();
+    }
+
+    /**
+     * Returns a member's disk, which stays the same across restarts.
+     *
+     * @param index the zero-based index
+     * @return the disk
+     * @throws IllegalStateException if the cluster has no {@linkplain SimulatedClusterBuilder#storage storage}
+     */
+    public SimulatedDisk disk(int index) {
+        SimulatedNode node = nodes.get(index);
+        if (!node.hasStorage()) {
+            throw new IllegalStateException(
+                    "Node " + index + " has no disk: set storage(...) on the cluster's builder");
+        }
+        return node.disk();
     }
 
     SimulationContext context() {
@@ -376,10 +392,26 @@ public final class SimulatedCluster {
 
         @Override
         public void restart(int node) {
-            if (!nodes.get(node).host().process().isKilled()) {
-                context.network().crash(nodes.get(node).host()); // it was stopped, and may still be shutting down
-            }
+            endShutdown(node);
             begin(nodes.get(node));
+        }
+
+        @Override
+        public void cutPower(int node) {
+            endShutdown(node);
+            nodes.get(node).disk().cutPower();
+        }
+
+        @Override
+        public void healDisks() {
+            nodes.forEach(node -> node.disk().heal());
+        }
+
+        /** A member that was stopped may still be shutting down. */
+        private void endShutdown(int node) {
+            if (!nodes.get(node).host().process().isKilled()) {
+                context.network().crash(nodes.get(node).host());
+            }
         }
     }
 }

@@ -3,10 +3,13 @@ package dev.grapevine.simulation;
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.runtime.SystemEnvironment;
+import dev.grapevine.storage.SyncPolicy;
 import dev.grapevine.transport.LinkLimits;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
 
 /** Configures the size, seed and settings of a {@link SimulatedCluster}. */
 public final class SimulatedClusterBuilder {
@@ -25,6 +28,9 @@ public final class SimulatedClusterBuilder {
     LinkLimits links = LinkLimits.DEFAULT;
     IntFunction<GrapevineObserver> observers = node -> GrapevineObserver.NONE;
     long backlogBytes = Math.min(64 << 20, SystemEnvironment.defaultBacklogBytes());
+
+    @Nullable SyncPolicy sync;
+
     boolean encoding = true;
     String replay = "build the cluster with this seed";
 
@@ -159,6 +165,17 @@ public final class SimulatedClusterBuilder {
      */
     public SimulatedClusterBuilder backlogBytes(long bytes) {
         backlogBytes = bytes;
+        return this;
+    }
+
+    /**
+     * Gives each member a {@link SimulatedDisk}, on which it stores its replicated state across restarts.
+     *
+     * @param policy when writes are forced to disk; by default, members have no storage
+     * @return this
+     */
+    public SimulatedClusterBuilder storage(SyncPolicy policy) {
+        sync = Objects.requireNonNull(policy, "policy");
         return this;
     }
 

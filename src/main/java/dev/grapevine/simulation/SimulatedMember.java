@@ -48,13 +48,25 @@ abstract class SimulatedMember {
             context.members().forget(life());
         }
         lives++;
-        epoch = Math.max(epoch + 1, wallMillis());
+        epoch = Math.max(epoch() + 1, wallMillis());
         running = true;
     }
 
     final void endLife() {
         running = false;
-        context.members().ended(origin());
+        if (isEpochDecided()) {
+            context.members().ended(origin());
+        }
+    }
+
+    /** Returns the epoch of the current or last run, or the proposed one if it is not decided. */
+    long epoch() {
+        return epoch;
+    }
+
+    /** Returns false while the member may still choose another epoch than the proposed one. */
+    boolean isEpochDecided() {
+        return true;
     }
 
     final long wallMillis() {
@@ -88,7 +100,7 @@ abstract class SimulatedMember {
 
     /** Returns the id and epoch of the current or last run. */
     final Origin origin() {
-        return new Origin(id, epoch);
+        return new Origin(id, epoch());
     }
 
     /** Returns a label for the current run, used in messages and as a key by checkers. */

@@ -4,9 +4,11 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.GrapevineBuilder;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.observe.GrapevineObserver;
+import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.simulation.network.SimulatedHost;
 import dev.grapevine.simulation.network.SimulatedTransport;
+import dev.grapevine.storage.SyncPolicy;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -16,15 +18,32 @@ import org.jspecify.annotations.Nullable;
 final class SimulatedNode extends SimulatedMember {
 
     private final SimulatedClusterBuilder config;
+    private final @Nullable SyncPolicy sync;
+    private final SimulatedDisk disk;
     private @Nullable Grapevine grapevine;
+    private int alterationsBeforeStoredEpoch;
 
     SimulatedNode(SimulationContext context, SimulatedHost host, SimulatedClusterBuilder config) {
         super(context, host, config.clockSkew.toMillis());
         this.config = config;
+        this.sync = config.sync;
+        this.disk = new SimulatedDisk(context, host);
     }
 
     Grapevine start(List<String> seeds) {
         beginLife();
+        grapevine = null;
+        int alterations = disk.alterations();
+        Grapevine started = builder().seeds(seeds).build();
+        grapevine = started;
+        started.start()
+                .subscribe(
+                        joined -> alterationsBeforeStoredEpoch = alterations,
+                        context().network()::broken);
+        return started;
+    }
+
+    private GrapevineBuilder builder() {
         ClusterObserver tracer = new ClusterObserver(
                 (kind, content) -> context().trace(index(), kind, content),
                 (member, status) -> context().members().changed(this, member, status));
@@ -39,21 +58,52 @@ final class SimulatedNode extends SimulatedMember {
         if (config.expectedMembers > 0) {
             builder.expectedMembers(config.expectedMembers);
         }
-        Grapevine started = builder.name("node-" + index())
+        if (sync != null) {
+            builder.storage(disk, sync);
+        }
+        // A member that keeps its id needs a higher epoch, which an intact disk guarantees whatever the clock says.
+        if (sync == null || disk.alterations() != alterationsBeforeStoredEpoch) {
+            builder.epoch(epoch());
+        }
+        return builder.name("node-" + index())
                 .zone(config.zones.isEmpty() ? "" : config.zones.get(index() % config.zones.size()))
                 .bind(host().address().toString())
-                .seeds(seeds)
                 .memberId(id())
-                .epoch(origin().epoch())
                 .settings(config.settings)
                 .backlogBytes(config.backlogBytes)
                 .observer(GrapevineObserver.composite(List.of(tracer, config.observers.apply(index()))))
                 .transport(new SimulatedTransport(context().network(), host()))
-                .environment(environment)
-                .build();
-        grapevine = started;
-        started.start().subscribe(joined -> {}, context().network()::broken);
-        return started;
+                .environment(environment);
+    }
+
+    @Override
+    long epoch() {
+        return sync != null && isBound() ? grapevine().self().origin().epoch() : super.epoch();
+    }
+
+    @Override
+    boolean isEpochDecided() {
+        return sync == null || isBound();
+    }
+
+    private boolean isBound() {
+        if (grapevine == null || grapevine.currentState() == JoinState.NEW) {
+            return false;
+        }
+        try {
+            grapevine.self();
+            return true;
+        } catch (IllegalStateException stoppedBeforeTheBind) {
+            return false;
+        }
+    }
+
+    boolean hasStorage() {
+        return sync != null;
+    }
+
+    SimulatedDisk disk() {
+        return disk;
     }
 
     Grapevine grapevine() {
