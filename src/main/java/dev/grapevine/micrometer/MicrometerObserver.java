@@ -13,6 +13,7 @@ import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Tuning;
 import dev.grapevine.replicated.Comparison;
 import dev.grapevine.request.CallOutcome;
+import dev.grapevine.storage.StorageStatus;
 import dev.grapevine.tls.Distrust;
 import dev.grapevine.tls.TlsStatus;
 import io.micrometer.core.instrument.Gauge;
@@ -71,6 +72,11 @@ import org.jspecify.annotations.Nullable;
  *   <tr><td>{@code grapevine.maps.difference.age}, {@code .compared.age}</td>
  *       <td>gauges, seconds since the oldest difference, and since the oldest comparison</td><td></td></tr>
  *   <tr><td>{@code grapevine.maps.left.behind}</td><td>counter, writes not handed over at shutdown</td><td></td></tr>
+ *   <tr><td>{@code grapevine.storage.disk.bytes}, {@code .queued.bytes}, {@code .failed}, {@code .damaged.files}</td>
+ *     <td>gauges, only with storage: the {@link StorageStatus}</td><td></td></tr>
+ *   <tr><td>{@code grapevine.storage.syncs}, {@code .snapshots}</td><td>timers, only with storage</td><td></td></tr>
+ *   <tr><td>{@code grapevine.storage.snapshot.bytes}, {@code .load.entries}, {@code .load.time}</td>
+ *     <td>gauges, only with storage: the latest snapshot, and the load at the start</td><td></td></tr>
  *   <tr><td>{@code grapevine.join.state}</td><td>gauge, 1 for the current state</td>
  *     <td>{@code state}: alone, joining, seeking, joined, isolated, superseded, left</td></tr>
  *   <tr><td>{@code grapevine.probes}</td><td>counter</td>
@@ -123,6 +129,7 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
     private final MapMeters maps = new MapMeters();
     private final ConvergenceMeters convergence = new ConvergenceMeters();
     private final TlsMeters tls;
+    private final StorageMeters storage;
     private final List<Timer> roundTrips = new CopyOnWriteArrayList<>();
     private volatile @Nullable JoinState joinState;
     private volatile int links;
@@ -155,6 +162,7 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
                 () -> new OutcomeTimers("grapevine.requests", "Time from making a request until it ends"));
         this.queues = new MetersByName<>(this.tags, "queue", maxTopics, QueueMeters::new);
         this.tls = new TlsMeters(this.tags);
+        this.storage = new StorageMeters(this.tags);
         this.departures = new EnumCounters<>(
                 MemberStatus.class, "grapevine.departures", "state", "Members that left or died", s -> !s.isPresent());
         this.probes = new EnumCounters<>(
@@ -209,6 +217,7 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
         maps.bindTo(registry, tags);
         convergence.bindTo(registry, tags);
         tls.bindTo(registry);
+        storage.bindTo(registry);
         departures.bindTo(registry, tags);
         probes.bindTo(registry, tags, ProbeOutcomes::tagValue);
         protocol.bindTo(registry, tags);
@@ -319,6 +328,26 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
     @Override
     public void tlsChanged(TlsStatus status) {
         tls.changed(status);
+    }
+
+    @Override
+    public void storageLoaded(long entries, long nanos) {
+        storage.loaded(entries, nanos);
+    }
+
+    @Override
+    public void storageChanged(StorageStatus status) {
+        storage.changed(status);
+    }
+
+    @Override
+    public void storageSynced(long nanos) {
+        storage.synced(nanos);
+    }
+
+    @Override
+    public void snapshotWritten(long bytes, long nanos) {
+        storage.snapshotWritten(bytes, nanos);
     }
 
     @Override
