@@ -1,5 +1,6 @@
 package dev.grapevine.spring;
 
+import dev.grapevine.storage.StorageException;
 import java.net.BindException;
 import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
 import org.springframework.boot.diagnostics.FailureAnalysis;
@@ -14,7 +15,10 @@ final class GrapevineBindFailureAnalyzer extends AbstractFailureAnalyzer<Grapevi
     }
 
     private String action(String message, GrapevineBindException cause) {
-        if (findCause(cause, BindException.class) != null) {
+        if (findCause(cause, StorageException.class) != null) {
+            return "Check the file named in the description. 'grapevine.storage.path' must be a writable directory "
+                    + "with free space, which no other instance or cluster uses.";
+        } else if (findCause(cause, BindException.class) != null) {
             return "Stop the process that is listening on that port, or set 'grapevine.bind' to another address; "
                     + "port 0 selects a free port.";
         } else if (message.contains("TLS: ")) {

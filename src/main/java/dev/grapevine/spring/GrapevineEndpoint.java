@@ -7,6 +7,7 @@ import dev.grapevine.observe.NodeState;
 import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.replicated.Comparison;
+import dev.grapevine.storage.StorageStatus;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -56,7 +57,8 @@ public final class GrapevineEndpoint {
                 self,
                 members,
                 grapevine.currentFilling(),
-                grapevine.latestComparisons().stream().map(ComparisonView::of).toList());
+                grapevine.latestComparisons().stream().map(ComparisonView::of).toList(),
+                grapevine.currentStorage().orElse(null));
     }
 
     /**
@@ -95,6 +97,7 @@ public final class GrapevineEndpoint {
      * @param members the members, including this one
      * @param filling the progress of the initial sync; null until the node is bound
      * @param comparisons the latest anti-entropy comparisons of this node's maps with its peers'
+     * @param storage the status of the storage; null without storage, and until the node is bound
      */
     public record View(
             String cluster,
@@ -104,7 +107,32 @@ public final class GrapevineEndpoint {
             @Nullable MemberView self,
             List<MemberView> members,
             @Nullable Filling filling,
-            List<ComparisonView> comparisons) {
+            List<ComparisonView> comparisons,
+            @Nullable StorageStatus storage) {
+
+        /**
+         * Creates a view without storage.
+         *
+         * @param cluster see {@link #cluster()}
+         * @param state see {@link #state()}
+         * @param joinState see {@link #joinState()}
+         * @param health see {@link #health()}
+         * @param self see {@link #self()}
+         * @param members see {@link #members()}
+         * @param filling see {@link #filling()}
+         * @param comparisons see {@link #comparisons()}
+         */
+        public View(
+                String cluster,
+                NodeState state,
+                @Nullable JoinState joinState,
+                @Nullable HealthView health,
+                @Nullable MemberView self,
+                List<MemberView> members,
+                @Nullable Filling filling,
+                List<ComparisonView> comparisons) {
+            this(cluster, state, joinState, health, self, members, filling, comparisons, null);
+        }
 
         /**
          * Creates a view without initial sync progress or comparisons.

@@ -22,6 +22,9 @@ import reactor.core.publisher.Mono;
  *   <li>{@code OUT_OF_SERVICE}: the node is not ready yet, is refused by its cluster, or is leaving.
  *   <li>{@code DOWN}: the node has stopped while the application is running, or another member has superseded it.
  * </ul>
+ *
+ * <p>A storage failure appears only in the details. A restart would lose the writes that are held in memory, and since
+ * all members store the same state, their disks tend to fill up together.
  */
 public final class GrapevineHealthIndicator extends AbstractReactiveHealthIndicator {
 
@@ -42,6 +45,7 @@ public final class GrapevineHealthIndicator extends AbstractReactiveHealthIndica
     protected Mono<Health> doHealthCheck(Health.Builder builder) {
         NodeState state = grapevine.state();
         builder.withDetail("cluster", grapevine.cluster()).withDetail("state", state);
+        grapevine.currentStorage().ifPresent(storage -> builder.withDetail("storage", storage));
         return switch (state) {
             case NEW, BOUND, LEFT -> Mono.just(builder.outOfService().build());
             case STOPPED -> Mono.just(builder.down().build());

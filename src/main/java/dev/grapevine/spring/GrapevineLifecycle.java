@@ -19,7 +19,7 @@ import reactor.core.publisher.Mono;
  * <p>The two have separate phases because a node must carry messages for longer than it is a member:
  *
  * <ol>
- *   <li>On startup the node binds its port, the web server starts, and then the node joins.
+ *   <li>On startup the node loads its state and binds its port, the web server starts, and then the node joins.
  *   <li>On shutdown the node leaves, the web server completes its requests, which can still publish and write, and then
  *       the node stops.
  * </ol>
@@ -40,7 +40,7 @@ public final class GrapevineLifecycle implements SmartLifecycle {
 
     private static final Logger LOG = LoggerFactory.getLogger(GrapevineLifecycle.class);
 
-    /** The startup timeout. It is generous, since neither binding nor joining waits for a peer. */
+    /** The startup timeout. It is generous, since joining does not wait for a peer. */
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
     private final String name;
@@ -155,10 +155,14 @@ public final class GrapevineLifecycle implements SmartLifecycle {
         return false;
     }
 
-    /** Binds or joins, and blocks until that completes. */
+    /** Binds or joins, and blocks until that completes. Binding loads the stored state, so it has no time limit. */
     @Override
     public void start() {
-        starting.block(LIMIT);
+        if (phase == TRANSPORT_PHASE) {
+            starting.block();
+        } else {
+            starting.block(LIMIT);
+        }
         running = true;
     }
 

@@ -41,6 +41,7 @@ import org.springframework.util.unit.DataSize;
  * @param expectedMembers Intended cluster size, from which a majority is computed. Unknown by default.
  * @param drainTimeout Maximum time that shutdown waits for running workers and responders, and for the jobs and
  *     requests that this instance has sent.
+ * @param storage Storage of the replicated state on disk.
  */
 @ConfigurationProperties("grapevine")
 public record GrapevineProperties(
@@ -58,11 +59,66 @@ public record GrapevineProperties(
         @DefaultValue Maps maps,
         @DefaultValue Gossip gossip,
         @Nullable Integer expectedMembers,
-        @DefaultValue("20s") Duration drainTimeout) {
+        @DefaultValue("20s") Duration drainTimeout,
+        @DefaultValue Storage storage) {
 
     /** Binds all properties. */
     @ConstructorBinding
     public GrapevineProperties {}
+
+    /**
+     * Creates properties without storage.
+     *
+     * @param enabled see {@link #enabled()}
+     * @param cluster see {@link #cluster()}
+     * @param name see {@link #name()}
+     * @param bind see {@link #bind()}
+     * @param advertise see {@link #advertise()}
+     * @param seeds see {@link #seeds()}
+     * @param zone see {@link #zone()}
+     * @param metadata see {@link #metadata()}
+     * @param membership see {@link #membership()}
+     * @param links see {@link #links()}
+     * @param topics see {@link #topics()}
+     * @param maps see {@link #maps()}
+     * @param gossip see {@link #gossip()}
+     * @param expectedMembers see {@link #expectedMembers()}
+     * @param drainTimeout see {@link #drainTimeout()}
+     */
+    public GrapevineProperties(
+            boolean enabled,
+            @Nullable String cluster,
+            @Nullable String name,
+            String bind,
+            @Nullable String advertise,
+            List<String> seeds,
+            String zone,
+            Map<String, String> metadata,
+            Membership membership,
+            Links links,
+            Topics topics,
+            Maps maps,
+            Gossip gossip,
+            @Nullable Integer expectedMembers,
+            Duration drainTimeout) {
+        this(
+                enabled,
+                cluster,
+                name,
+                bind,
+                advertise,
+                seeds,
+                zone,
+                metadata,
+                membership,
+                links,
+                topics,
+                maps,
+                gossip,
+                expectedMembers,
+                drainTimeout,
+                new Storage(null, null));
+    }
 
     /**
      * Creates properties with the default drain timeout.
@@ -424,6 +480,16 @@ public record GrapevineProperties(
             return new TuningSettings(adaptive, budget, topics);
         }
     }
+
+    /**
+     * Storage of the replicated state on disk. The path is a string because Spring's conversion to {@code Path}
+     * resolves a relative name against the class path first.
+     *
+     * @param path Directory in which this instance stores the replicated state; created if necessary. A relative path
+     *     is resolved against the working directory. If unset or empty, the state is held only in memory.
+     * @param sync When writes are forced to disk: every-second, always or never. Defaults to every-second.
+     */
+    public record Storage(@Nullable String path, @Nullable String sync) {}
 
     NodeSettings toSettings() {
         int maxBytes = links.toLimits().maxFrameBytes() / 2;

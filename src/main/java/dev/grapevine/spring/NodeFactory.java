@@ -53,6 +53,7 @@ final class NodeFactory {
         if (backlog != null) {
             PropertyValidator.valid("grapevine.topics.backlog", backlog, () -> builder.backlogBytes(backlog.toBytes()));
         }
+        StorageConfigurer.configure(builder, properties.storage());
         describe(builder);
         seek(builder, PropertyText.list(seeds), seedProvider);
         customizers.forEach(customizer -> customizer.customize(builder));

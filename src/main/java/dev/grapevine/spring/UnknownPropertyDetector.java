@@ -45,6 +45,8 @@ final class UnknownPropertyDetector {
         check(environment, "grapevine.cache", names -> "grapevine.caches=" + names);
         check(environment, "grapevine.cluster.name", name -> "grapevine.cluster=" + name);
         check(environment, "grapevine.port", port -> "grapevine.bind=0.0.0.0:" + port);
+        check(environment, "grapevine.storage.dir", path -> "grapevine.storage.path=" + path);
+        check(environment, "grapevine.storage.directory", path -> "grapevine.storage.path=" + path);
         unread(environment)
                 .filter(property -> OTHERS.stream()
                         .map(ConfigurationPropertyName::of)

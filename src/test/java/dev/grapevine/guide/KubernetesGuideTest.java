@@ -33,6 +33,7 @@ import tools.jackson.databind.json.JsonMapper;
 class KubernetesGuideTest {
 
     private static final String MANIFEST = Guides.text("kubernetes.yaml");
+    private static final JsonNode STATEFUL_SET = resource(Guides.text("kubernetes-statefulset.yaml"));
 
     private static List<JsonNode> resources(String manifest) {
         return Pattern.compile("^---$", Pattern.MULTILINE)
@@ -102,6 +103,33 @@ class KubernetesGuideTest {
         assertThat(seed.at("/ports/0/port")).isEqualTo(pod.at("/spec/containers/0/ports/1/containerPort"));
         assertThat(named("Certificate", "orders").at("/spec/secretName"))
                 .isEqualTo(pod.at("/spec/volumes/0/secret/secretName"));
+    }
+
+    @Test
+    void theStatefulSetKeepsToTheSchemaAndStoresOnItsClaim() throws ReflectiveOperationException {
+        requireValid(STATEFUL_SET);
+        JsonNode spec = STATEFUL_SET.at("/spec");
+        JsonNode container = spec.at("/template/spec/containers/0");
+        assertThat(named("Service", spec.at("/serviceName").asString())
+                        .at("/spec/clusterIP")
+                        .asString())
+                .isEqualTo("None");
+        assertThat(container.at("/volumeMounts/1/name")).isEqualTo(spec.at("/volumeClaimTemplates/0/metadata/name"));
+        assertThat(container.at("/env/0/name").asString()).isEqualTo("GRAPEVINE_STORAGE_PATH");
+        assertThat(container.at("/env/0/value")).isEqualTo(container.at("/volumeMounts/1/mountPath"));
+    }
+
+    @Test
+    void theStatefulSetHasThePodOfTheDeploymentExceptForItsStorage() {
+        JsonNode deployment = named("Deployment", "orders").at("/spec");
+        JsonNode pod = STATEFUL_SET.at("/spec/template").deepCopy();
+        pod.withObject("/spec").remove("securityContext");
+        pod.withObject("/spec/containers/0").remove("env");
+        pod.withArray("/spec/containers/0/volumeMounts").remove(1);
+        pod.withObject("/spec/containers/0/startupProbe").put("failureThreshold", 60);
+
+        assertThat(pod).isEqualTo(deployment.at("/template"));
+        assertThat(STATEFUL_SET.at("/spec/selector")).isEqualTo(deployment.at("/selector"));
     }
 
     @Test

@@ -39,6 +39,8 @@ class ConfigurationMetadataTest {
                         "grapevine.maps.max-entry",
                         "grapevine.maps.ready-timeout",
                         "grapevine.maps.hand-over-timeout",
+                        "grapevine.storage.path",
+                        "grapevine.storage.sync",
                         "grapevine.tls.bundle",
                         "grapevine.tls.mode",
                         "grapevine.tls.peer-names")
@@ -54,6 +56,13 @@ class ConfigurationMetadataTest {
             }
         }
         throw new AssertionError("grapevine.bind is not described");
+    }
+
+    @Test
+    void theSyncPoliciesAreSuggested() throws IOException {
+        JsonNode hint = metadata().at("/hints/0");
+        assertThat(hint.get("name").asString()).isEqualTo("grapevine.storage.sync");
+        assertThat(hint.findValuesAsString("value")).containsExactly("every-second", "always", "never");
     }
 
     private static JsonNode metadata() throws IOException {

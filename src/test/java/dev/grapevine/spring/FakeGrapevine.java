@@ -14,6 +14,7 @@ import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.Tuning;
 import dev.grapevine.replicated.Comparison;
 import dev.grapevine.replicated.ReplicatedMap;
+import dev.grapevine.storage.StorageStatus;
 import dev.grapevine.tls.Distrust;
 import dev.grapevine.tls.Tls;
 import dev.grapevine.tls.TlsStatus;
@@ -43,6 +44,7 @@ final class FakeGrapevine implements Grapevine {
     volatile Filling filling = Filling.FILLED;
     volatile NodeHealth health = NodeHealth.GOOD;
     volatile @Nullable TlsStatus tls;
+    volatile @Nullable StorageStatus storage;
     private volatile @Nullable JoinState joinNow;
     private final Sinks.Many<JoinState> join = Sinks.many().replay().latest();
     private volatile NodeState state = NodeState.NEW;
@@ -76,6 +78,11 @@ final class FakeGrapevine implements Grapevine {
     @Override
     public Mono<Void> ready() {
         return onReady;
+    }
+
+    @Override
+    public Optional<StorageStatus> currentStorage() {
+        return Optional.ofNullable(storage);
     }
 
     @Override

@@ -6,6 +6,8 @@ import dev.grapevine.membership.NodeHealth;
 import dev.grapevine.observe.NodeState;
 import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
+import dev.grapevine.storage.StorageStatus;
+import dev.grapevine.storage.SyncPolicy;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -53,6 +55,18 @@ class GrapevineHealthIndicatorTest {
 
         assertThat(health().getStatus()).isEqualTo(Status.UP);
         assertThat(health.getDetails()).containsEntry("seeds", "unreachable").containsEntry("joinState", state);
+    }
+
+    @Test
+    void aFullDiskAndDamagedFilesAreDetailsOfANodeThatStaysUp() {
+        grapevine.in(NodeState.JOINED).in(JoinState.JOINED);
+        assertThat(health().getDetails()).doesNotContainKey("storage");
+
+        grapevine.storage = new StorageStatus(
+                "/data", SyncPolicy.ALWAYS, 9, 3, "/data/2.log: No space left on device", List.of("1.log.damaged"));
+
+        assertThat(health().getStatus()).isEqualTo(Status.UP);
+        assertThat(health.getDetails()).containsEntry("storage", grapevine.storage);
     }
 
     @Test

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -100,6 +101,18 @@ class GrapevineLifecycleTest {
     void aPausedTestContextKeepsItsNode() {
         assertThat(GrapevineLifecycle.transport(new FakeGrapevine()).isPauseable())
                 .isFalse();
+    }
+
+    /** In real time, because the limit of {@code block} ignores virtual time. */
+    @Test
+    @Tag("full")
+    void aLoadMayTakeLongerThanTheOtherStepsOfTheStart() {
+        FakeGrapevine grapevine = new FakeGrapevine();
+        grapevine.onBind = Mono.delay(Duration.ofSeconds(31)).then();
+
+        GrapevineLifecycle.transport(grapevine).start();
+
+        assertThat(grapevine.state()).isEqualTo(NodeState.BOUND);
     }
 
     @Test

@@ -1,5 +1,6 @@
 package dev.grapevine.spring.test;
 
+import dev.grapevine.spring.support.PropertyText;
 import dev.grapevine.test.LoopbackCluster;
 import java.io.IOException;
 import java.util.LinkedHashMap;
@@ -18,8 +19,8 @@ import org.springframework.core.env.PropertySource;
 import org.springframework.core.io.Resource;
 
 /**
- * Overrides a node's network settings in tests: it binds a free loopback port and has no seeds. Cached contexts stay
- * open while others start, so each needs its own port and cluster name.
+ * Isolates a node in tests: it binds a free loopback port, and has neither seeds nor storage. Cached contexts stay open
+ * while others start, so they cannot share a port, a cluster name or a directory.
  *
  * <p>Values from the application's own files are meant for production and are overridden. Values from the test's
  * annotations, test resources, the command line or the environment are kept.
@@ -28,6 +29,8 @@ final class TestSettings {
 
     private static final String SOURCE = "grapevineTest";
     private static final String SEEDS = "grapevine.seeds";
+    private static final String CLUSTER = "grapevine.cluster";
+    private static final String STORAGE = "grapevine.storage.path";
 
     /**
      * Matches test resources, in directories such as target/test-classes, build/resources/test and out/test/resources.
@@ -55,7 +58,13 @@ final class TestSettings {
         settings.put("grapevine.advertise", "");
         if (!test.makes(SEEDS)) { // a test that sets seeds wants to join the application's cluster
             settings.put(SEEDS, "");
-            settings.put("grapevine.cluster", LoopbackCluster.newName());
+            settings.put(CLUSTER, LoopbackCluster.newName());
+        }
+        if (test.makes(STORAGE)
+                && !PropertyText.text(environment.getProperty(STORAGE)).isEmpty()) {
+            settings.remove(CLUSTER); // a directory can be reopened only under the same cluster name
+        } else if (environment.containsProperty(STORAGE)) {
+            settings.put(STORAGE, "");
         }
         settings.keySet().removeIf(test::makes);
         environment.getPropertySources().addFirst(new MapPropertySource(SOURCE, settings));

@@ -22,6 +22,7 @@ class TestSettingsTest {
             grapevine.cluster=orders
             grapevine.seeds[0]=orders-0.orders
             grapevine.zone=a
+            grapevine.storage.path=/var/lib/orders
             """;
 
     @TempDir
@@ -79,6 +80,19 @@ class TestSettingsTest {
     void whoNamesSeedsMeansTheApplicationsCluster() throws IOException {
         assertThat(all(environment(Map.of("grapevine.seeds", "127.0.0.1:7999"))))
                 .isEqualTo("127.0.0.1:0  orders 127.0.0.1:7999");
+    }
+
+    @Test
+    void theDirectoryOfProductionIsNotUsed() throws IOException {
+        assertThat(environment(Map.of()).getProperty("grapevine.storage.path")).isEmpty();
+    }
+
+    @Test
+    void aTestWithItsOwnDirectoryKeepsTheClusterNameThatTheFilesBear() throws IOException {
+        ConfigurableEnvironment stored = environment(Map.of("grapevine.storage.path", "mine"));
+        assertThat(stored.getProperty("grapevine.storage.path")).isEqualTo("mine");
+        assertThat(all(stored)).isEqualTo("127.0.0.1:0  orders ");
+        assertThat(all(environment(Map.of("grapevine.storage.path", "")))).contains(" test-");
     }
 
     @Test

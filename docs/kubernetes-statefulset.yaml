@@ -1,0 +1,52 @@
+# Replaces the Deployment of kubernetes.yaml, so that the replicated state survives the end of all pods; see kubernetes.md.
+# All other resources of that manifest are still required.
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: orders
+spec:
+  replicas: 3
+  serviceName: orders-headless
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels: {app: orders}
+  template:
+    metadata:
+      labels: {app: orders}
+    spec:
+      terminationGracePeriodSeconds: 95
+      securityContext:
+        fsGroup: 1000
+        fsGroupChangePolicy: OnRootMismatch
+      containers:
+        - name: orders
+          image: registry.example/orders:1.0.0
+          env:
+            - {name: GRAPEVINE_STORAGE_PATH, value: /var/lib/orders}
+          ports:
+            - {name: http, containerPort: 8080}
+            - {name: grapevine, containerPort: 7946}
+          startupProbe:
+            httpGet: {path: /actuator/health/liveness, port: http}
+            periodSeconds: 2
+            failureThreshold: 300 # 10 minutes, including the load of the stored state
+          livenessProbe:
+            httpGet: {path: /actuator/health/liveness, port: http}
+          readinessProbe:
+            httpGet: {path: /actuator/health/readiness, port: http}
+            periodSeconds: 2
+          lifecycle:
+            preStop:
+              sleep: {seconds: 5}
+          volumeMounts:
+            - {name: tls, mountPath: /etc/orders-tls, readOnly: true} # TLS
+            - {name: state, mountPath: /var/lib/orders}
+      volumes:
+        - {name: tls, secret: {secretName: orders-tls}} # TLS
+  volumeClaimTemplates:
+    - metadata:
+        name: state
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: {storage: 1Gi}
