@@ -34,7 +34,9 @@ import dev.grapevine.runtime.node.NodeConfig;
 import dev.grapevine.runtime.node.NodeShutdown;
 import dev.grapevine.runtime.node.NodeStatus;
 import dev.grapevine.runtime.node.NodeViews;
+import dev.grapevine.runtime.storage.NodeStorage;
 import dev.grapevine.runtime.support.StoppedErrors;
+import dev.grapevine.storage.StorageStatus;
 import dev.grapevine.tls.TlsStatus;
 import dev.grapevine.topic.Order;
 import dev.grapevine.topic.Topic;
@@ -58,6 +60,7 @@ final class DefaultGrapevine implements Grapevine {
     private final LocalMember self;
     private final HandleRegistry handles;
     private final CallRuntime calls;
+    private final NodeStorage storage;
     private final DataTypeFactory dataTypes;
     private final JoinLeaveCoordinator joinLeave;
     private final NodeShutdown shutdown;
@@ -72,6 +75,7 @@ final class DefaultGrapevine implements Grapevine {
         this.self = node.self();
         this.handles = node.handles();
         this.calls = node.calls();
+        this.storage = node.storage();
         this.dataTypes = new DataTypeFactory(node);
         this.joinLeave = new JoinLeaveCoordinator(node);
         this.shutdown = new NodeShutdown(node, joinLeave);
@@ -166,6 +170,11 @@ final class DefaultGrapevine implements Grapevine {
     @Override
     public Flux<Comparison> comparisons() {
         return views.comparisons().all(delivery);
+    }
+
+    @Override
+    public Optional<StorageStatus> currentStorage() {
+        return storage.status();
     }
 
     @Override

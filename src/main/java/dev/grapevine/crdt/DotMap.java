@@ -57,6 +57,12 @@ public final class DotMap {
         this.context = DotSet.of(applied);
     }
 
+    /** Creates a map with a state that was stored earlier. */
+    public DotMap(Snapshot state) {
+        this(state.context());
+        entries.replace(state.entries());
+    }
+
     /**
      * An immutable point-in-time state.
      *

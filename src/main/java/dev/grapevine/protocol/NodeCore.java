@@ -32,6 +32,7 @@ import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.PublishCapacity;
 import dev.grapevine.protocol.step.RejectReason;
+import dev.grapevine.protocol.step.StoredState;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.AntiEntropyCore;
 import dev.grapevine.protocol.topics.DisseminationCore;
@@ -161,6 +162,7 @@ public final class NodeCore {
         }
         joins.settle();
         health.settle(swim.healthScore(), Math.max(0, swim.present().size() - 1), now, out);
+        stores.flushJournal(out);
         return step.effects();
     }
 
@@ -204,6 +206,11 @@ public final class NodeCore {
             update(update, now);
         } else if (input instanceof Input.OpenStore open) {
             stores.open(open, now, out);
+        } else if (input instanceof Input.Restore restore) {
+            stores.restore(restore, now, out);
+        } else if (input instanceof Input.Synced synced) {
+            stores.synced(synced.position(), out);
+            stores.checkConfirmations(swim.present().keySet(), now, out);
         } else if (input instanceof Input.Proceed) {
             stores.proceed(now, out);
         } else if (input instanceof Input.FlushKey flush) {
@@ -533,6 +540,16 @@ public final class NodeCore {
     /** Returns an immutable snapshot of a store's visible entries; empty if the store does not exist. */
     public SortedTree<Siblings> entries(String store) {
         return stores.entries(store);
+    }
+
+    /** Returns the state of the persistent stores, which the journal so far reproduces. */
+    public List<StoredState> capture() {
+        return stores.capture();
+    }
+
+    /** Returns whether a store is journaled, which presence is not. */
+    public boolean isPersistent(String store) {
+        return stores.isPersistent(store);
     }
 
     /** Visits each key of a store with its visible value, in key order. */

@@ -46,6 +46,13 @@ public sealed interface Effect {
     record Calls(List<CallEvent> events) implements Effect {}
 
     /**
+     * The changes of one step that the node's storage must persist, in order. A family of its own.
+     *
+     * @param position the number of entries so far, including these
+     */
+    record Journaled(List<JournalEntry> entries, long position) implements Effect {}
+
+    /**
      * Sends a frame to a peer. Without a link the frame is dropped and counted; every protocol repairs such a loss.
      *
      * @param frame the frame; one instance may be sent to many peers
@@ -144,6 +151,8 @@ public sealed interface Effect {
             LATE,
             /** The wait timed out; enough members answered, but some had not finished their initial sync. */
             RECOVERING,
+            /** The wait timed out; enough other members confirmed, but this member's disk did not. */
+            NOT_STORED,
             /** The write was applied before it had caught up, and then another member's write of the key arrived. */
             UNORDERED,
             /** The request needs the state of all members, which is unknown in partial-view mode. */

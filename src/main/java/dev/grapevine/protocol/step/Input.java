@@ -236,6 +236,17 @@ public sealed interface Input {
      */
     record HandOver() implements OfStore {}
 
+    /**
+     * Restores the stored state, and has all later changes reported as {@link Effect.Journaled}. Precedes every other
+     * input for the stores.
+     *
+     * @param confirmsOnDisk whether this member confirms only what {@link Synced} has covered
+     */
+    record Restore(List<StoredState> stores, boolean confirmsOnDisk) implements OfStore {}
+
+    /** The journal is on disk up to the position of an {@link Effect.Journaled}. */
+    record Synced(long position) implements OfStore {}
+
     /** Continues long work, in response to {@link Effect.Unfinished}. */
     record Proceed() implements OfStore {}
 }

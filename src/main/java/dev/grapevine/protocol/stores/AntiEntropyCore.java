@@ -22,6 +22,7 @@ import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.PeerSearch;
 import dev.grapevine.protocol.step.RejectReason;
+import dev.grapevine.protocol.step.StoredState;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.StoreRegistry.Store;
 import dev.grapevine.protocol.stores.replica.DeadMembers;
@@ -143,6 +144,31 @@ public final class AntiEntropyCore {
      */
     public static long maxOpenStores(int maxStores) {
         return 64L * Math.max(maxStores, AntiEntropySettings.DEFAULT.maxStores());
+    }
+
+    /** Restores the stored state, and starts the journal. */
+    public void restore(Input.Restore restore, Time now, Effects out) {
+        stores.restore(restore, now, out);
+    }
+
+    /** Emits the journal entries of this step. */
+    public void flushJournal(Effects out) {
+        stores.journal().flush(out);
+    }
+
+    /** Handles a sync of the journal. The waiting calls must be {@linkplain #checkConfirmations checked} next. */
+    public void synced(long position, Effects out) {
+        confirmations.synced(position, out);
+    }
+
+    /** Returns the state that the journal so far reproduces. */
+    public List<StoredState> capture() {
+        return stores.capture();
+    }
+
+    /** Returns whether a store is journaled, which presence is not. */
+    public boolean isPersistent(String name) {
+        return stores.isPersistent(name);
     }
 
     /** Sets the expected size of the cluster; 0 if none is configured. */

@@ -49,6 +49,12 @@ final class ConfirmationCoordinator {
     private static final int FEW_CALLS = 16;
     private static final long CHECK_NANOS_PER_CALL = 5_000;
 
+    /** Peers repeat their queries, so answers beyond this many can be dropped while the disk hangs. */
+    private static final int MAX_HELD_ANSWERS = 4096;
+
+    /** An answer that waits until what it reports is on disk. */
+    private record HeldAnswer(long position, Effect.Send send) {}
+
     private record Query(long number, long sentAt) {}
 
     private record Slot(String store, Bytes key) {}
@@ -62,6 +68,8 @@ final class ConfirmationCoordinator {
 
     /** Writes in their first phase, in call order for each key. */
     private final Map<Slot, ArrayDeque<PendingCall>> unwritten = new HashMap<>();
+
+    private final ArrayDeque<HeldAnswer> held = new ArrayDeque<>();
 
     private long lastQuery;
     private long checkedAt;
@@ -147,7 +155,21 @@ final class ConfirmationCoordinator {
         }
         CausalContext context = upTo == null ? stores.context(query.store()) : CausalContext.EMPTY;
         Applied answer = new Applied(query.store(), query.number(), context, current && !recovery.isRecovered());
-        out.add(new Effect.Send(from, Lane.DATA, answer));
+        Effect.Send send = new Effect.Send(from, Lane.DATA, answer);
+        long position = stores.confirmablePosition(query.store());
+        if (stores.journal().isConfirmable(position)) {
+            out.add(send);
+        } else if (held.size() < MAX_HELD_ANSWERS) {
+            held.add(new HeldAnswer(position, send));
+        }
+    }
+
+    /** Sends the answers whose state has reached the disk. */
+    void synced(long position, Effects out) {
+        stores.journal().synced(position);
+        while (!held.isEmpty() && held.element().position <= position) {
+            out.add(held.remove().send);
+        }
     }
 
     private void sendDigest(Place place, Time now, Effects out) {
@@ -219,12 +241,13 @@ final class ConfirmationCoordinator {
             write(call); // an unconfirmed write stays in effect, and the error lists the members that have it
         }
         Set<Origin> by = call.peers(members, progress -> key == null ? call.isSatisfied(progress) : progress.stored);
-        if (verdict == null && read && by.size() + 1 >= needed) {
+        boolean confirmed = read && by.size() + 1 >= needed;
+        if (verdict == null && confirmed && stores.journal().isConfirmable(call.position)) {
             verdict = Verdict.DONE;
         } else if (verdict == null && elapsed >= call.wanted.limit()) {
             boolean answered =
                     call.peers(members, progress -> progress.caughtUp).size() + 1 >= needed;
-            verdict = answered && !read ? Verdict.RECOVERING : Verdict.LATE;
+            verdict = confirmed ? Verdict.NOT_STORED : answered && !read ? Verdict.RECOVERING : Verdict.LATE;
         }
         if (verdict != null) {
             out.add(new Effect.Confirmed(call.wanted.id(), verdict, by, needed));
@@ -285,5 +308,6 @@ final class ConfirmationCoordinator {
 
     void linkDown(Origin peer) {
         inFlight.keySet().removeIf(place -> place.peer().equals(peer));
+        held.removeIf(answer -> answer.send.to().equals(peer));
     }
 }

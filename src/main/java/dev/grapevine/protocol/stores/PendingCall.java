@@ -49,6 +49,9 @@ final class PendingCall {
     /** The operations that peers must apply, by store; empty until they are known. */
     final Map<String, DotSet> required = new HashMap<>();
 
+    /** The journal position that this member's own disk must reach. */
+    long position;
+
     /** The write, until it is applied. */
     @Nullable Runnable write;
 
@@ -72,6 +75,7 @@ final class PendingCall {
     /** Requires peers to apply everything that this member has applied by now. */
     void requireState(StoreRegistry local) {
         stores.forEach(store -> required.put(store, DotSet.of(local.context(store))));
+        position = local.confirmablePosition(wanted.store());
         for (Progress progress : places.values()) {
             progress.stored = false;
             progress.answers = 0;

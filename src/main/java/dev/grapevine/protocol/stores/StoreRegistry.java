@@ -5,6 +5,7 @@ import dev.grapevine.clock.Dot;
 import dev.grapevine.clock.HybridClock;
 import dev.grapevine.crdt.CausalContext;
 import dev.grapevine.crdt.CounterLayout;
+import dev.grapevine.crdt.DotMap;
 import dev.grapevine.crdt.DotSet;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.TypedValue;
@@ -19,8 +20,11 @@ import dev.grapevine.protocol.step.Capability;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.JournalEntry;
 import dev.grapevine.protocol.step.PeerCapabilities;
+import dev.grapevine.protocol.step.StoredState;
 import dev.grapevine.protocol.step.Time;
+import dev.grapevine.protocol.stores.replica.Journal;
 import dev.grapevine.protocol.stores.replica.LogBudget;
 import dev.grapevine.protocol.stores.replica.StoreReplica;
 import dev.grapevine.protocol.stores.replica.WriterRegistry;
@@ -62,6 +66,7 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
     private final StoreTombstones tombstones;
     private final WriterRegistry writers;
     private final PeerCapabilities capabilities;
+    private final Journal journal = new Journal();
     private final TransferWindow window = new TransferWindow();
     private final TreeMap<String, Store> byName = new TreeMap<>();
 
@@ -116,7 +121,7 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
             CausalContext applied = before == null ? CausalContext.EMPTY : before.applied();
             long grace = TypedValue.isTyped(name) ? random.nextLong(GRACE_MILLIS, 2 * GRACE_MILLIS) : GRACE_MILLIS;
             StoreReplica replica =
-                    new StoreReplica(name, writer, writers, grace, applied, settings, clock, logs.open());
+                    new StoreReplica(name, writer, writers, grace, applied, settings, clock, logs.open(), journal);
             StoreSync sync =
                     new StoreSync(name, settings, replica, new OriginPruner(limits), window, random, now, capabilities);
             long since = before == null ? now.nanos() : before.since();
@@ -128,6 +133,45 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
             }
         }
         return store;
+    }
+
+    Journal journal() {
+        return journal;
+    }
+
+    void restore(Input.Restore restore, Time now, Effects out) {
+        journal.enable(restore.confirmsOnDisk());
+        for (StoredState stored : restore.stores()) {
+            if (stored.state().entries().size() > 0 || byName.containsKey(stored.store())) {
+                open(stored.store(), now).replica.restore(stored.state(), now, out);
+                writers.restored();
+            } else {
+                long emptiedAt = stored.emptiedAt() == 0 ? now.wallMillis() : stored.emptiedAt();
+                addTombstone(stored.store(), stored.state().context(), now.nanos(), emptiedAt, now);
+            }
+        }
+    }
+
+    /** Returns the state of all persistent stores and tombstones, without copying entries. */
+    List<StoredState> capture() {
+        List<StoredState> all = new ArrayList<>();
+        tombstones
+                .all()
+                .forEach(store -> all.add(StoredState.tombstone(store.name(), store.applied(), store.emptiedAt())));
+        byName.values().stream()
+                .filter(store -> store.replica.isPersistent())
+                .forEach(store -> all.add(store.replica.stored()));
+        return all;
+    }
+
+    boolean isPersistent(String name) {
+        Store store = byName.get(name);
+        return store == null || store.replica.isPersistent();
+    }
+
+    /** Returns the journal position that must be on disk before this member confirms a store's current state. */
+    long confirmablePosition(String name) {
+        return isPersistent(name) ? journal.position() : 0;
     }
 
     /** Records how a map with a TTL is opened here. */
@@ -214,8 +258,20 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
 
     private void keep(String name, CausalContext applied, long since, long emptiedAt, Time now) {
         if (!applied.equals(CausalContext.EMPTY)) {
-            tombstones.add(name, applied, since, emptiedAt, now, gone -> forgotten(gone, now));
+            journalTombstone(name, applied, emptiedAt);
+            addTombstone(name, applied, since, emptiedAt, now);
         }
+    }
+
+    private void addTombstone(String name, CausalContext applied, long since, long emptiedAt, Time now) {
+        tombstones.add(name, applied, since, emptiedAt, now, gone -> {
+            journalTombstone(gone.name(), CausalContext.EMPTY, 0);
+            forgotten(gone.applied(), now);
+        });
+    }
+
+    private void journalTombstone(String name, CausalContext applied, long emptiedAt) {
+        journal.add(new JournalEntry.Replaced(DotMap.NOTHING, StoredState.tombstone(name, applied, emptiedAt)));
     }
 
     /**

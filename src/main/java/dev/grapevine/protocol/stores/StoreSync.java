@@ -216,6 +216,7 @@ final class StoreSync {
         if (unconfirmed != null) {
             requestDigest(unconfirmed, out);
         } else if (context.origins() < named) {
+            replica.contextChanged();
             replica.retry(out);
         }
     }

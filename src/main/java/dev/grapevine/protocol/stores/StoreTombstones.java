@@ -4,6 +4,7 @@ import dev.grapevine.crdt.CausalContext;
 import dev.grapevine.crdt.DotSet;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.replica.DeadMembers;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.TreeMap;
@@ -74,6 +75,10 @@ final class StoreTombstones {
         return entry == null ? null : entry.getValue();
     }
 
+    Collection<Store> all() {
+        return stores.values();
+    }
+
     /** Returns a hash of all names and contexts. */
     long sum() {
         return sum;
@@ -97,15 +102,14 @@ final class StoreTombstones {
         sum += store.hash();
     }
 
-    /** Adds or replaces a tombstone, and passes the context of each evicted one to {@code evicted}. */
-    void add(
-            String name, CausalContext applied, long since, long emptiedAt, Time now, Consumer<CausalContext> evicted) {
+    /** Adds or replaces a tombstone, and passes each evicted one to {@code evicted}. */
+    void add(String name, CausalContext applied, long since, long emptiedAt, Time now, Consumer<Store> evicted) {
         last = applied.equals(last) ? last : applied; // consecutive maps often have equal contexts: share the instance
         put(new Store(name, last, since, now.nanos(), emptiedAt));
         while (names > maxNames) {
             Store oldest = oldest(now);
             remove(oldest.name);
-            evicted.accept(oldest.applied);
+            evicted.accept(oldest);
         }
     }
 

@@ -48,6 +48,7 @@ public final class Ingress implements PublishIngress, WriteIngress {
     private final CommandQueue commands;
     private final NodeSettings settings;
     private final Environment environment;
+    private final WriteBarrier barrier;
     private final InFlightCalls normalCalls;
     private final InFlightCalls criticalCalls;
     private final InFlightCalls throttledCalls;
@@ -78,6 +79,18 @@ public final class Ingress implements PublishIngress, WriteIngress {
      * @param environment the source of the threads that complete calls and run {@code publishAll} sources
      */
     public Ingress(int maxCalls, long maxBytes, CommandQueue commands, NodeSettings settings, Environment environment) {
+        this(maxCalls, maxBytes, commands, settings, environment, WriteBarrier.NONE);
+    }
+
+    /** Creates a gate whose writes also wait for the node's storage. */
+    public Ingress(
+            int maxCalls,
+            long maxBytes,
+            CommandQueue commands,
+            NodeSettings settings,
+            Environment environment,
+            WriteBarrier barrier) {
+        this.barrier = barrier;
         this.normalCalls = new InFlightCalls("publish calls", maxCalls, maxBytes);
         this.criticalCalls = new InFlightCalls("critical publish calls", maxCalls, maxBytes);
         this.throttledCalls = new InFlightCalls("publish calls held by backpressure", maxCalls, maxBytes);
@@ -205,7 +218,7 @@ public final class Ingress implements PublishIngress, WriteIngress {
             String store, Bytes key, @Nullable Bytes value, @Nullable Function<Input.Write, Mono<Void>> applier) {
         Input.Write write = withinLimit(new Input.Write(store, key, value));
         if (applier == null) {
-            return submitOrBuffer(write, length(write));
+            return submitOrBuffer(store, write, length(write));
         }
         checkBound();
         return writeCalls.track(length(write), () -> whenOpen(open -> open.writes.submitVia(applier, write)));
@@ -213,7 +226,7 @@ public final class Ingress implements PublishIngress, WriteIngress {
 
     @Override
     public Mono<Void> update(String store, int length, Input.Update.Decision decision) {
-        return submitOrBuffer(new Input.Update(store, decision), length);
+        return submitOrBuffer(store, new Input.Update(store, decision), length);
     }
 
     @Override
@@ -227,8 +240,9 @@ public final class Ingress implements PublishIngress, WriteIngress {
         return whenOpen(open -> open.writes.runInOrder(action));
     }
 
-    private Mono<Void> submitOrBuffer(Input write, int length) {
-        Mono<Void> call = writeCalls.track(length, () -> whenOpen(open -> open.writes.submit(write, length)));
+    private Mono<Void> submitOrBuffer(String store, Input write, int length) {
+        Mono<Void> call = writeCalls.track(
+                length, () -> whenOpen(open -> barrier.afterWrite(store, open.writes.submit(write, length))));
         return Mono.defer(() -> stages == null && tryBuffer(write, length) ? Mono.empty() : call);
     }
 
@@ -325,6 +339,10 @@ public final class Ingress implements PublishIngress, WriteIngress {
             if (closed || stages != null) {
                 return false;
             }
+            if (barrier.requiresSync() && !isPresence(write)) {
+                throw new IllegalStateException("The node is not bound: with the sync policy ALWAYS a write completes"
+                        + " only on disk, and nothing was written. Start it first, or write after ready()");
+            }
             String exceeded = writeCalls.tryAcquire(length);
             if (exceeded != null) {
                 throw new IllegalStateException(
@@ -333,6 +351,13 @@ public final class Ingress implements PublishIngress, WriteIngress {
             bufferedWrites.add(new BufferedWrite(write, length));
             return true;
         }
+    }
+
+    private static boolean isPresence(Input input) {
+        return input instanceof Input.Write write
+                && TypedValue.isTyped(write.store())
+                && write.value() != null
+                && TypedValue.isPresence(write.value());
     }
 
     private List<BufferedWrite> takeBufferedWrites() {

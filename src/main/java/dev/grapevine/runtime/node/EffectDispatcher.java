@@ -10,6 +10,7 @@ import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.runtime.call.CallRuntime;
 import dev.grapevine.runtime.ingress.AdmissionController;
 import dev.grapevine.runtime.link.PeerLinks;
+import dev.grapevine.runtime.storage.NodeStorage;
 import dev.grapevine.runtime.topic.MessageBatch;
 import dev.grapevine.runtime.topic.ReplayRegistry;
 import java.util.List;
@@ -21,7 +22,7 @@ import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * Applies the link, topic, call and diagnostic effects of a step in their order, then flushes the outboxes and wakes the
+ * Applies the link, topic, call, journal and diagnostic effects of a step in their order, then flushes the outboxes and wakes the
  * subscribers. Confined to the event loop.
  */
 final class EffectDispatcher {
@@ -35,6 +36,7 @@ final class EffectDispatcher {
     private final NodeViews views;
     private final ReplayRegistry replays;
     private final CallRuntime calls;
+    private final NodeStorage storage;
     private final NodeLog nodeLog;
     private final GrapevineObserver observer;
     private final Sinks.Many<Address> dials = Sinks.many().unicast().onBackpressureBuffer();
@@ -48,6 +50,7 @@ final class EffectDispatcher {
         this.views = node.views();
         this.replays = node.replays();
         this.calls = node.calls();
+        this.storage = node.storage();
         this.nodeLog = node.log();
         this.observer = node.observer();
     }
@@ -72,6 +75,8 @@ final class EffectDispatcher {
             onLink(link);
         } else if (effect instanceof Effect.Calls batch) {
             calls.dispatch(batch.events());
+        } else if (effect instanceof Effect.Journaled changes) {
+            storage.append(changes);
         } else if (effect instanceof Effect.OfTopic topic) {
             onTopic(topic);
         } else if (effect instanceof Effect.OfDiagnostics diagnostic) {

@@ -77,7 +77,7 @@ public final class JoinLeaveCoordinator {
         node.ingress().endWrites();
         Mono<Long> begin = Mono.fromRunnable(() -> node.commands().accept(new Input.HandOver()));
         return Flux.merge(node.views().handedOver().take(1), begin) // subscribe first: the answer may be synchronous
-                .doOnNext(node.log()::leftBehind)
+                .doOnNext(left -> node.log().leftBehind(left, node.storage().isStoring()))
                 .then();
     }
 

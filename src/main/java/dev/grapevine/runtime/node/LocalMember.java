@@ -27,13 +27,17 @@ public final class LocalMember {
         initialMetadata = metadata;
     }
 
-    /** Creates the member from the bound address. The caller holds the lock of {@link NodeStatus}. */
-    void describe(Address bound) {
-        Address address = LocalAddresses.reachable(bound, config.advertise());
+    /** Returns the origin of a run that starts now, unless storage knows of a later one. */
+    Origin newOrigin() {
         Long epoch = config.epoch();
-        Origin origin = new Origin(
+        return new Origin(
                 config.id(),
                 epoch != null ? epoch : config.environment().wallMillis().getAsLong());
+    }
+
+    /** Creates the member from the bound address. The caller holds the lock of {@link NodeStatus}. */
+    void describe(Origin origin, Address bound) {
+        Address address = LocalAddresses.reachable(bound, config.advertise());
         String name = config.name();
         self = new Member(origin, name != null ? name : address.toString(), address, config.zone(), initialMetadata);
     }

@@ -1,6 +1,7 @@
 package dev.grapevine.runtime.node;
 
 import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.runtime.ingress.AdmissionController;
 import dev.grapevine.runtime.link.PeerLinks;
@@ -9,6 +10,7 @@ import dev.grapevine.runtime.support.StoppedErrors;
 import dev.grapevine.tls.TlsStatus;
 import dev.grapevine.transport.Endpoint;
 import dev.grapevine.transport.Transport;
+import java.util.Objects;
 import java.util.concurrent.RejectedExecutionException;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -39,13 +41,17 @@ public final class NodeBinder {
 
     private Mono<BoundResources> bindNow() {
         Transport transport = config.transport().get();
-        return transport
-                .bind(config.bind(), node.handshake())
+        return node.storage()
+                .load(transport.scheduler(), self::newOrigin, status::isStopRequested)
+                .then(Mono.defer(() -> transport.bind(config.bind(), node.handshake())))
                 .publishOn(transport.scheduler())
                 .flatMap(endpoint -> checkTls(endpoint)
                         .then(Mono.fromCallable(() -> begin(transport, endpoint)))
                         .onErrorResume(error -> endpoint.close().then(Mono.error(error))))
-                .onErrorResume(error -> transport.dispose().then(Mono.error(error)));
+                .onErrorResume(error -> node.storage()
+                        .close(transport.scheduler())
+                        .then(Mono.defer(transport::dispose))
+                        .then(Mono.error(error)));
     }
 
     private Mono<?> checkTls(Endpoint endpoint) {
@@ -68,10 +74,12 @@ public final class NodeBinder {
         AdmissionController admission = new AdmissionController(links, transport.scheduler());
         links.onDrained(admission::resume);
         BoundResources resources = new BoundResources(transport, endpoint, links);
-        status.becomeBound(resources, () -> self.describe(endpoint.address()));
+        Origin origin = Objects.requireNonNullElseGet(node.storage().origin(), self::newOrigin);
+        status.becomeBound(resources, () -> self.describe(origin, endpoint.address()));
         Member described = self.member();
         node.log().named(config.cluster(), described);
         node.handshake().identify(described, links);
+        node.storage().restore(node.commands());
         node.handles().maps().forEach(map -> node.commands()
                 .accept(new Input.OpenStore(map, node.views().stores().of(map).expiry())));
         node.replays().open(transport.scheduler());

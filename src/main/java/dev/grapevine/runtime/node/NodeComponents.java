@@ -6,6 +6,7 @@ import dev.grapevine.runtime.UserThreads;
 import dev.grapevine.runtime.call.CallRuntime;
 import dev.grapevine.runtime.ingress.Ingress;
 import dev.grapevine.runtime.link.NodeHandshake;
+import dev.grapevine.runtime.storage.NodeStorage;
 import dev.grapevine.runtime.support.CommandQueue;
 import dev.grapevine.runtime.topic.AcknowledgeTimeouts;
 import dev.grapevine.runtime.topic.Backlog;
@@ -36,7 +37,8 @@ public record NodeComponents(
         Backlog backlog,
         Ingress ingress,
         HandleRegistry handles,
-        CallRuntime calls) {
+        CallRuntime calls,
+        NodeStorage storage) {
 
     private static final int MAX_CALLS = 65_536;
     private static final long MAX_CALL_BYTES = 64 << 20;
@@ -52,7 +54,8 @@ public record NodeComponents(
         ReplayRegistry replays = new ReplayRegistry(commands);
         AcknowledgeTimeouts acknowledgements = new AcknowledgeTimeouts(environment.nanos());
         Backlog backlog = new Backlog(config.backlogBytes(), commands, environment.nanos(), observer);
-        Ingress ingress = new Ingress(MAX_CALLS, MAX_CALL_BYTES, commands, config.settings(), environment);
+        NodeStorage storage = new NodeStorage(config.disk(), config.sync(), config.cluster(), environment, observer);
+        Ingress ingress = new Ingress(MAX_CALLS, MAX_CALL_BYTES, commands, config.settings(), environment, storage);
         return new NodeComponents(
                 config,
                 new NodeStatus(environment.lifecycle()),
@@ -73,7 +76,8 @@ public record NodeComponents(
                         environment.nanos(),
                         observer,
                         log::node,
-                        config.settings().dissemination().maxPayloadBytes()));
+                        config.settings().dissemination().maxPayloadBytes()),
+                storage);
     }
 
     /** Handlers get threads of their own, so that blocking ones do not starve the subscribers of topics. */

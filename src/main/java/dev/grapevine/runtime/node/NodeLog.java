@@ -194,11 +194,16 @@ final class NodeLog {
     }
 
     /**
-     * Logs the writes that the final hand-over left behind. That is expected of a node that was alone, so it gets no
-     * warning.
+     * Logs the writes that the final hand-over left behind. That is expected of a node that was alone, and no loss if it
+     * has storage, so these get no warning.
      */
-    void leftBehind(long operations) {
-        if (operations > 0 && alone) {
+    void leftBehind(long operations, boolean isStored) {
+        if (operations > 0 && isStored) {
+            log.info(
+                    "{}: stopping; the last {} map writes and removals may be only in this member's storage",
+                    node,
+                    operations);
+        } else if (operations > 0 && alone) {
             log.info("{}: stopping as the only member; {} map writes and removals are discarded", node, operations);
         } else if (operations > 0) {
             log.warn(

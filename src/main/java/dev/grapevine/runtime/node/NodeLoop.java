@@ -65,6 +65,7 @@ final class NodeLoop {
         node.handshake().setMembershipCheck(core::refusalOf);
         links.setPublishCapacity(core.publishCapacity());
         node.views().stores().setEntriesSource(core::entries);
+        node.storage().connect(eventLoop, node.commands(), core);
     }
 
     /** Runs the node until the subscription is cancelled or a step fails. Allows one subscriber. */

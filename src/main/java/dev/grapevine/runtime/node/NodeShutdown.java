@@ -117,6 +117,7 @@ public final class NodeShutdown {
                 })
                 .subscribeOn(bound.scheduler())
                 .then(logged("close the links", bound.endpoint().close()))
+                .then(logged("close the storage", node.storage().close(bound.scheduler())))
                 .then(releaseThreads(
                         logged("dispose the transport", bound.transport().dispose())));
     }

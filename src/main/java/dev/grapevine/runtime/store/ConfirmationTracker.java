@@ -129,7 +129,7 @@ public final class ConfirmationTracker {
         }
         switch (result.verdict()) {
             case DONE -> call.sink.success();
-            case LATE, RECOVERING, UNORDERED -> call.sink.error(notConfirmed(call, result));
+            case LATE, RECOVERING, NOT_STORED, UNORDERED -> call.sink.error(notConfirmed(call, result));
             case NOT_KNOWN ->
                 call.sink.error(new IllegalStateException("Cannot wait for " + call.replicas + " on map '" + call.store
                         + "' in partial-view mode, because that requires a full mesh. Use Replicas.to(n)"));
@@ -159,6 +159,7 @@ public final class ConfirmationTracker {
                     case RECOVERING ->
                         " in time. A recently started member does not count until it has synced with"
                                 + " enough other members";
+                    case NOT_STORED -> " in time. This member holds it in memory, but its disk is slow or has failed";
                     case UNORDERED -> ". Another member wrote the same key, and that write may win";
                     default -> " in time";
                 };

@@ -71,7 +71,7 @@ final class NodeFixture {
                 false,
                 observer));
         this.links = new PeerLinks(SELF.id(), LinkLimits.DEFAULT, eventLoop, () -> 0, node.observer());
-        node.self().describe(SELF.address());
+        node.self().describe(SELF.origin(), SELF.address());
     }
 
     static Member member(int number) {

@@ -131,8 +131,8 @@ class NodeLogTest {
 
     @Test
     void whatANodeTakesWithItIsWarnedOfWithItsNumber() {
-        log.leftBehind(0);
-        log.leftBehind(3);
+        log.leftBehind(0, false);
+        log.leftBehind(3, false);
         assertThat(lines())
                 .containsExactly(
                         "WARN shop/till-1: stopping before any remaining member confirmed the last 3 map writes and removals;"
@@ -152,7 +152,7 @@ class NodeLogTest {
     void aNodeThatEndsAloneWarnsOfNothing() {
         log.joinChanged(new Effect.JoinChanged(JoinState.ALONE));
         log.joinChanged(new Effect.JoinChanged(JoinState.LEFT));
-        log.leftBehind(3);
+        log.leftBehind(3, false);
         assertThat(lines())
                 .last()
                 .isEqualTo("INFO shop/till-1: stopping as the only member; 3 map writes and removals are discarded");

@@ -61,15 +61,40 @@ final class StateImporter {
         }
         boolean takesOver = past == DotSet.Past.BEHIND;
         long floor = takesOver ? context.giveUpFloor() : 0;
-        StateMerge merge = shown == null ? replica.map().merge(state) : shown.merge(state);
-        incoming = new Incoming(from, state, merge, takesOver, floor);
+        if (floor != 0) {
+            replica.contextChanged();
+        }
+        incoming = new Incoming(from, state, merge(state), takesOver, floor);
+    }
+
+    /** Fills an empty replica in one step, because the node has not joined yet. */
+    void restore(DotMap.Snapshot state, Time now) {
+        StateMerge merge = merge(state);
+        while (!step(merge, now)) {}
+        finish(merge);
+    }
+
+    private StateMerge merge(DotMap.Snapshot state) {
+        return shown == null ? replica.map().merge(state) : shown.merge(state);
+    }
+
+    private boolean step(StateMerge merge, Time now) {
+        return shown == null ? merge.step(STEP_KEYS) : shown.step(STEP_KEYS, now.wallMillis());
+    }
+
+    /** Makes the merged state visible, and returns the previous entries. */
+    private SortedTree<Siblings> finish(StateMerge merge) {
+        SortedTree<Siblings> held = merge.complete();
+        if (shown != null) {
+            shown.merged(held);
+        }
+        return held;
     }
 
     /** Performs one step of the merge, if one is in progress. */
     void proceed(Time now, Effects out) {
         Incoming current = incoming;
-        if (current != null
-                && (shown == null ? current.merge.step(STEP_KEYS) : shown.step(STEP_KEYS, now.wallMillis()))) {
+        if (current != null && step(current.merge, now)) {
             incoming = null;
             complete(current, now, out);
         }
@@ -89,10 +114,7 @@ final class StateImporter {
                 ? Rewrite.between(replica.map(), current.floor, replica.dots().lastHeard(), current.state)
                 : List.of();
         SortedTree<Siblings> before = replica.shown();
-        SortedTree<Siblings> held = current.merge.complete();
-        if (shown != null) {
-            shown.merged(held);
-        }
+        replica.replaced(finish(current.merge));
         reissue(rewrites, now, out);
         out.add(new Effect.StateMerged(replica.name(), before, replica.shown(), current.from));
         out.note(ProtocolEvent.STATE_TRANSFERRED);

@@ -22,8 +22,10 @@ import dev.grapevine.protocol.frame.Operation;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.JournalEntry;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
+import dev.grapevine.protocol.step.StoredState;
 import dev.grapevine.protocol.step.Time;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -52,11 +54,16 @@ public final class StoreReplica {
     private final @Nullable VisibleEntries shown;
 
     private final OperationLog log;
+    private final Journal journal;
     private final PendingOperations pending;
     private final ArrayDeque<Operation> released = new ArrayDeque<>();
     private final StateImporter importer;
     private final DotGenerator dots;
     private final StoreSweeper sweeper;
+
+    /** False once the store has held a presence entry, which ends with its member. */
+    private boolean isPersistent = true;
+
     private long applied;
     private long overflowed;
 
@@ -79,7 +86,8 @@ public final class StoreReplica {
             CausalContext applied,
             AntiEntropySettings settings,
             HybridClock clock,
-            OperationLog log) {
+            OperationLog log,
+            Journal journal) {
         this.name = name;
         this.self = self;
         this.map = new DotMap(applied);
@@ -92,6 +100,7 @@ public final class StoreReplica {
         this.settings = settings;
         this.clock = clock;
         this.log = log;
+        this.journal = journal;
         this.pending = new PendingOperations(settings.cloudDots(), settings.logBytes());
     }
 
@@ -130,6 +139,36 @@ public final class StoreReplica {
         return shown != null
                 && map.entries().size() > 0
                 && TypedValue.isPresence(map.entries().at(0).getValue().winner().value());
+    }
+
+    public boolean isPersistent() {
+        return isPersistent;
+    }
+
+    public StoredState stored() {
+        return new StoredState(name, map.snapshot(), 0);
+    }
+
+    /** Takes over the state that an earlier run has stored. */
+    public void restore(DotMap.Snapshot state, Time now, Effects out) {
+        wallMillis = now.wallMillis();
+        importer.restore(state, now);
+        out.add(new Effect.StateMerged(name, DotMap.NOTHING, shown(), self));
+    }
+
+    /** Journals a change of the context that no operation has caused. */
+    public void contextChanged() {
+        replaced(map.entries());
+    }
+
+    /** Journals a change of the entries and the context that no operation has caused. */
+    void replaced(SortedTree<Siblings> before) {
+        if (journal.isEnabled()) {
+            isPersistent &= !isPresence();
+            if (isPersistent) {
+                journal.add(new JournalEntry.Replaced(before, stored()));
+            }
+        }
     }
 
     /** Returns whether readers see anything but an empty store. */
@@ -344,7 +383,9 @@ public final class StoreReplica {
     public void heal(Origin from, SortedTree<Siblings> held, SortedTree<Siblings> right, Time now, Effects out) {
         wallMillis = now.wallMillis();
         SortedTree<Siblings> before = shown();
+        SortedTree<Siblings> entries = map.entries();
         List<TreeChange<Siblings>> changes = map.replace(held, right);
+        replaced(entries);
         if (shown != null) {
             changes.forEach(change -> shown.applied(change.key(), change.before(), from, wallMillis));
         }
@@ -366,7 +407,11 @@ public final class StoreReplica {
     /** Joins the context of a peer whose replica is empty, if this one is empty too. */
     public void agree(DotSet there, Effects out) {
         if (map.entries().size() == 0 && !isUnfinished() && hasCapacityFor(there.toContext())) {
+            long before = map.context().hash();
             map.context().addAll(there);
+            if (map.context().hash() != before) {
+                contextChanged();
+            }
             retry(out);
         }
     }
@@ -374,6 +419,7 @@ public final class StoreReplica {
     /** Prunes the origins that a peer with the same history has pruned. */
     public void forgetWith(DotSet other, Effects out) {
         if (map.context().forgetWith(other)) {
+            contextChanged();
             retry(out);
         }
     }
@@ -451,6 +497,9 @@ public final class StoreReplica {
         Bytes value = operation.value();
         Sibling written = value == null ? null : new Sibling(dot, operation.stamp(), value);
         Siblings before = shown == null ? null : map.get(operation.key());
+        if (journal.isEnabled()) {
+            journal(operation, value);
+        }
         KeyChange change = map.apply(operation.key(), dot, written, operation.superseded());
         if (shown != null) {
             change = shown.applied(operation.key(), before, dot.origin(), wallMillis);
@@ -458,6 +507,17 @@ public final class StoreReplica {
         log.append(operation);
         if (change != null) {
             emitChange(change, dot.origin(), out);
+        }
+    }
+
+    private void journal(Operation operation, @Nullable Bytes value) {
+        isPersistent &= shown == null || value == null || !TypedValue.isPresence(value);
+        if (isPersistent) {
+            Siblings removed = value == null ? map.get(operation.key()) : null;
+            int freed = removed == null
+                    ? 0
+                    : operation.key().length() + removed.winner().value().length();
+            journal.add(new JournalEntry.Applied(name, operation, freed));
         }
     }
 

@@ -29,6 +29,10 @@ public final class WriterRegistry {
     private int peak = 1;
 
     private Time now;
+
+    /** Whether this member has restored its state and has met no other since. */
+    private boolean mayBeStale;
+
     private long peakAt;
     private long minorityFrom;
     private long minorityUntil = Long.MIN_VALUE;
@@ -52,6 +56,12 @@ public final class WriterRegistry {
             peak--;
         }
         peak = Math.max(peak, present.size());
+        mayBeStale &= present.size() == 1;
+    }
+
+    /** Records that the state comes from disk, where it may have missed the renewals of its entries. */
+    public void restored() {
+        mayBeStale = true;
     }
 
     public void expect(int members) {
@@ -100,6 +110,9 @@ public final class WriterRegistry {
     }
 
     boolean mayBeUsedByMajority(Sibling value) {
+        if (mayBeStale && !isOwn(value.dot().origin()) && now.nanos() - startedAt < HOUR_MILLIS * 1_000_000) {
+            return true;
+        }
         return now.wallMillis() <= minorityUntil && value.stamp().millis() <= minorityFrom + MARGIN_MILLIS;
     }
 

@@ -1,0 +1,17 @@
+package dev.grapevine.protocol.step;
+
+import dev.grapevine.crdt.CausalContext;
+import dev.grapevine.crdt.DotMap;
+
+/**
+ * The complete state of one store, as it is persisted.
+ *
+ * @param emptiedAt the wall-clock time at which the store was compacted to a tombstone, or 0
+ */
+public record StoredState(String store, DotMap.Snapshot state, long emptiedAt) {
+
+    /** Returns the state of a store without entries. With an empty context, the store no longer exists. */
+    public static StoredState tombstone(String store, CausalContext applied, long emptiedAt) {
+        return new StoredState(store, new DotMap.Snapshot(applied, DotMap.NOTHING), emptiedAt);
+    }
+}

@@ -1,0 +1,411 @@
+package dev.grapevine.runtime.storage;
+
+import dev.grapevine.observe.GrapevineObserver;
+import dev.grapevine.protocol.NodeCore;
+import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.JournalEntry;
+import dev.grapevine.protocol.step.StoredState;
+import dev.grapevine.runtime.storage.StorageThreads.Outcome;
+import dev.grapevine.runtime.support.CommandQueue;
+import dev.grapevine.storage.StorageException;
+import dev.grapevine.storage.StorageStatus;
+import dev.grapevine.storage.SyncPolicy;
+import dev.grapevine.storage.log.SnapshotWriter;
+import dev.grapevine.storage.log.StateDirectory;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import reactor.core.Disposable;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.MonoSink;
+import reactor.core.publisher.Sinks;
+import reactor.core.scheduler.Scheduler;
+
+/**
+ * Writes the core's journal to the log, one batch at a time: all that is queued while a batch is in flight forms the
+ * next one, and shares its sync. Confined to the event loop.
+ *
+ * <p>If the log fails or falls too far behind, the queue is dropped and the directory is rebuilt from a snapshot,
+ * because the whole state is in memory.
+ */
+final class JournalWriter {
+
+    /** Local writers wait above this size of the queue. */
+    static final long BACKPRESSURE_BYTES = 16 << 20;
+
+    /** The limit of the queue, which the writes of peers can reach because they cannot be slowed down. */
+    static final long MAX_QUEUED_BYTES = 64 << 20;
+
+    private static final long SECOND = 1_000_000_000L;
+
+    /** Saves a thread handoff and a system call per write, unless writers wait for the disk. */
+    private static final long LINGER_NANOS = 10_000_000L;
+
+    private static final long MAX_BACKOFF_NANOS = 30 * SECOND;
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
+
+    private final StateDirectory directory;
+    private final StorageThreads threads;
+    private final StorageLog log;
+    private final SyncPolicy policy;
+    private final NodeCore core;
+    private final CommandQueue commands;
+    private final Scheduler eventLoop;
+    private final LongSupplier nanos;
+    private final GrapevineObserver observer;
+    private final WaitingWrites waiting = new WaitingWrites();
+    private final Sinks.Empty<Void> closed = Sinks.empty();
+
+    private List<JournalEntry> queue = new ArrayList<>();
+    private long queuedBytes;
+    private long inFlightBytes;
+
+    /** The position of the last entry, and of the last one that the policy counts as stored. */
+    private long position;
+
+    private long stored;
+    private boolean isWriting;
+    private boolean isSnapshotting;
+    private boolean hasUnsynced;
+
+    /** Whether entries were dropped, so that the log must not be continued. */
+    private boolean hasGap;
+
+    private boolean isClosing;
+    private boolean isReleased;
+    private @Nullable Throwable logFailure;
+    private @Nullable Throwable snapshotFailure;
+    private long syncedAt;
+    private long retryAt;
+    private long backoff = SECOND;
+    private @Nullable Disposable timer;
+    private long timerAt;
+    private volatile StorageStatus status;
+
+    JournalWriter(
+            StateDirectory directory,
+            StorageThreads threads,
+            StorageLog log,
+            SyncPolicy policy,
+            NodeCore core,
+            CommandQueue commands,
+            Scheduler eventLoop,
+            LongSupplier nanos,
+            GrapevineObserver observer) {
+        this.directory = directory;
+        this.threads = threads;
+        this.log = log;
+        this.policy = policy;
+        this.core = core;
+        this.commands = commands;
+        this.eventLoop = eventLoop;
+        this.nanos = nanos;
+        this.observer = observer;
+        this.syncedAt = nanos.getAsLong();
+        this.retryAt = syncedAt;
+        this.status = currentStatus();
+        observer.storageChanged(status);
+        wakeIn(0); // a snapshot may be due
+    }
+
+    StorageStatus status() {
+        return status;
+    }
+
+    void append(Effect.Journaled changes) {
+        position = changes.position();
+        if (hasGap) {
+            return;
+        }
+        boolean isFirst = queue.isEmpty();
+        for (JournalEntry entry : changes.entries()) {
+            queue.add(entry);
+            queuedBytes += entry.size();
+        }
+        if (queuedBytes + inFlightBytes > MAX_QUEUED_BYTES) {
+            log.overflowed(queuedBytes + inFlightBytes);
+            dropQueue();
+        }
+        if (isFirst) {
+            wakeIn(isWriting ? SECOND : linger());
+        }
+    }
+
+    private long linger() {
+        return policy == SyncPolicy.ALWAYS || isClosing || queuedBytes > BACKPRESSURE_BYTES / 4 ? 0 : LINGER_NANOS;
+    }
+
+    private void dropQueue() {
+        hasGap = true;
+        takeQueue();
+    }
+
+    private List<JournalEntry> takeQueue() {
+        List<JournalEntry> taken = queue;
+        queue = new ArrayList<>();
+        queuedBytes = 0;
+        return taken;
+    }
+
+    /** Returns when a write that has just been applied may complete. */
+    Mono<Void> afterWrite(String store) {
+        boolean mustWait = policy == SyncPolicy.ALWAYS
+                || (logFailure == null && (hasGap || queuedBytes + inFlightBytes > BACKPRESSURE_BYTES));
+        if (!mustWait || stored == position || !core.isPersistent(store)) {
+            return Mono.empty();
+        }
+        return logFailure == null ? waiting.await(position) : Mono.error(notStored(logFailure));
+    }
+
+    private static StorageException notStored(Throwable failure) {
+        return new StorageException("The write was applied, but is not on disk. " + failure.getMessage(), failure);
+    }
+
+    private void wakeIn(long delay) {
+        long at = nanos.getAsLong() + delay;
+        if (timer != null && timerAt - at <= 0) {
+            return;
+        }
+        if (timer != null) {
+            timer.dispose();
+        }
+        timerAt = at;
+        Runnable wake = () -> {
+            timer = null;
+            advance();
+        };
+        timer = delay <= 0 ? eventLoop.schedule(wake) : eventLoop.schedule(wake, delay, TimeUnit.NANOSECONDS);
+    }
+
+    /** Starts the work that is due, and sets the timer for the rest. */
+    private void advance() {
+        if (isReleased) {
+            return;
+        }
+        long now = nanos.getAsLong();
+        long untilRetry = hasGap && logFailure == null ? 0 : retryAt - now; // an overflow needs no backoff
+        if (isWriting) {
+            wakeIn(SECOND); // keeps the status current while the disk hangs
+        } else if (!hasGap) {
+            writeIfDue(now, untilRetry);
+        } else if (untilRetry > 0 && isClosing) {
+            release(logFailure);
+        } else if (untilRetry > 0) {
+            wakeIn(untilRetry);
+        } else if (!isSnapshotting) {
+            rebuild();
+        }
+        publishStatus();
+    }
+
+    private void writeIfDue(long now, long untilRetry) {
+        boolean wantsSnapshot = !isSnapshotting && !isClosing && (snapshotFailure != null || directory.isSnapshotDue());
+        boolean rotates = wantsSnapshot && untilRetry <= 0;
+        long untilSync = syncedAt + SECOND - now;
+        boolean syncs = rotates
+                || isClosing
+                || policy == SyncPolicy.ALWAYS
+                || (policy == SyncPolicy.EVERY_SECOND && untilSync <= 0);
+        if (rotates || !queue.isEmpty() || (syncs && hasUnsynced)) {
+            syncedAt = syncs ? now : syncedAt;
+            write(syncs, rotates ? core.capture() : null);
+            return;
+        }
+        if (isClosing) {
+            release(null);
+            return;
+        }
+        if (hasUnsynced && policy == SyncPolicy.EVERY_SECOND) {
+            wakeIn(untilSync);
+        }
+        if (wantsSnapshot) {
+            wakeIn(untilRetry);
+        }
+    }
+
+    /** Writes the queue; with the stores' state, also begins a new log and a snapshot. */
+    private void write(boolean syncs, @Nullable List<StoredState> state) {
+        inFlightBytes = queuedBytes;
+        List<JournalEntry> batch = takeQueue();
+        hasUnsynced = !syncs;
+        onLogWorker(
+                () -> {
+                    directory.append(batch);
+                    if (syncs) {
+                        long startedAt = nanos.getAsLong();
+                        directory.sync();
+                        observer.storageSynced(nanos.getAsLong() - startedAt);
+                    }
+                    return Optional.ofNullable(state).map(directory::rotate);
+                },
+                (snapshot, elapsed) -> snapshot.ifPresent(this::writeSnapshot));
+    }
+
+    private void rebuild() {
+        List<StoredState> state = core.capture();
+        hasGap = false;
+        hasUnsynced = false;
+        onLogWorker(() -> directory.rebuild(state), (bytes, elapsed) -> {
+            snapshotWritten(bytes, elapsed);
+            logFailure = null;
+        });
+    }
+
+    /** Runs a call that stores everything up to the current position. */
+    private <T> void onLogWorker(Supplier<T> call, BiConsumer<T, Long> succeeded) {
+        long upTo = position;
+        isWriting = true;
+        threads.run(call, onEventLoop(outcome -> {
+            isWriting = false;
+            inFlightBytes = 0;
+            T result = outcome.value();
+            if (result == null) {
+                logFailed(Objects.requireNonNull(outcome.failure()));
+            } else {
+                succeeded.accept(result, outcome.nanos());
+                storedUpTo(upTo);
+            }
+        }));
+    }
+
+    private <T> Consumer<Outcome<T>> onEventLoop(Consumer<Outcome<T>> handler) {
+        return outcome -> {
+            try {
+                eventLoop.schedule(() -> {
+                    if (!isReleased) {
+                        handler.accept(outcome);
+                        continueAfterCall();
+                    }
+                });
+            } catch (RejectedExecutionException stopped) {
+                return; // the stop has timed out waiting for this call
+            }
+        };
+    }
+
+    private void continueAfterCall() {
+        if (queue.isEmpty() || linger() == 0) {
+            advance();
+        } else {
+            wakeIn(LINGER_NANOS);
+            publishStatus();
+        }
+    }
+
+    private void storedUpTo(long upTo) {
+        stored = upTo;
+        waiting.takeUpTo(upTo).forEach(MonoSink::success);
+        if (policy == SyncPolicy.ALWAYS) {
+            commands.accept(new Input.Synced(upTo));
+        }
+    }
+
+    private void logFailed(Throwable failure) {
+        if (logFailure == null) {
+            log.failed(failure);
+        }
+        dropQueue();
+        backOff();
+        endWaiting(failure);
+    }
+
+    private void endWaiting(Throwable failure) {
+        logFailure = failure;
+        publishStatus();
+        for (MonoSink<Void> call : waiting.takeUpTo(position)) {
+            if (policy == SyncPolicy.ALWAYS) {
+                call.error(notStored(failure));
+            } else {
+                call.success();
+            }
+        }
+    }
+
+    private void backOff() {
+        retryAt = nanos.getAsLong() + backoff;
+        backoff = Math.min(2 * backoff, MAX_BACKOFF_NANOS);
+    }
+
+    private void writeSnapshot(SnapshotWriter snapshot) {
+        isSnapshotting = true;
+        threads.write(snapshot, onEventLoop(outcome -> {
+            isSnapshotting = false;
+            Throwable failure = outcome.failure();
+            if (failure == null) {
+                snapshotWritten(snapshot.length(), outcome.nanos());
+                return;
+            }
+            if (snapshotFailure == null) {
+                log.snapshotFailed(failure);
+            }
+            snapshotFailure = failure;
+            backOff();
+        }));
+    }
+
+    private void snapshotWritten(long bytes, long elapsed) {
+        observer.snapshotWritten(bytes, elapsed);
+        snapshotFailure = null;
+        backoff = SECOND;
+    }
+
+    private StorageStatus currentStatus() {
+        Throwable failure = logFailure == null ? snapshotFailure : logFailure;
+        return new StorageStatus(
+                directory.location(),
+                policy,
+                directory.diskBytes(),
+                queuedBytes + inFlightBytes,
+                failure == null
+                        ? null
+                        : failure instanceof StorageException ? failure.getMessage() : failure.toString(),
+                directory.damagedFiles());
+    }
+
+    private void publishStatus() {
+        StorageStatus before = status;
+        status = currentStatus();
+        if (before.failure() != null && status.failure() == null) {
+            log.recovered();
+        }
+        if (!status.equals(before)) {
+            observer.storageChanged(status);
+        }
+    }
+
+    /** Stores the queue under every policy, with one more attempt after a failure, and releases the directory. */
+    Mono<Void> close() {
+        isClosing = true;
+        retryAt = nanos.getAsLong();
+        advance();
+        String timedOut =
+                "The disk of " + directory.location() + " did not respond within " + CLOSE_TIMEOUT.toSeconds() + " s";
+        return closed.asMono()
+                .timeout(
+                        CLOSE_TIMEOUT,
+                        Mono.fromRunnable(() -> release(new StorageException(timedOut, null))),
+                        eventLoop);
+    }
+
+    private void release(@Nullable Throwable failure) {
+        if (isReleased) {
+            return;
+        }
+        isReleased = true;
+        if (failure != null) {
+            log.unsaved(String.valueOf(failure.getMessage()));
+            endWaiting(failure);
+        }
+        threads.close(directory, closed::tryEmitEmpty);
+    }
+}

@@ -1,0 +1,112 @@
+package dev.grapevine.storage.log;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.storage.DiskFile;
+import dev.grapevine.storage.StorageException;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Appends checksummed blocks to a new file. */
+final class BlockWriter {
+
+    private static final Logger log = LoggerFactory.getLogger(BlockWriter.class);
+
+    /** The size at which a block ends. It limits what a flipped bit destroys, and amortizes the system call. */
+    private static final int BLOCK_BYTES = 32 << 10;
+
+    private static final int MAX_REUSED_BYTES = 2 << 20;
+
+    private final DiskAccess disk;
+    private final FileName name;
+    private final DiskFile file;
+    private byte[] block = new byte[1 << 10];
+    private int position = Format.BLOCK_HEADER;
+    private long length;
+    private long synced;
+
+    BlockWriter(DiskAccess disk, FileName name) {
+        this.disk = disk;
+        this.name = name;
+        this.file = disk.get("create", name, () -> disk.disk().create(name.toString()));
+    }
+
+    FileName name() {
+        return name;
+    }
+
+    /** Returns the bytes written to the file. */
+    long length() {
+        return length;
+    }
+
+    /** Returns the bytes that are known to be on disk. */
+    long synced() {
+        return synced;
+    }
+
+    boolean isBlockEmpty() {
+        return position == Format.BLOCK_HEADER;
+    }
+
+    boolean isBlockFull() {
+        return position >= BLOCK_BYTES;
+    }
+
+    void writeVarint(long value) {
+        ensure(10);
+        long rest = value;
+        for (; (rest & ~0x7fL) != 0; rest >>>= 7) {
+            block[position++] = (byte) (rest | 0x80);
+        }
+        block[position++] = (byte) rest;
+    }
+
+    void writeLong(long value) {
+        ensure(Long.BYTES);
+        ByteBuffer.wrap(block).putLong(position, value);
+        position += Long.BYTES;
+    }
+
+    void writeBytes(Bytes bytes) {
+        writeVarint(bytes.length());
+        ensure(bytes.length());
+        bytes.copyTo(block, position);
+        position += bytes.length();
+    }
+
+    private void ensure(int more) {
+        if (block.length - position < more) {
+            block = Arrays.copyOf(block, Math.max(Math.addExact(position, more), 2 * block.length));
+        }
+    }
+
+    /** Writes the current block, even if it is empty. */
+    void endBlock() {
+        int payload = position - Format.BLOCK_HEADER;
+        ByteBuffer bytes = ByteBuffer.wrap(block, 0, position)
+                .putInt(0, payload)
+                .putLong(Format.SYNCED_AT, synced)
+                .putInt(Format.PAYLOAD_CHECKSUM_AT, Format.checksum(block, Format.BLOCK_HEADER, payload));
+        bytes.putInt(Format.HEADER_CHECKSUM_AT, Format.headerChecksum(name, length, block, 0));
+        disk.run("write", name, () -> file.append(bytes));
+        length += position;
+        position = Format.BLOCK_HEADER;
+        block = block.length > MAX_REUSED_BYTES ? new byte[2 * BLOCK_BYTES] : block;
+    }
+
+    void sync() {
+        disk.run("sync", name, file::sync);
+        synced = length;
+    }
+
+    /** Closes the file. Whatever must be durable has been synced, so a failure changes nothing. */
+    void close() {
+        try {
+            disk.run("close", name, file::close);
+        } catch (StorageException failure) {
+            log.debug("Ignoring a failed close", failure);
+        }
+    }
+}

@@ -1,0 +1,216 @@
+package dev.grapevine.storage.log;
+
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.step.StoredState;
+import dev.grapevine.storage.StorageException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Loads a locked directory: the newest intact snapshot, and then whatever can be read from the later files. It changes
+ * nothing until it has checked that all files belong to this cluster and format.
+ */
+final class DirectoryLoader {
+
+    /**
+     * The content of a directory.
+     *
+     * @param files the sizes of the logs and snapshots, including the damaged ones
+     * @param base the snapshot that was loaded, or null
+     * @param writers the runs that created the files
+     * @param lastLogLength how much of the last log is valid and on disk
+     * @param damaged the paths of the damaged and missing files
+     * @param hasHoles whether something in the loaded files was lost
+     */
+    record Content(
+            List<StoredState> stores,
+            NavigableMap<FileName, Long> files,
+            @Nullable FileName base,
+            List<Origin> writers,
+            long lastLogLength,
+            List<String> damaged,
+            boolean hasHoles) {}
+
+    private final DiskAccess disk;
+    private final String cluster;
+    private final LoadListener listener;
+    private final RecordReader records = new RecordReader();
+    private final TreeMap<FileName, Long> files = new TreeMap<>();
+    private final List<Origin> writers = new ArrayList<>();
+    /** By generation, the length of a log according to the header of the next. */
+    private final Map<Long, Long> syncedLengths = new HashMap<>();
+    /** The offset of the first damage in each file that has some. */
+    private final TreeMap<FileName, Long> damage = new TreeMap<>();
+
+    private Replay replay = new Replay();
+    private long lastLogLength;
+    private long read;
+    private long total;
+
+    DirectoryLoader(DiskAccess disk, String cluster, LoadListener listener) {
+        this.disk = disk;
+        this.cluster = cluster;
+        this.listener = listener;
+    }
+
+    Content load() {
+        List<FileName> names = disk.get("list", DiskAccess.DIRECTORY, disk.disk()::list).stream()
+                .map(FileName::parse)
+                .filter(Objects::nonNull)
+                .sorted()
+                .toList();
+        names.stream().filter(name -> !isTemporary(name)).forEach(this::inspect);
+        FileName base = loadSnapshot();
+        Set<FileName> later =
+                base == null ? files.keySet() : files.tailMap(base, false).keySet();
+        later.forEach(this::replayFile);
+        List<String> damaged = new ArrayList<>();
+        String missing = damage.isEmpty() ? firstMissingLog(base, later) : null;
+        if (missing != null) {
+            listener.missing(missing);
+            damaged.add(missing);
+        }
+        names.stream().filter(DirectoryLoader::isTemporary).forEach(disk::delete);
+        damage.forEach(this::keepDamaged);
+        files.keySet().stream().filter(FileName::isDamaged).map(disk::locate).forEach(damaged::add);
+        if (replay.skipped() > 0) {
+            listener.skipped(replay.skipped());
+        }
+        boolean hasHoles = missing != null || !damage.isEmpty() || replay.skipped() > 0;
+        return new Content(replay.result(), files, base, writers, lastLogLength, damaged, hasHoles);
+    }
+
+    private static boolean isTemporary(FileName name) {
+        return name.suffix().equals(FileName.TEMPORARY);
+    }
+
+    private void inspect(FileName name) {
+        try (BlockReader blocks = new BlockReader(disk, name, 0)) {
+            files.put(name, blocks.size());
+            ByteBuffer first = blocks.read();
+            if (first != null) {
+                FileHeader header = checkedHeader(name, first);
+                writers.add(header.writer());
+                if (name.isLog()) {
+                    syncedLengths.merge(name.generation() - 1, header.previousLength(), Math::min);
+                }
+            }
+        }
+    }
+
+    private FileHeader checkedHeader(FileName name, ByteBuffer block) {
+        try {
+            long version = records.version(block);
+            if (version != Format.VERSION) {
+                throw refusal(
+                        name,
+                        "it has format version " + version + ", and this release reads only version " + Format.VERSION
+                                + ". Use the newer release that wrote it, or an empty directory");
+            }
+            FileHeader header = records.header(block);
+            if (!header.cluster().equals(cluster)) {
+                throw refusal(
+                        name,
+                        "it belongs to cluster '" + header.cluster() + "', not '" + cluster
+                                + "'. Use another directory, or correct the cluster name");
+            }
+            return header;
+        } catch (IllegalArgumentException | ArithmeticException | IndexOutOfBoundsException malformed) {
+            throw refusal(name, "its header has an unknown format");
+        }
+    }
+
+    private StorageException refusal(FileName name, String reason) {
+        return new StorageException("Cannot load " + disk.locate(name) + ": " + reason, null);
+    }
+
+    /** Loads the newest intact snapshot and returns it, or returns null if there is none. */
+    private @Nullable FileName loadSnapshot() {
+        for (FileName name : files.descendingKeySet()) {
+            if (!name.isLog() && !name.isDamaged()) {
+                expect(files.tailMap(name, true));
+                replayFile(name);
+                if (!damage.containsKey(name)) {
+                    return name;
+                }
+                replay = new Replay();
+            }
+        }
+        expect(files);
+        return null;
+    }
+
+    private void expect(Map<FileName, Long> sizes) {
+        read = 0;
+        total = sizes.values().stream().mapToLong(Long::longValue).sum();
+    }
+
+    private void replayFile(FileName name) {
+        long synced = name.isLog()
+                ? syncedLengths.getOrDefault(name.generation(), 0L)
+                : Objects.requireNonNull(files.get(name));
+        long skipped = replay.skipped();
+        try (BlockReader blocks = new BlockReader(disk, name, synced)) {
+            boolean isEnded = replayBlocks(blocks);
+            if (name.isLog()) {
+                blocks.sync(); // later writes will depend on its content
+                lastLogLength = blocks.offset();
+            } else if (!isEnded || replay.skipped() > skipped) {
+                blocks.markDamaged();
+            }
+            if (blocks.firstDamage() >= 0) {
+                damage.put(name, blocks.firstDamage());
+            }
+            read += blocks.size();
+        }
+    }
+
+    /** Returns whether the file ends as a snapshot must. */
+    private boolean replayBlocks(BlockReader blocks) {
+        boolean isEnded = false;
+        long expected = 0;
+        for (ByteBuffer block = blocks.next(); block != null; block = blocks.next()) {
+            if (blocks.offset() != expected + Format.BLOCK_HEADER + block.remaining()) {
+                replay.interrupt();
+            }
+            expected = blocks.offset();
+            try {
+                isEnded = records.replay(block, replay);
+            } catch (RuntimeException malformed) {
+                blocks.markDamaged();
+                replay.interrupt();
+            }
+            listener.progress(read + expected, total);
+        }
+        replay.interrupt();
+        return isEnded;
+    }
+
+    private @Nullable String firstMissingLog(@Nullable FileName base, Set<FileName> later) {
+        long expected = base == null ? 1 : base.generation();
+        for (FileName name : later) {
+            if (name.generation() > expected) {
+                return disk.locate(FileName.prefix(expected)) + "*.log";
+            }
+            expected = name.generation() + 1;
+        }
+        return null;
+    }
+
+    private void keepDamaged(FileName name, long offset) {
+        FileName kept = name.withSuffix(FileName.DAMAGED);
+        if (!files.containsKey(kept)) {
+            disk.rename(name, kept);
+            files.put(kept, Objects.requireNonNull(files.remove(name)));
+        }
+        listener.damaged(disk.locate(kept), offset);
+    }
+}

@@ -1,0 +1,109 @@
+package dev.grapevine.storage.log;
+
+import dev.grapevine.storage.StorageException;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tracks the files of a directory and decides which are obsolete. The generation before the newest snapshot is kept as
+ * a fallback until the next snapshot begins, so the directory never holds more than two. Thread-safe.
+ */
+final class FileTable {
+
+    private static final Logger log = LoggerFactory.getLogger(FileTable.class);
+
+    private final DiskAccess disk;
+    private final ConcurrentSkipListMap<FileName, Long> sizes;
+
+    /** The newest snapshot that is known to be intact. */
+    private volatile @Nullable FileName base;
+
+    FileTable(DiskAccess disk, Map<FileName, Long> sizes, @Nullable FileName base) {
+        this.disk = disk;
+        this.sizes = new ConcurrentSkipListMap<>(sizes);
+        this.base = base;
+    }
+
+    void resize(FileName name, long size) {
+        sizes.put(name, size);
+    }
+
+    /** Returns the size of all files except the damaged ones. */
+    long totalBytes() {
+        return bytes(name -> true);
+    }
+
+    long snapshotBytes() {
+        FileName newest = base;
+        return newest == null ? 0 : sizes.getOrDefault(newest, 0L);
+    }
+
+    long fallbackSnapshotBytes() {
+        return bytes(name -> !name.isLog() && isFallback(name));
+    }
+
+    private long bytes(Predicate<FileName> condition) {
+        long sum = 0;
+        for (Map.Entry<FileName, Long> file : sizes.entrySet()) {
+            sum += !file.getKey().isDamaged() && condition.test(file.getKey()) ? file.getValue() : 0;
+        }
+        return sum;
+    }
+
+    /** Returns the size of the logs since the snapshot. */
+    long logBytes() {
+        return bytes(name -> name.isLog() && !isFallback(name));
+    }
+
+    /** Returns the number of logs since the snapshot. */
+    long logs() {
+        return sizes.keySet().stream()
+                .filter(name -> name.isLog() && !isFallback(name))
+                .count();
+    }
+
+    private boolean isFallback(FileName name) {
+        FileName newest = base;
+        return newest != null && name.compareTo(newest) < 0;
+    }
+
+    /** Returns the generation of the next log, which continues the last log or a later snapshot. */
+    long nextGeneration() {
+        return sizes.keySet().stream()
+                .mapToLong(name -> name.generation() + (name.isLog() ? 1 : 0))
+                .max()
+                .orElse(1);
+    }
+
+    void deleteFallback() {
+        for (FileName name : sizes.keySet()) {
+            if (isFallback(name) && !name.isDamaged()) {
+                disk.delete(name);
+                sizes.remove(name);
+            }
+        }
+    }
+
+    /** Gives a synced snapshot its final name. */
+    void commit(FileName temporary, FileName snapshot) {
+        disk.rename(temporary, snapshot);
+        sizes.put(snapshot, Objects.requireNonNull(sizes.remove(temporary)));
+        disk.syncDirectory();
+        base = snapshot;
+    }
+
+    /** Deletes a file that holds nothing. If that fails, the next start or snapshot does. */
+    void discard(FileName name) {
+        try {
+            disk.delete(name);
+            sizes.remove(name);
+        } catch (StorageException failure) {
+            log.debug("Leaving an unfinished file", failure);
+        }
+    }
+}

@@ -1,0 +1,196 @@
+package dev.grapevine.storage.log;
+
+import dev.grapevine.crdt.DotSet;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.step.JournalEntry;
+import dev.grapevine.protocol.step.StoredState;
+import dev.grapevine.storage.Disk;
+import dev.grapevine.storage.StorageException;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+
+/**
+ * A node's locked directory, with the log that it appends to. Methods block unless they say otherwise, are called by one
+ * thread at a time, and throw {@link StorageException}. After a failure only {@link #rebuild} makes the log usable
+ * again, because the kernel may have dropped pages that a later sync would report as written.
+ */
+public final class StateDirectory {
+
+    /** Below this size of the log, a snapshot is not worth its syncs. */
+    private static final long MIN_LOG_BYTES = 16 << 20;
+
+    /** Each start begins a log, and this many cause a snapshot. */
+    private static final int MAX_LOGS = 16;
+
+    /** With a log of a third of the snapshot, two generations take less than three times the snapshot. */
+    private static final int SNAPSHOT_TO_LOG = 3;
+
+    private static final int MAX_EPOCH_JUMP = 1 << 20;
+
+    /** A directory that is ready for writing, and the stores that it held. */
+    public record Opened(StateDirectory directory, List<StoredState> stores) {}
+
+    private final DiskAccess disk;
+    private final String location;
+    private final String cluster;
+    private final Origin self;
+    private final RandomGenerator random;
+    private final FileTable files;
+    private final List<String> damaged;
+    private LogWriter log;
+    private long generation;
+    private boolean needsSnapshot;
+
+    private StateDirectory(
+            DiskAccess disk, String cluster, Origin self, RandomGenerator random, DirectoryLoader.Content content) {
+        this.disk = disk;
+        this.location = disk.locate(DiskAccess.DIRECTORY);
+        this.cluster = cluster;
+        this.self = self;
+        this.random = random;
+        this.files = new FileTable(disk, content.files(), content.base());
+        this.damaged = content.damaged();
+        this.needsSnapshot = content.hasHoles();
+        this.generation = files.nextGeneration();
+        this.log = createLog(content.lastLogLength());
+    }
+
+    /**
+     * Locks and loads a directory, and records this run's epoch on disk.
+     *
+     * @param candidate supplies the origin that this run would have without storage
+     * @param random used only by this directory
+     */
+    public static Opened open(
+            Disk disk, String cluster, Supplier<Origin> candidate, RandomGenerator random, LoadListener listener) {
+        DiskAccess access = new DiskAccess(disk);
+        access.run("use the storage directory", DiskAccess.DIRECTORY, disk::lock);
+        boolean isOpen = false;
+        try {
+            DirectoryLoader.Content content = new DirectoryLoader(access, cluster, listener).load();
+            Origin self = successor(candidate.get(), content, random);
+            Opened opened = new Opened(new StateDirectory(access, cluster, self, random, content), content.stores());
+            isOpen = true;
+            return opened;
+        } finally {
+            if (!isOpen) {
+                access.run("unlock", DiskAccess.DIRECTORY, disk::unlock);
+            }
+        }
+    }
+
+    /**
+     * Raises the epoch above the stored ones. If the id was used before and the clock is behind, the epoch jumps at
+     * random: the directory may be a backup, from which an earlier run has taken the next epoch already.
+     */
+    private static Origin successor(Origin candidate, DirectoryLoader.Content content, RandomGenerator random) {
+        Stream<Origin> inContexts = content.stores().stream()
+                .flatMap(stored -> DotSet.of(stored.state().context()).named().stream());
+        long own = Stream.concat(content.writers().stream(), inContexts)
+                .filter(origin -> origin.id().equals(candidate.id()))
+                .mapToLong(Origin::epoch)
+                .max()
+                .orElse(0);
+        long last = content.writers().stream().mapToLong(Origin::epoch).reduce(own, Math::max);
+        if (candidate.epoch() > last) {
+            return candidate;
+        }
+        return new Origin(candidate.id(), last + 1 + (own == 0 ? 0 : random.nextInt(MAX_EPOCH_JUMP)));
+    }
+
+    private LogWriter createLog(long previousLength) {
+        FileName name = new FileName(generation, true, random.nextInt(), "");
+        LogWriter created = new LogWriter(disk, name);
+        try {
+            created.begin(new FileHeader(cluster, self, previousLength));
+            disk.syncDirectory();
+        } catch (RuntimeException failure) {
+            created.file().close();
+            files.resize(name, 0);
+            files.discard(name);
+            throw failure;
+        }
+        files.resize(name, created.file().length());
+        return created;
+    }
+
+    /** Returns the origin of this run. Does not block. */
+    public Origin self() {
+        return self;
+    }
+
+    /** Returns the directory's path. Does not block. */
+    public String location() {
+        return location;
+    }
+
+    /** Returns the paths of the damaged and missing files. Does not block. */
+    public List<String> damagedFiles() {
+        return damaged;
+    }
+
+    /** Returns the size of the logs and snapshots. Thread-safe, and does not block. */
+    public long diskBytes() {
+        return files.totalBytes();
+    }
+
+    /** Returns whether a snapshot would save enough space or loading time. Does not block. */
+    public boolean isSnapshotDue() {
+        long snapshot = files.snapshotBytes();
+        long garbage = Math.max(files.logBytes(), log.freed());
+        return needsSnapshot
+                || garbage >= Math.max(MIN_LOG_BYTES, snapshot / SNAPSHOT_TO_LOG)
+                || files.logs() > MAX_LOGS
+                || files.fallbackSnapshotBytes() >= Math.max(MIN_LOG_BYTES, 2 * snapshot); // the state has shrunk
+    }
+
+    public void append(List<JournalEntry> entries) {
+        log.append(entries);
+        files.resize(log.file().name(), log.file().length());
+    }
+
+    public void sync() {
+        log.sync();
+        files.resize(log.file().name(), log.file().length());
+    }
+
+    /**
+     * Begins a new log after a synced one.
+     *
+     * @param stores the state after the last entry
+     * @return the snapshot of that state, which another thread may write
+     */
+    public SnapshotWriter rotate(List<StoredState> stores) {
+        SnapshotWriter snapshot = nextSnapshot(stores);
+        log = createLog(log.file().synced());
+        return snapshot;
+    }
+
+    /** Writes a snapshot in place of entries that never reached the log, begins a new log, and returns the snapshot's size. */
+    public long rebuild(List<StoredState> stores) {
+        SnapshotWriter snapshot = nextSnapshot(stores);
+        try {
+            while (!snapshot.writeSlice()) {}
+        } finally {
+            snapshot.abort();
+        }
+        log = createLog(0);
+        return snapshot.length();
+    }
+
+    private SnapshotWriter nextSnapshot(List<StoredState> stores) {
+        log.file().close();
+        generation++;
+        needsSnapshot = false;
+        FileName name = new FileName(generation, false, random.nextInt(), "");
+        return new SnapshotWriter(disk, files, name, new FileHeader(cluster, self, 0), stores);
+    }
+
+    /** Closes the log without syncing it, and releases the lock. */
+    public void close() {
+        log.file().close();
+        disk.run("unlock", DiskAccess.DIRECTORY, disk.disk()::unlock);
+    }
+}
