@@ -99,6 +99,9 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * <p>A write made before the node is bound completes immediately. It becomes readable when the node is bound, and
      * is lost if the node never binds. Up to 65,536 such writes totalling 64 MiB are buffered.
      *
+     * <p>With storage, a write also waits while the disk lags behind. With
+     * {@link dev.grapevine.storage.SyncPolicy#ALWAYS} it completes only on disk, and fails before the node is bound.
+     *
      * @param key the key
      * @param value the value; null fails the call, use {@link #remove} to remove a key
      * @return a {@code Mono} that writes on subscription. It fails with {@link IllegalArgumentException} if key and

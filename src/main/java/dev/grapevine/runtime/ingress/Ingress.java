@@ -230,6 +230,22 @@ public final class Ingress implements PublishIngress, WriteIngress {
     }
 
     @Override
+    public Mono<Void> updateUnsynced(String store, int length, Input.Update.Decision decision) {
+        return barrier.requiresSync()
+                ? writeCalls.track(
+                        length, () -> whenOpen(open -> open.writes.submit(new Input.Update(store, decision), length)))
+                : update(store, length, decision);
+    }
+
+    @Override
+    public Mono<Void> synced(String store) {
+        return barrier.requiresSync()
+                ? writeCalls.track(
+                        0, () -> whenOpen(open -> barrier.afterWrite(store, open.writes.runInOrder(Mono.empty()))))
+                : Mono.empty();
+    }
+
+    @Override
     public Mono<Void> maintain(String store, Input.Update.Decision decision) {
         return whenOpen(open -> open.writes.submit(new Input.Update(store, decision), 0));
     }

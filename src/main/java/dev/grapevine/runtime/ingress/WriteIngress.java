@@ -43,6 +43,16 @@ public interface WriteIngress {
      */
     Mono<Void> update(String store, int length, Input.Update.Decision decision);
 
+    /** Like {@link #update} on a bound node, but leaves the wait for a sync to {@link #synced}. */
+    default Mono<Void> updateUnsynced(String store, int length, Input.Update.Decision decision) {
+        return update(store, length, decision);
+    }
+
+    /** Waits until the applied writes are on disk, if the sync policy requires that. */
+    default Mono<Void> synced(String store) {
+        return Mono.empty();
+    }
+
     /**
      * Waits until the node is bound.
      *

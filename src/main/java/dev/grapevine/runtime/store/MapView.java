@@ -341,7 +341,10 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
             Bytes encoded = encodeKey(key);
             Mono<V> attempt = Mono.defer(() -> attempt(encoded, change));
             Retry retry = Retry.indefinitely().filter(KeyChangedException.class::isInstance);
-            return updates.enqueue(store.ingress().bound().then(attempt.retryWhen(retry)));
+            // The sync is awaited outside the queue, so that concurrent updates share it.
+            return updates.enqueue(store.ingress().bound().then(attempt.retryWhen(retry)))
+                    .singleOptional()
+                    .flatMap(result -> store.ingress().synced(store.name()).then(Mono.justOrEmpty(result)));
         });
     }
 
@@ -362,14 +365,17 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
         V next = applyChange(current, change);
         Bytes value = next == null ? null : encode(codec, next);
         Input.Write write = checked(key, value);
-        return decide(key, key.length() + (value == null ? 0 : value.length()), entries -> {
-                    if (!hasSameWrites(entries.get(key), siblings)) {
-                        throw new KeyChangedException();
-                    }
-                    return expiring instanceof Sibling only && Objects.equals(unchanged, value)
-                            ? renewals(key, only)
-                            : resolve(entries, write);
-                })
+        ConditionalWrite conditional = conditionalWrite(key, entries -> {
+            if (!hasSameWrites(entries.get(key), siblings)) {
+                throw new KeyChangedException();
+            }
+            return expiring instanceof Sibling only && Objects.equals(unchanged, value)
+                    ? renewals(key, only)
+                    : resolve(entries, write);
+        });
+        return store.ingress()
+                .updateUnsynced(store.name(), key.length() + (value == null ? 0 : value.length()), conditional)
+                .then(Mono.fromRunnable(conditional::throwIfFailed))
                 .then(Mono.justOrEmpty(next));
     }
 

@@ -8,6 +8,7 @@ import dev.grapevine.replicated.MinorityException;
 import dev.grapevine.runtime.cluster.QuorumView;
 import dev.grapevine.runtime.ingress.WriteIngress;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
@@ -22,18 +23,29 @@ record QuorumWriteGuard(WriteIngress delegate, QuorumView quorum) implements Wri
     @Override
     public Mono<Void> write(
             String store, Bytes key, @Nullable Bytes value, @Nullable Function<Input.Write, Mono<Void>> submit) {
-        Quorum current = quorum.current();
-        return current.isMajority() || delegate.isClosed()
-                ? delegate.write(store, key, value, submit)
-                : Mono.error(new MinorityException(TypedValue.name(store), current));
+        return guarded(store, () -> delegate.write(store, key, value, submit));
     }
 
     @Override
     public Mono<Void> update(String store, int length, Input.Update.Decision decision) {
+        return guarded(store, () -> delegate.update(store, length, decision));
+    }
+
+    @Override
+    public Mono<Void> updateUnsynced(String store, int length, Input.Update.Decision decision) {
+        return guarded(store, () -> delegate.updateUnsynced(store, length, decision));
+    }
+
+    private Mono<Void> guarded(String store, Supplier<Mono<Void>> write) {
         Quorum current = quorum.current();
         return current.isMajority() || delegate.isClosed()
-                ? delegate.update(store, length, decision)
+                ? write.get()
                 : Mono.error(new MinorityException(TypedValue.name(store), current));
+    }
+
+    @Override
+    public Mono<Void> synced(String store) {
+        return delegate.synced(store);
     }
 
     @Override
