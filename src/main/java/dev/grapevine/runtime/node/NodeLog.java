@@ -200,9 +200,8 @@ final class NodeLog {
     void leftBehind(long operations, boolean isStored) {
         if (operations > 0 && isStored) {
             log.info(
-                    "{}: stopping; the last {} map writes and removals may be only in this member's storage",
-                    node,
-                    operations);
+                    "{}: stopping without a remaining member that has confirmed the state; it is kept in storage",
+                    node);
         } else if (operations > 0 && alone) {
             log.info("{}: stopping as the only member; {} map writes and removals are discarded", node, operations);
         } else if (operations > 0) {

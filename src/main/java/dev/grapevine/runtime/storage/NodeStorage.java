@@ -69,7 +69,9 @@ public final class NodeStorage implements WriteBarrier {
                     RandomGenerator random =
                             new SplittableRandom(environment.random().nextLong());
                     return Mono.<Outcome<StateDirectory.Opened>>create(sink -> threads.run(
-                                    () -> StateDirectory.open(used, cluster, candidate, random, log), sink::success))
+                                    () -> StateDirectory.open(
+                                            used, cluster, candidate, environment.nanos(), random, log),
+                                    sink::success))
                             .doOnNext(outcome -> {
                                 if (outcome.value() == null) {
                                     threads.dispose();

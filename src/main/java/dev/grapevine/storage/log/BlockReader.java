@@ -29,14 +29,14 @@ final class BlockReader implements AutoCloseable {
         }
     }
 
-    /** Opens a file of which at least {@code synced} bytes were on disk. */
-    BlockReader(DiskAccess disk, FileName name, long synced) {
+    /** Opens a file; {@code length} is where it is known to end on disk, or null. */
+    BlockReader(DiskAccess disk, FileName name, @Nullable Long length) {
         this.disk = disk;
         this.name = name;
-        this.synced = synced;
+        this.synced = length == null ? 0 : length;
         this.file = disk.get("open", name, () -> disk.disk().open(name.toString()));
         try {
-            this.size = disk.get("read", name, file::size);
+            this.size = Math.min(disk.get("read", name, file::size), length == null ? Long.MAX_VALUE : length);
         } catch (RuntimeException failure) {
             close();
             throw failure;
@@ -50,6 +50,16 @@ final class BlockReader implements AutoCloseable {
     /** Returns the end of what has been read, which finally is the start of the torn tail. */
     long offset() {
         return offset;
+    }
+
+    /** Returns the length that is known to have been synced, from the blocks read so far. */
+    long synced() {
+        return synced;
+    }
+
+    /** Continues reading at the start of a block. */
+    void seek(long block) {
+        offset = block;
     }
 
     /** Returns the offset of the first damage, or -1. */
@@ -68,6 +78,7 @@ final class BlockReader implements AutoCloseable {
             return null;
         }
         offset = header.end();
+        synced = Math.max(synced, header.synced);
         return ByteBuffer.wrap(window.array(), from, header.length);
     }
 
@@ -137,7 +148,7 @@ final class BlockReader implements AutoCloseable {
         return (int) (at - windowAt);
     }
 
-    /** Forces the file to disk. After a killed process, it may have been read from the page cache alone. */
+    /** Forces the file to disk. If it was just restored from a backup, it may be in the page cache alone. */
     void sync() {
         disk.run("sync", name, file::sync);
     }

@@ -19,17 +19,29 @@ final class BlockWriter {
     private static final int MAX_REUSED_BYTES = 2 << 20;
 
     private final DiskAccess disk;
-    private final FileName name;
+    private FileName name;
     private final DiskFile file;
     private byte[] block = new byte[1 << 10];
     private int position = Format.BLOCK_HEADER;
     private long length;
     private long synced;
 
+    /** Creates a file under its temporary name. */
     BlockWriter(DiskAccess disk, FileName name) {
+        FileName temporary = name.withSuffix(FileName.TEMPORARY);
         this.disk = disk;
-        this.name = name;
-        this.file = disk.get("create", name, () -> disk.disk().create(name.toString()));
+        this.name = temporary;
+        this.file = disk.get("create", temporary, () -> disk.disk().create(temporary.toString()));
+    }
+
+    /** Gives the synced file its final name. */
+    void commit(FileTable files) {
+        FileName temporary = name;
+        disk.rename(temporary, temporary.withSuffix(""));
+        name = temporary.withSuffix("");
+        files.remove(temporary);
+        files.resize(name, length);
+        disk.syncDirectory();
     }
 
     FileName name() {
@@ -74,6 +86,15 @@ final class BlockWriter {
         ensure(bytes.length());
         bytes.copyTo(block, position);
         position += bytes.length();
+    }
+
+    /** Writes the payload of another file's block as a block. */
+    void copyBlock(ByteBuffer payload) {
+        int size = payload.remaining();
+        ensure(size);
+        payload.get(block, position, size);
+        position += size;
+        endBlock();
     }
 
     private void ensure(int more) {

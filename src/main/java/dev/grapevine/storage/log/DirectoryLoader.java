@@ -3,6 +3,7 @@ package dev.grapevine.storage.log;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.StoredState;
 import dev.grapevine.storage.StorageException;
+import dev.grapevine.storage.log.FileHeader.LogEnd;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -26,7 +27,7 @@ final class DirectoryLoader {
      * @param files the sizes of the logs and snapshots, including the damaged ones
      * @param base the snapshot that was loaded, or null
      * @param writers the runs that created the files
-     * @param lastLogLength how much of the last log is valid and on disk
+     * @param tail the end of the last log, or null if no log was loaded
      * @param damaged the paths of the damaged and missing files
      * @param hasHoles whether something in the loaded files was lost
      */
@@ -35,9 +36,12 @@ final class DirectoryLoader {
             NavigableMap<FileName, Long> files,
             @Nullable FileName base,
             List<Origin> writers,
-            long lastLogLength,
+            @Nullable Tail tail,
             List<String> damaged,
             boolean hasHoles) {}
+
+    /** The valid blocks at the end of a log that are not known to have been synced, from and to an offset. */
+    record Tail(FileName log, long from, long to) {}
 
     private final DiskAccess disk;
     private final String cluster;
@@ -45,13 +49,13 @@ final class DirectoryLoader {
     private final RecordReader records = new RecordReader();
     private final TreeMap<FileName, Long> files = new TreeMap<>();
     private final List<Origin> writers = new ArrayList<>();
-    /** By generation, the length of a log according to the header of the next. */
-    private final Map<Long, Long> syncedLengths = new HashMap<>();
+    /** By salt, the length of a log according to the header of the next. */
+    private final Map<Integer, Long> syncedLengths = new HashMap<>();
     /** The offset of the first damage in each file that has some. */
     private final TreeMap<FileName, Long> damage = new TreeMap<>();
 
     private Replay replay = new Replay();
-    private long lastLogLength;
+    private @Nullable Tail tail;
     private long read;
     private long total;
 
@@ -81,11 +85,12 @@ final class DirectoryLoader {
         names.stream().filter(DirectoryLoader::isTemporary).forEach(disk::delete);
         damage.forEach(this::keepDamaged);
         files.keySet().stream().filter(FileName::isDamaged).map(disk::locate).forEach(damaged::add);
+        disk.syncDirectory(); // an earlier start may have been killed before it did
         if (replay.skipped() > 0) {
             listener.skipped(replay.skipped());
         }
         boolean hasHoles = missing != null || !damage.isEmpty() || replay.skipped() > 0;
-        return new Content(replay.result(), files, base, writers, lastLogLength, damaged, hasHoles);
+        return new Content(replay.result(), files, base, writers, tail, damaged, hasHoles);
     }
 
     private static boolean isTemporary(FileName name) {
@@ -93,14 +98,15 @@ final class DirectoryLoader {
     }
 
     private void inspect(FileName name) {
-        try (BlockReader blocks = new BlockReader(disk, name, 0)) {
+        try (BlockReader blocks = new BlockReader(disk, name, null)) {
             files.put(name, blocks.size());
             ByteBuffer first = blocks.read();
             if (first != null) {
                 FileHeader header = checkedHeader(name, first);
                 writers.add(header.writer());
-                if (name.isLog()) {
-                    syncedLengths.merge(name.generation() - 1, header.previousLength(), Math::min);
+                if (!header.previous().equals(LogEnd.NONE)) {
+                    syncedLengths.put(
+                            header.previous().salt(), header.previous().length());
                 }
             }
         }
@@ -154,15 +160,13 @@ final class DirectoryLoader {
     }
 
     private void replayFile(FileName name) {
-        long synced = name.isLog()
-                ? syncedLengths.getOrDefault(name.generation(), 0L)
-                : Objects.requireNonNull(files.get(name));
+        Long length = name.isLog() ? syncedLengths.get(name.salt()) : files.get(name);
         long skipped = replay.skipped();
-        try (BlockReader blocks = new BlockReader(disk, name, synced)) {
+        try (BlockReader blocks = new BlockReader(disk, name, length)) {
             boolean isEnded = replayBlocks(blocks);
+            blocks.sync(); // later writes will depend on its content
             if (name.isLog()) {
-                blocks.sync(); // later writes will depend on its content
-                lastLogLength = blocks.offset();
+                tail = new Tail(name, blocks.synced(), blocks.offset());
             } else if (!isEnded || replay.skipped() > skipped) {
                 blocks.markDamaged();
             }
@@ -209,6 +213,7 @@ final class DirectoryLoader {
         FileName kept = name.withSuffix(FileName.DAMAGED);
         if (!files.containsKey(kept)) {
             disk.rename(name, kept);
+            tail = tail != null && tail.log.equals(name) ? new Tail(kept, tail.from, tail.to) : tail;
             files.put(kept, Objects.requireNonNull(files.remove(name)));
         }
         listener.damaged(disk.locate(kept), offset);

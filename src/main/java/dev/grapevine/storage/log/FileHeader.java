@@ -6,6 +6,12 @@ import dev.grapevine.membership.Origin;
  * The first record of every file.
  *
  * @param writer the run of the member that created the file
- * @param previousLength how much of the previous generation's log was on disk by then
+ * @param previous the end of the log that this one continues
  */
-record FileHeader(String cluster, Origin writer, long previousLength) {}
+record FileHeader(String cluster, Origin writer, LogEnd previous) {
+
+    /** The length up to which the log with a salt is on disk. Anything beyond it is ignored. */
+    record LogEnd(int salt, long length) {
+        static final LogEnd NONE = new LogEnd(0, 0);
+    }
+}

@@ -2,7 +2,6 @@ package dev.grapevine.storage.log;
 
 import dev.grapevine.storage.StorageException;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -89,15 +88,16 @@ final class FileTable {
         }
     }
 
-    /** Gives a synced snapshot its final name. */
-    void commit(FileName temporary, FileName snapshot) {
-        disk.rename(temporary, snapshot);
-        sizes.put(snapshot, Objects.requireNonNull(sizes.remove(temporary)));
-        disk.syncDirectory();
+    void remove(FileName name) {
+        sizes.remove(name);
+    }
+
+    /** Records that a snapshot is on disk under its final name. */
+    void rebase(FileName snapshot) {
         base = snapshot;
     }
 
-    /** Deletes a file that holds nothing. If that fails, the next start or snapshot does. */
+    /** Deletes an unfinished file. If that fails, the next start does. */
     void discard(FileName name) {
         try {
             disk.delete(name);

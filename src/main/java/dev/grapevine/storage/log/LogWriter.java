@@ -29,7 +29,6 @@ final class LogWriter {
 
     void begin(FileHeader header) {
         records.header(header);
-        sync();
     }
 
     void append(List<JournalEntry> entries) {

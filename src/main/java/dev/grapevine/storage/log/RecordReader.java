@@ -12,6 +12,7 @@ import dev.grapevine.crdt.Siblings;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.Operation;
+import dev.grapevine.storage.log.FileHeader.LogEnd;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -35,9 +36,9 @@ final class RecordReader {
     private int limit;
 
     private void open(ByteBuffer payload) {
+        position = payload.arrayOffset() + payload.position();
+        limit = position + payload.remaining();
         block = payload.array();
-        position = payload.position();
-        limit = payload.limit();
         origins.clear();
         stores.clear();
     }
@@ -52,7 +53,7 @@ final class RecordReader {
     /** Decodes a file's first block. */
     FileHeader header(ByteBuffer payload) {
         require(version(payload) == Format.VERSION);
-        return new FileHeader(readBytes().utf8(), origin(), readVarint());
+        return new FileHeader(readBytes().utf8(), origin(), new LogEnd((int) readVarint(), readVarint()));
     }
 
     /** Passes the records of a block to a replay, and returns whether the block ends a snapshot. */

@@ -32,7 +32,8 @@ final class RecordWriter {
         out.writeVarint(Format.VERSION);
         out.writeBytes(Bytes.utf8(header.cluster()));
         origin(header.writer());
-        out.writeVarint(header.previousLength());
+        out.writeVarint(Integer.toUnsignedLong(header.previous().salt()));
+        out.writeVarint(header.previous().length());
         flush();
     }
 

@@ -56,7 +56,8 @@ public final class SnapshotWriter {
         }
         if (!hasMore) {
             out.blocks.close();
-            files.commit(out.blocks.name(), name);
+            out.blocks.commit(files);
+            files.rebase(name);
             output = null;
         }
         return !hasMore;
@@ -64,7 +65,7 @@ public final class SnapshotWriter {
 
     private Output create() {
         files.deleteFallback();
-        BlockWriter blocks = new BlockWriter(disk, name.withSuffix(FileName.TEMPORARY));
+        BlockWriter blocks = new BlockWriter(disk, name);
         Output created = new Output(blocks, new RecordWriter(blocks));
         output = created;
         created.records.header(header);

@@ -6,10 +6,14 @@ import dev.grapevine.protocol.step.JournalEntry;
 import dev.grapevine.protocol.step.StoredState;
 import dev.grapevine.storage.Disk;
 import dev.grapevine.storage.StorageException;
+import dev.grapevine.storage.log.FileHeader.LogEnd;
+import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A node's locked directory, with the log that it appends to. Methods block unless they say otherwise, are called by one
@@ -54,7 +58,7 @@ public final class StateDirectory {
         this.damaged = content.damaged();
         this.needsSnapshot = content.hasHoles();
         this.generation = files.nextGeneration();
-        this.log = createLog(content.lastLogLength());
+        this.log = createLog(content.tail());
     }
 
     /**
@@ -64,13 +68,18 @@ public final class StateDirectory {
      * @param random used only by this directory
      */
     public static Opened open(
-            Disk disk, String cluster, Supplier<Origin> candidate, RandomGenerator random, LoadListener listener) {
+            Disk disk,
+            String cluster,
+            Supplier<Origin> candidate,
+            LongSupplier nanos,
+            RandomGenerator random,
+            LoadListener listener) {
         DiskAccess access = new DiskAccess(disk);
         access.run("use the storage directory", DiskAccess.DIRECTORY, disk::lock);
         boolean isOpen = false;
         try {
             DirectoryLoader.Content content = new DirectoryLoader(access, cluster, listener).load();
-            Origin self = successor(candidate.get(), content, random);
+            Origin self = successor(candidate.get(), content, nanos.getAsLong());
             Opened opened = new Opened(new StateDirectory(access, cluster, self, random, content), content.stores());
             isOpen = true;
             return opened;
@@ -82,10 +91,11 @@ public final class StateDirectory {
     }
 
     /**
-     * Raises the epoch above the stored ones. If the id was used before and the clock is behind, the epoch jumps at
-     * random: the directory may be a backup, from which an earlier run has taken the next epoch already.
+     * Raises the epoch above the stored ones. The directory may be a backup, from which an earlier run has taken the
+     * next epoch already. So if the id was used before, the monotonic clock determines the step: it differs between
+     * such runs, and on one machine it nearly always orders them.
      */
-    private static Origin successor(Origin candidate, DirectoryLoader.Content content, RandomGenerator random) {
+    private static Origin successor(Origin candidate, DirectoryLoader.Content content, long nanos) {
         Stream<Origin> inContexts = content.stores().stream()
                 .flatMap(stored -> DotSet.of(stored.state().context()).named().stream());
         long own = Stream.concat(content.writers().stream(), inContexts)
@@ -97,23 +107,53 @@ public final class StateDirectory {
         if (candidate.epoch() > last) {
             return candidate;
         }
-        return new Origin(candidate.id(), last + 1 + (own == 0 ? 0 : random.nextInt(MAX_EPOCH_JUMP)));
+        return new Origin(
+                candidate.id(), last + 1 + (own == 0 ? 0 : Math.floorMod(nanos / 1_000_000 - last, MAX_EPOCH_JUMP)));
     }
 
-    private LogWriter createLog(long previousLength) {
-        FileName name = new FileName(generation, true, random.nextInt(), "");
-        LogWriter created = new LogWriter(disk, name);
+    /**
+     * Creates the log that continues another. The unsynced tail of that one moves here: after a failed sync it can be
+     * in the page cache although it will never reach the disk.
+     */
+    private LogWriter createLog(DirectoryLoader.@Nullable Tail previous) {
+        LogWriter created = new LogWriter(disk, new FileName(generation, true, random.nextInt(), ""));
         try {
-            created.begin(new FileHeader(cluster, self, previousLength));
-            disk.syncDirectory();
+            created.begin(new FileHeader(
+                    cluster,
+                    self,
+                    previous == null ? LogEnd.NONE : new LogEnd(previous.log().salt(), previous.from())));
+            if (previous != null && previous.to() > previous.from()) {
+                copy(previous, created.file());
+            }
+            created.sync();
+            created.file().commit(files);
         } catch (RuntimeException failure) {
             created.file().close();
-            files.resize(name, 0);
-            files.discard(name);
+            files.discard(created.file().name());
             throw failure;
         }
-        files.resize(name, created.file().length());
         return created;
+    }
+
+    private void copy(DirectoryLoader.Tail tail, BlockWriter target) {
+        try (BlockReader blocks = new BlockReader(disk, tail.log(), tail.to())) {
+            blocks.seek(tail.from());
+            while (blocks.offset() < tail.to()) {
+                boolean isHeader = blocks.offset() == 0;
+                ByteBuffer payload = blocks.read();
+                if (payload == null) {
+                    throw new StorageException(
+                            "Cannot load " + disk.locate(tail.log()) + ": it has changed meanwhile", null);
+                } else if (!isHeader && payload.hasRemaining()) {
+                    target.copyBlock(payload);
+                }
+            }
+        }
+    }
+
+    private LogWriter nextLog() {
+        BlockWriter last = log.file();
+        return createLog(new DirectoryLoader.Tail(last.name(), last.synced(), last.synced()));
     }
 
     /** Returns the origin of this run. Does not block. */
@@ -164,7 +204,7 @@ public final class StateDirectory {
      */
     public SnapshotWriter rotate(List<StoredState> stores) {
         SnapshotWriter snapshot = nextSnapshot(stores);
-        log = createLog(log.file().synced());
+        log = nextLog();
         return snapshot;
     }
 
@@ -176,7 +216,7 @@ public final class StateDirectory {
         } finally {
             snapshot.abort();
         }
-        log = createLog(0);
+        log = nextLog();
         return snapshot.length();
     }
 
@@ -185,7 +225,7 @@ public final class StateDirectory {
         generation++;
         needsSnapshot = false;
         FileName name = new FileName(generation, false, random.nextInt(), "");
-        return new SnapshotWriter(disk, files, name, new FileHeader(cluster, self, 0), stores);
+        return new SnapshotWriter(disk, files, name, new FileHeader(cluster, self, LogEnd.NONE), stores);
     }
 
     /** Closes the log without syncing it, and releases the lock. */
