@@ -6,8 +6,8 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * A map that one member or server keeps in a directory. An implementation has a constructor that takes the directory and
- * the {@link dev.grapevine.storage.SyncPolicy}, which is null for a map in memory.
+ * A map that one member or server keeps in a directory. An implementation has a constructor that takes the directory
+ * and the {@link dev.grapevine.storage.SyncPolicy}, which is null for a map in memory.
  */
 interface StoredMap {
 
