@@ -1,0 +1,130 @@
+package dev.grapevine.storage.log;
+
+import static dev.grapevine.storage.log.History.BATCHES;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.BiConsumer;
+import org.junit.jupiter.api.Test;
+
+/** A damaged snapshot loses nothing while its fallback exists, and leaves only holes otherwise. */
+class DamagedSnapshotTest {
+
+    private final MemoryDisk disk = new MemoryDisk();
+    private final Start writer = new Start(disk);
+    private final History history = new History();
+
+    /** Writes two snapshots with a log after each, and returns the name of the second. */
+    private String write() {
+        history.play(BATCHES.subList(0, 2), writer);
+        writer.snapshot(history.state());
+        history.play(BATCHES.subList(2, 6), writer);
+        writer.snapshot(history.state());
+        history.play(BATCHES.subList(6, 7), writer);
+        return disk.named(".snapshot").get(1);
+    }
+
+    private void deleteFallback(String snapshot) {
+        disk.without(disk.list().stream()
+                .filter(name -> name.compareTo(snapshot.substring(0, 10)) < 0)
+                .toList());
+    }
+
+    private void forEveryPrefixAndFlippedBit(String snapshot, BiConsumer<Start, String> check) {
+        byte[] bytes = disk.get(snapshot);
+        for (int length = 0; length < bytes.length; length++) {
+            String as = "length " + length;
+            check.accept(loadDamaged(disk.copy().put(snapshot, Arrays.copyOf(bytes, length)), snapshot, as), as);
+        }
+        for (int bit = 0; bit < 8 * bytes.length; bit++) {
+            check.accept(loadDamaged(disk.copy().flip(snapshot, bit), snapshot, "bit " + bit), "bit " + bit);
+        }
+    }
+
+    private static Start loadDamaged(MemoryDisk damaged, String snapshot, String as) {
+        byte[] bytes = damaged.get(snapshot);
+        Start loaded = new Start(damaged);
+        assertThat(loaded.directory.damagedFiles()).as(as).containsExactly("/data/" + snapshot + ".damaged");
+        assertThat(loaded.directory.isSnapshotDue()).as(as).isTrue();
+        assertThat(damaged.list()).as(as).doesNotContain(snapshot);
+        assertThat(damaged.get(snapshot + ".damaged")).as(as).isEqualTo(bytes);
+        return loaded;
+    }
+
+    @Test
+    void withItsFallbackEveryPrefixAndFlippedBitGivesWhatWasWritten() {
+        forEveryPrefixAndFlippedBit(
+                write(), (loaded, as) -> assertThat(loaded.content()).as(as).isEqualTo(history.content()));
+    }
+
+    @Test
+    void withoutItsFallbackEveryPrefixAndFlippedBitLeavesOnlyHoles() {
+        String snapshot = write();
+        deleteFallback(snapshot);
+        forEveryPrefixAndFlippedBit(snapshot, (loaded, as) -> {
+            history.assertOnlyHoles(loaded, as);
+            assertThat(History.writes(loaded, "s")).as(as).contains("f=1");
+        });
+    }
+
+    @Test
+    void withoutItsFallbackALostBlockTakesOnlyTheStoresInIt() {
+        for (String store : List.of("first", "second", "third")) {
+            for (int i = 0; i < 80; i++) {
+                history.write(store, 1, "key " + i, "v".repeat(1000));
+            }
+        }
+        writer.snapshot(history.state());
+        String snapshot = disk.named(".snapshot").get(0);
+        deleteFallback(snapshot);
+        List<String> survivors = Block.ofRecords(disk.get(snapshot)).stream()
+                .map(block -> {
+                    Start loaded = loadDamaged(disk.copy().flip(snapshot, block.lastBit()), snapshot, block.toString());
+                    assertThat(history.content()).containsAllEntriesOf(loaded.content());
+                    return String.join(" ", loaded.content().keySet());
+                })
+                .toList();
+        assertThat(survivors)
+                .containsExactly(
+                        "second third",
+                        "second third",
+                        "third",
+                        "first third",
+                        "first",
+                        "first second",
+                        "first second",
+                        "first second");
+    }
+
+    @Test
+    void twoDamagedSnapshotsAreBothKeptAndLeaveOnlyHoles() {
+        write();
+        List<String> snapshots = disk.named(".snapshot");
+        snapshots.forEach(name -> disk.flip(name, 8 * disk.get(name).length - 1));
+        Start loaded = new Start(disk);
+        history.assertOnlyHoles(loaded, "without snapshots");
+        assertThat(History.writes(loaded, "new")).containsExactly("z=1");
+        assertThat(loaded.directory.damagedFiles())
+                .isEqualTo(snapshots.stream()
+                        .map(name -> "/data/" + name + ".damaged")
+                        .toList());
+    }
+
+    @Test
+    void aDeletedSnapshotIsReplacedByItsFallback() {
+        Start loaded = new Start(disk.without(List.of(write())));
+        assertThat(loaded.content()).isEqualTo(history.content());
+        assertThat(loaded.reports).isEmpty();
+    }
+
+    @Test
+    void aFallbackThatLacksTheChangesOfAFailedLogLeavesOnlyHoles() {
+        history.play(BATCHES.subList(0, 2), writer);
+        history.play(BATCHES.subList(2, 4), new Start(new MemoryDisk()));
+        writer.directory.rebuild(history.state());
+        history.play(BATCHES.subList(4, 7), writer);
+        assertThat(new Start(disk.copy()).content()).isEqualTo(history.content());
+        forEveryPrefixAndFlippedBit(disk.named(".snapshot").get(0), history::assertOnlyHoles);
+    }
+}
