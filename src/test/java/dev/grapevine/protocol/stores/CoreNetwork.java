@@ -26,6 +26,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +45,9 @@ final class CoreNetwork {
 
     /** By the clock if it is 0. */
     long epochOfNextStart;
+
+    /** Receives each member's journal. */
+    BiConsumer<Integer, Effect.Journaled> journals = (at, changes) -> {};
 
     double duplication;
     long maxLatencyMillis = 20;
@@ -203,13 +207,29 @@ final class CoreNetwork {
     private void step(int at, Step step) {
         List<Effect> out = new ArrayList<>();
         step.run(out);
+        members.get(at).core.flushJournal(out::add);
         out.forEach(effects(at)::add);
+    }
+
+    /** Runs any other input as a step of a member. */
+    void step(int at, Call call) {
+        step(at, out -> call.run(core(at), time(), out::add));
+    }
+
+    interface Call {
+        void run(AntiEntropyCore core, Time now, dev.grapevine.protocol.step.Effects out);
+    }
+
+    AntiEntropyCore core(int at) {
+        return members.get(at).core;
     }
 
     private dev.grapevine.protocol.step.Effects effects(int at) {
         return effect -> {
             if (effect instanceof Effect.Send send) {
                 send(at, send);
+            } else if (effect instanceof Effect.Journaled changes) {
+                journals.accept(at, changes);
             } else if (effect instanceof Effect.StoreChanged changed) {
                 show(members.get(at), changed.key(), changed.value());
             } else if (effect instanceof Effect.StateMerged filled) {
