@@ -14,7 +14,7 @@ spec:
     metadata:
       labels: {app: orders}
     spec:
-      terminationGracePeriodSeconds: 95
+      terminationGracePeriodSeconds: 105
       securityContext:
         fsGroup: 1000
         fsGroupChangePolicy: OnRootMismatch
