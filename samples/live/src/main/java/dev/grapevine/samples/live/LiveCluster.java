@@ -5,10 +5,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
@@ -29,6 +26,7 @@ public final class LiveCluster {
     /** The gossip port of the first instance; the others use the following ports. */
     static final int FIRST_GOSSIP_PORT = 7941;
 
+    private static final Path DATA = Path.of("data").toAbsolutePath();
     private static final int SIZE = 3;
     private static final int RESTART_DELAY_SECONDS = 15;
     private static final int SECONDS_TO_STOP = 10;
@@ -51,13 +49,14 @@ public final class LiveCluster {
             requireFree(FIRST_GOSSIP_PORT + index);
         }
         DemoTls.prepare();
+        ExampleFlags examples = new ExampleFlags(DATA);
         LiveCluster cluster = new LiveCluster();
         Runtime.getRuntime().addShutdownHook(new Thread(cluster::stop, "stop"));
         for (int index = 0; index < SIZE; index++) {
             cluster.start(index);
         }
         cluster.ready.await();
-        cluster.addExamples();
+        cluster.add(examples);
         cluster.printInstructions();
         new CountDownLatch(1).await();
     }
@@ -68,7 +67,7 @@ public final class LiveCluster {
         }
         String name = "live-" + (index + 1);
         Ports ports = new Ports(FIRST_HTTP_PORT + index, FIRST_GOSSIP_PORT + index);
-        LiveInstance instance = LiveInstance.start(name, ports, seeds(), line -> onOutput(name, line));
+        LiveInstance instance = LiveInstance.start(name, ports, seeds(), DATA, line -> onOutput(name, line));
         instances[index] = instance;
         instance.ended().thenAccept(code -> ended(index, code));
         print(name, "process " + instance.pid() + " started");
@@ -85,19 +84,11 @@ public final class LiveCluster {
         restarts.schedule(() -> start(index), RESTART_DELAY_SECONDS, TimeUnit.SECONDS);
     }
 
-    /** Creates example flags through the HTTP API of the first instance. */
-    private void addExamples() throws InterruptedException {
-        HttpClient http = HttpClient.newHttpClient();
-        for (String flag : List.of("beta-search", "dark-mode", "new-checkout")) {
-            HttpRequest put = HttpRequest.newBuilder(URI.create(instances[0].url() + "api/flags/" + flag))
-                    .header("Content-Type", "application/json")
-                    .PUT(HttpRequest.BodyPublishers.ofString("{\"enabled\":false}"))
-                    .build();
-            try {
-                http.send(put, HttpResponse.BodyHandlers.discarding());
-            } catch (IOException e) {
-                print(instances[0].name(), "failed to create flag " + flag + ": " + e.getMessage());
-            }
+    private void add(ExampleFlags examples) throws InterruptedException {
+        try {
+            examples.addTo(instances[0].url());
+        } catch (IOException e) {
+            print(instances[0].name(), "failed to create the example flags: " + e.getMessage());
         }
     }
 
@@ -117,7 +108,9 @@ public final class LiveCluster {
                 .append('\n');
         text.append("Add a fourth from a second terminal:    mvn -Prun-live,one -Dport=8084")
                 .append(DemoTls.isEnabled() ? " -Dlive.tls\n" : "\n");
-        text.append("Stop with Ctrl-C.\n");
+        text.append("Stop with Ctrl-C. The flags are kept for the next run; to reset them, delete ")
+                .append(DATA)
+                .append('\n');
         System.out.println(text);
     }
 

@@ -33,9 +33,10 @@ final class LiveInstance {
      * @param name the display name
      * @param ports the ports to bind
      * @param seeds the gossip ports of all instances
+     * @param data the parent of each instance's storage directory
      * @param output receives each line of the process's output, on a dedicated thread
      */
-    static LiveInstance start(String name, Ports ports, List<Integer> seeds, Consumer<String> output) {
+    static LiveInstance start(String name, Ports ports, List<Integer> seeds, Path data, Consumer<String> output) {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx192m",
@@ -52,6 +53,7 @@ final class LiveInstance {
                 "--exit-with-parent",
                 "--server.port=" + ports.http(),
                 "--grapevine.name=" + name,
+                "--grapevine.storage.path=" + data.resolve(name),
                 "--grapevine.bind=127.0.0.1:" + ports.gossip(),
                 "--grapevine.seeds="
                         + String.join(

@@ -8,6 +8,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -20,8 +21,10 @@ final class Cluster implements AutoCloseable {
     private final List<Ports> ports = new ArrayList<>();
     private final LiveInstance[] instances = new LiveInstance[SIZE];
     private final HttpClient http = HttpClient.newHttpClient();
+    private final Path data;
 
-    Cluster() throws IOException, InterruptedException {
+    Cluster(Path data) throws IOException, InterruptedException {
+        this.data = data;
         DemoTls.prepare();
         List<ServerSocket> sockets = new ArrayList<>();
         for (int i = 0; i < 2 * SIZE; i++) {
@@ -45,6 +48,7 @@ final class Cluster implements AutoCloseable {
                 name,
                 ports.get(index),
                 ports.stream().map(Ports::gossip).toList(),
+                data,
                 line -> System.out.println(name + " | " + line));
     }
 

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.io.TempDir;
 import org.openqa.selenium.By;
 import org.openqa.selenium.Keys;
 import org.openqa.selenium.OutputType;
@@ -54,7 +55,7 @@ class LivePageTest {
     private static String secondTab;
 
     @BeforeAll
-    static void openBothPages() throws IOException, InterruptedException {
+    static void openBothPages(@TempDir Path data) throws IOException, InterruptedException {
         boolean here = CHROMIUM.canExecute() && DRIVER.canExecute();
         String missing = "The page is tested in a browser, and chromium and chromedriver are not both on the path";
         if ("true".equals(System.getenv("CI"))) {
@@ -62,7 +63,7 @@ class LivePageTest {
         }
         assumeTrue(here, "Skipped: " + missing);
         Files.createDirectories(SCREENSHOTS);
-        cluster = new Cluster();
+        cluster = new Cluster(data);
         browser = new ChromeDriver(
                 new ChromeDriverService.Builder().usingDriverExecutable(DRIVER).build(), options());
         await("all instances to be ready", () -> cluster.answers(0) && cluster.answers(1) && cluster.answers(2));
@@ -268,6 +269,28 @@ class LivePageTest {
         assertThat(browser.manage().logs().get(LogType.BROWSER).getAll())
                 .extracting(LogEntry::getMessage)
                 .noneMatch(message -> message.contains("Uncaught"));
+    }
+
+    @Test
+    @Order(10)
+    void theFlagsSurviveTheDeathOfAllInstances() throws Exception {
+        for (int index = 0; index < Cluster.SIZE; index++) {
+            cluster.kill(index);
+        }
+        for (int index = 0; index < Cluster.SIZE; index++) {
+            cluster.start(index);
+        }
+        await("all instances to be ready", () -> cluster.answers(0) && cluster.answers(1) && cluster.answers(2));
+
+        resize(1280, 1470);
+        browser.get(cluster.instance(0).url());
+        await(
+                "three replicas",
+                () -> texts("#copies .copy-name").size() == 3 && agreement().equals("Replicas in sync"));
+        assertThat(texts("#flags .flag")).containsExactly("beta-search", "dark-launch", "new-checkout");
+        assertThat(List.of(isOn("beta-search"), isOn("dark-launch"), isOn("new-checkout")))
+                .containsExactly(true, false, true);
+        shoot("all-restarted", "light");
     }
 
     /** What makes the page or its table scroll sideways. */
