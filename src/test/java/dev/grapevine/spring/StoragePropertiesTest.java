@@ -27,7 +27,6 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.boot.test.util.TestPropertyValues;
-import org.springframework.boot.test.util.TestPropertyValues.Type;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.StandardEnvironment;
@@ -143,7 +142,7 @@ class StoragePropertiesTest {
 
     @Test
     void aStartThatFailsAtThePortReleasesTheDirectory(CapturedOutput output) throws IOException {
-        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             assertThat(failure(output, PATH + directory, "GRAPEVINE_BIND=127.0.0.1:" + taken.getLocalPort()))
                     .contains("'grapevine.bind'");
         }
@@ -196,7 +195,7 @@ class StoragePropertiesTest {
 
     private static ConfigurableApplicationContext run(Class<?> application, String... variables) {
         StandardEnvironment environment = new StandardEnvironment();
-        TestPropertyValues.of(variables).applyTo(environment, Type.SYSTEM_ENVIRONMENT);
+        TestPropertyValues.of(variables).applyTo(environment, TestPropertyValues.Type.SYSTEM_ENVIRONMENT);
         return new SpringApplicationBuilder(application)
                 .web(WebApplicationType.NONE)
                 .properties(Map.of("grapevine.cluster", "orders", "grapevine.bind", "127.0.0.1:0"))
