@@ -20,6 +20,9 @@ class StoredStateTest {
 
     private static final Duration LIMIT = Duration.ofSeconds(30);
 
+    /** An upper bound of the calls that change the disk during a start. */
+    private static final int CALLS_PER_START = 12;
+
     @Test
     void aFlagSurvivesAPowerCut() {
         SimulatedCluster cluster =
@@ -143,6 +146,60 @@ class StoredStateTest {
         cluster.heal();
         cluster.advance(Duration.ofMillis(10));
         assertThat(write).isCompleted();
+    }
+
+    @Test
+    void aCrashAndThenAPowerCutAtAnyCallsOfTwoStartsLoseAndDamageNothing() {
+        Seeds.run("StoredStateTest", 10, seed -> {
+            for (int crashAt = 1; crashAt <= CALLS_PER_START; crashAt++) {
+                SimulatedCluster cluster = startAlone(seed);
+                for (int cutAt = 1; cutAt <= CALLS_PER_START; cutAt++) {
+                    cluster.await(map(cluster, 0).put("key-" + cutAt, "value"), LIMIT);
+                    interruptStart(cluster, crashAt, () -> cluster.crash(0));
+                    interruptStart(cluster, cutAt, () -> cluster.faults().cutPower(0));
+                    assertThat(reloadUndamaged(cluster)).hasSize(cutAt);
+                }
+            }
+        });
+    }
+
+    private static void interruptStart(SimulatedCluster cluster, int calls, Runnable fault) {
+        cluster.faults().crash(0).restart(0);
+        cluster.disk(0).interruptAfter(calls, fault);
+        cluster.advance(Duration.ofMillis(10));
+        cluster.heal();
+    }
+
+    @Test
+    void aWriteThatReplacesTheVictimOfAFailedSyncAfterARestartSurvivesAPowerCut() {
+        SimulatedCluster cluster = startAlone(1);
+        cluster.disk(0).failNextSync();
+        assertThatThrownBy(() -> cluster.await(map(cluster, 0).put("key", "cached"), LIMIT))
+                .isInstanceOf(StorageException.class);
+        assertThat(reloadUndamaged(cluster)).isEqualTo(Map.of("key", "cached"));
+
+        cluster.await(map(cluster, 0).put("key", "completed"), LIMIT);
+        cluster.faults().cutPower(0);
+
+        assertThat(reloadUndamaged(cluster)).isEqualTo(Map.of("key", "completed"));
+    }
+
+    private static SimulatedCluster startAlone(long seed) {
+        SimulatedCluster cluster = SimulatedCluster.builder()
+                .members(1)
+                .seed(seed)
+                .storage(SyncPolicy.ALWAYS)
+                .start();
+        cluster.awaitMembership(LIMIT);
+        return cluster;
+    }
+
+    private static Map<String, String> reloadUndamaged(SimulatedCluster cluster) {
+        cluster.faults().crash(0).restart(0);
+        cluster.await(cluster.node(0).bind(), LIMIT);
+        assertThat(cluster.node(0).currentStorage().orElseThrow().damagedFiles())
+                .isEmpty();
+        return map(cluster, 0).snapshot();
     }
 
     @Test
