@@ -113,6 +113,9 @@ class JournalReplayTest {
             assertThat(cluster.floor(2)).isPositive();
             cluster.restart(2, new MemoryDisk());
             cluster.restartInTurn(12);
+            // So many that the merge takes several steps, between which the floor has been given up.
+            IntStream.range(0, 5000).forEach(i -> cluster.net.write(0, "many " + i, "v"));
+            cluster.net.run(5000);
             cluster.net.epochOfNextStart = 1_700_000_000_000L;
             cluster.restart(2, backup);
             cluster.net.write(2, "under a pruned epoch", "v");
@@ -202,8 +205,8 @@ class JournalReplayTest {
             for (long left = millis; left >= 0; left -= 500) {
                 net.run(Math.min(left, 500));
                 for (int at = 0; at < MEMBERS; at++) {
-                    net.step(at, AntiEntropyCore::proceed);
                     check(at);
+                    net.step(at, AntiEntropyCore::proceed);
                 }
             }
         }

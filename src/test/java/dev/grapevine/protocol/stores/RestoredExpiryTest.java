@@ -26,7 +26,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** An entry that has expired in a restored copy may have been renewed elsewhere, so it is hidden but not yet removed. */
+/** An entry that has expired in a restored copy may have been renewed elsewhere, so it is hidden but kept. */
 class RestoredExpiryTest {
 
     private static final String SESSIONS = TypedValue.store("sessions");
