@@ -3,7 +3,7 @@ package dev.grapevine.simulation;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.replicated.ReplicatedSet;
-import dev.grapevine.simulation.StoredEntry.Type;
+import dev.grapevine.simulation.StoredEntry.DataType;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -98,11 +98,11 @@ final class DurabilityChecker {
     private void checkNoOtherKeys(int member) {
         ReplicatedMap<String, String> map = stores[member].open("MAP", node -> node.map("MAP", Codecs.utf8()));
         ReplicatedSet<String> set = stores[member].open("SET", node -> node.set("SET", Codecs.utf8()));
-        checkKeys(member, Type.MAP, map.snapshot().keySet());
-        checkKeys(member, Type.SET, set.snapshot());
+        checkKeys(member, DataType.MAP, map.snapshot().keySet());
+        checkKeys(member, DataType.SET, set.snapshot());
     }
 
-    private void checkKeys(int member, Type type, Collection<String> keys) {
+    private void checkKeys(int member, DataType type, Collection<String> keys) {
         TreeSet<String> others = new TreeSet<>(keys);
         entries.stream().filter(entry -> entry.type() == type).forEach(entry -> others.remove(entry.key()));
         if (!others.isEmpty()) {

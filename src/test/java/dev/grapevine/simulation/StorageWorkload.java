@@ -6,7 +6,7 @@ import dev.grapevine.replicated.NotConfirmedException;
 import dev.grapevine.replicated.Presence;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.replicated.ReplicatedMap;
-import dev.grapevine.simulation.StoredEntry.Type;
+import dev.grapevine.simulation.StoredEntry.DataType;
 import dev.grapevine.storage.StorageException;
 import dev.grapevine.storage.SyncPolicy;
 import java.time.Duration;
@@ -105,8 +105,9 @@ final class StorageWorkload {
                 return;
             }
         }
-        Type type = random.nextInt(4) == 0 ? Type.MAP : Type.values()[random.nextInt(Type.values().length)];
-        Duration timeToLive = Duration.ofSeconds(type == Type.EXPIRING_MAP ? random.nextInt(2, 40) : 86_400);
+        DataType type =
+                random.nextInt(4) == 0 ? DataType.MAP : DataType.values()[random.nextInt(DataType.values().length)];
+        Duration timeToLive = Duration.ofSeconds(type == DataType.EXPIRING_MAP ? random.nextInt(2, 40) : 86_400);
         write(run, new StoredEntry(type, entries.size(), timeToLive), 1);
     }
 

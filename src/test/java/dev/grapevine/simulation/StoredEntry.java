@@ -17,7 +17,7 @@ import reactor.core.publisher.Mono;
  * One entry of any data type. It goes through numbered steps: 0 before it exists, one or two values, then its removal.
  * Each step supersedes the one before, so a replica's state is a single number that must not go back.
  */
-record StoredEntry(Type type, int id, Duration timeToLive) {
+record StoredEntry(DataType type, int id, Duration timeToLive) {
 
     static final int ABSENT = 0;
     static final int NEVER_WRITTEN = -1;
@@ -26,7 +26,7 @@ record StoredEntry(Type type, int id, Duration timeToLive) {
     private static final MapOptions<String> EXPIRING =
             MapOptions.<String>defaults().withTimeToLive(Duration.ofDays(1));
 
-    enum Type {
+    enum DataType {
         MAP(2),
         EXPIRING_MAP(1),
         /** Like flags, registers and counters, it has a store to itself, which the removal empties. */
@@ -41,7 +41,7 @@ record StoredEntry(Type type, int id, Duration timeToLive) {
 
         final int values;
 
-        Type(int values) {
+        DataType(int values) {
             this.values = values;
         }
     }
@@ -51,11 +51,11 @@ record StoredEntry(Type type, int id, Duration timeToLive) {
     }
 
     int lastStep() {
-        return type == Type.ADDITION ? 1 : removal();
+        return type == DataType.ADDITION ? 1 : removal();
     }
 
     boolean canBeConfirmed() {
-        return type == Type.MAP || type == Type.OWN_MAP;
+        return type == DataType.MAP || type == DataType.OWN_MAP;
     }
 
     Mono<Void> write(OpenStores stores, int step) {
@@ -133,7 +133,7 @@ record StoredEntry(Type type, int id, Duration timeToLive) {
     }
 
     private ReplicatedMap<String, String> map(OpenStores stores) {
-        MapOptions<String> options = type == Type.EXPIRING_MAP ? EXPIRING : MapOptions.defaults();
+        MapOptions<String> options = type == DataType.EXPIRING_MAP ? EXPIRING : MapOptions.defaults();
         return stores.open(name(), node -> node.map(name(), Codecs.utf8(), Codecs.utf8(), options));
     }
 
