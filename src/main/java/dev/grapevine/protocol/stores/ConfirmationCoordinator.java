@@ -167,6 +167,7 @@ final class ConfirmationCoordinator {
     /** Sends the answers whose state has reached the disk. */
     void synced(long position, Effects out) {
         stores.journal().synced(position);
+        checkedAt -= calls.size() * CHECK_NANOS_PER_CALL; // the next check may be the last before a tick
         while (!held.isEmpty() && held.element().position <= position) {
             out.add(held.remove().send);
         }

@@ -93,6 +93,7 @@ final class BlockReader implements AutoCloseable {
                 return null;
             }
             offset = following.at;
+            synced = Math.max(synced, offset); // the tail begins after the damage
             payload = read();
         }
         return payload;

@@ -49,8 +49,8 @@ final class DirectoryLoader {
     private final RecordReader records = new RecordReader();
     private final TreeMap<FileName, Long> files = new TreeMap<>();
     private final List<Origin> writers = new ArrayList<>();
-    /** By salt, the length of a log according to the header of the next. */
-    private final Map<Integer, Long> syncedLengths = new HashMap<>();
+    /** The length of a log according to the header of the next. */
+    private final Map<FileName, Long> syncedLengths = new HashMap<>();
     /** The offset of the first damage in each file that has some. */
     private final TreeMap<FileName, Long> damage = new TreeMap<>();
 
@@ -104,10 +104,12 @@ final class DirectoryLoader {
             if (first != null) {
                 FileHeader header = checkedHeader(name, first);
                 writers.add(header.writer());
-                if (!header.previous().equals(LogEnd.NONE)) {
-                    syncedLengths.put(
-                            header.previous().salt(), header.previous().length());
-                }
+                LogEnd end = header.previous();
+                files.headMap(name, false).descendingKeySet().stream()
+                        .filter(FileName::isLog)
+                        .findFirst()
+                        .filter(previous -> !end.equals(LogEnd.NONE) && previous.salt() == end.salt())
+                        .ifPresent(previous -> syncedLengths.put(previous, end.length()));
             }
         }
     }
@@ -160,7 +162,7 @@ final class DirectoryLoader {
     }
 
     private void replayFile(FileName name) {
-        Long length = name.isLog() ? syncedLengths.get(name.salt()) : files.get(name);
+        Long length = name.isLog() ? syncedLengths.get(name) : files.get(name);
         long skipped = replay.skipped();
         try (BlockReader blocks = new BlockReader(disk, name, length)) {
             boolean isEnded = replayBlocks(blocks);

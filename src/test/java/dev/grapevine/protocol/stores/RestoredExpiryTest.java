@@ -86,6 +86,14 @@ class RestoredExpiryTest {
     }
 
     @Test
+    void afterMeetingAnotherMemberItIsRemovedOnceTheSyncHasHadAMinute() {
+        assertThat(removedWithin(600)).isEmpty();
+        at.core.memberChanged(PEER, MemberStatus.ALIVE, at.now);
+        assertThat(removedWithin(59)).isEmpty();
+        assertThat(removedWithin(62)).containsExactly("restored");
+    }
+
+    @Test
     void aMemberThatExpectsOthersKeepsItForAsLongAsItIsAlone() {
         at.core.expect(3);
         assertThat(removedWithin(2 * 3600)).isEmpty();

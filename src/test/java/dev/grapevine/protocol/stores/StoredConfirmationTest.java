@@ -169,4 +169,16 @@ class StoredConfirmationTest {
         assertThat(answer(confirm(1, 2, What.CAUGHT_UP), CausalContext.EMPTY))
                 .containsExactly(new Confirmed(1, Verdict.DONE, Set.of(PEER), 2));
     }
+
+    @Test
+    void aSyncEndsManyCallsAtOnceEvenRightAfterACheck() {
+        at.write("k", "v");
+        List<Effect> queries = new ArrayList<>();
+        for (int id = 0; id < 256; id++) {
+            queries.addAll(confirm(id, 2, What.WRITTEN));
+        }
+        assertThat(answer(queries, upTo(SELF, 1))).isEmpty();
+        at.pass(Duration.ofMillis(1));
+        assertThat(verdicts(synced(1))).hasSize(256);
+    }
 }

@@ -110,6 +110,20 @@ class DamagedLogTest {
     }
 
     @Test
+    void everyRunOfLostBlocksAcrossTheLastSyncLeavesOnlyHoles() {
+        byte[] bytes = write(3);
+        List<Block> blocks = Block.all(bytes);
+        for (int first = 0; first < blocks.size(); first++) {
+            for (int last = first; last < blocks.size(); last++) {
+                MemoryDisk lossy = disk.copy().put(log, zeroed(bytes, blocks.subList(first, last + 1), -1));
+                Start loaded = new Start(lossy);
+                history.assertOnlyHoles(loaded, "blocks " + first + " to " + last);
+                assertThat(new Start(lossy).content()).isEqualTo(loaded.content());
+            }
+        }
+    }
+
+    @Test
     void everyFlippedBitIsDamageInSyncedDataAndATornTailAfterIt() {
         int batches = BATCHES.size() - 1;
         byte[] bytes = write(batches);

@@ -104,6 +104,16 @@ class StateDirectoryTest {
     }
 
     @Test
+    void startsWithEquallySeededRandomGeneratorsKeepTheirLogsApart() {
+        MemoryDisk seeded = new MemoryDisk();
+        history.play(BATCHES.subList(0, 1), new Start(seeded, Start.CLUSTER, Start.SELF, 1));
+        history.play(BATCHES.subList(1, 7), new Start(seeded, Start.CLUSTER, Start.SELF, 1));
+        Start loaded = new Start(seeded);
+        assertThat(loaded.reports).isEmpty();
+        assertThat(loaded.content()).isEqualTo(history.content());
+    }
+
+    @Test
     void aStartThatFailsAtAnyCallNamesTheFileAndReleasesEverything() {
         history.play(BATCHES, writer);
         MemoryDisk intact = disk.copy();

@@ -30,8 +30,8 @@ public final class WriterRegistry {
 
     private Time now;
 
-    /** Whether this member has restored its state and has met no other since. */
-    private boolean mayBeStale;
+    /** Until when, in nanoseconds since the start, a restored state may lack the renewals of its entries. */
+    private long staleFor;
 
     private long peakAt;
     private long minorityFrom;
@@ -56,12 +56,14 @@ public final class WriterRegistry {
             peak--;
         }
         peak = Math.max(peak, present.size());
-        mayBeStale &= present.size() == 1;
+        if (present.size() > 1) {
+            staleFor = Math.min(staleFor, now.nanos() - startedAt + MARGIN_MILLIS * 1_000_000);
+        }
     }
 
     /** Records that the state comes from disk, where it may have missed the renewals of its entries. */
     public void restored() {
-        mayBeStale = true;
+        staleFor = HOUR_MILLIS * 1_000_000;
     }
 
     public void expect(int members) {
@@ -110,7 +112,7 @@ public final class WriterRegistry {
     }
 
     boolean mayBeUsedByMajority(Sibling value) {
-        if (mayBeStale && !isOwn(value.dot().origin()) && now.nanos() - startedAt < HOUR_MILLIS * 1_000_000) {
+        if (now.nanos() - startedAt < staleFor && !isOwn(value.dot().origin())) {
             return true;
         }
         return now.wallMillis() <= minorityUntil && value.stamp().millis() <= minorityFrom + MARGIN_MILLIS;
