@@ -220,7 +220,7 @@ public interface GrapevineObserver {
     default void jobBacklogChanged(String queue, long jobs, long bytes) {}
 
     /**
-     * Called when the stored state has been loaded, before the node binds.
+     * Called when the stored state has been loaded, during the bind.
      *
      * @param entries the number of keys in all stores
      * @param nanos how long loading took

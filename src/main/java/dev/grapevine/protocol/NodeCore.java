@@ -208,6 +208,7 @@ public final class NodeCore {
             stores.open(open, now, out);
         } else if (input instanceof Input.Restore restore) {
             stores.restore(restore, now, out);
+            overlay.awaitStartingMembers();
         } else if (input instanceof Input.Synced synced) {
             stores.synced(synced.position(), out);
             stores.checkConfirmations(swim.present().keySet(), now, out);

@@ -163,6 +163,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * {@link ReplicatedSet} to avoid lost updates.
      *
      * <p>An entry with a time to live restarts its own duration. Returning an unchanged value is a {@link #touch}.
+     * Without a time to live it writes nothing, unless it resolves concurrent values.
      *
      * @param key the key
      * @param change receives the current value, or null, and returns the new value, or null to remove the key. It is

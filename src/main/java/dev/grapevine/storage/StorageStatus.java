@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param queuedBytes the approximate size of the changes that wait to be written
  * @param failure why the log or a snapshot cannot be written, with the file's name; null if both can. The node keeps
  *     running from memory and retries
- * @param damagedFiles the files that were found to be damaged or missing at the start. Damaged files are listed at each
- *     start until an operator deletes them
+ * @param damagedFiles the files that were found to be damaged or missing at the start. Damaged files are listed
+ *     until an operator deletes them
  */
 public record StorageStatus(
         String location,

@@ -97,6 +97,7 @@ final class DialOutcomeHandler {
         }
         target.dialling = false;
         target.refusal = isRefusal(cause) ? detail + " (" + cause + ")" : null;
+        target.starting = cause == DialFailure.NOT_READY;
         if (cause == DialFailure.SELF) {
             target.self = true;
             target.candidate = null;

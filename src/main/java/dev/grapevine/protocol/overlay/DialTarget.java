@@ -28,6 +28,9 @@ final class DialTarget {
     /** Why the latest dial was refused, if the peer may belong to this node's cluster. */
     @Nullable String refusal;
 
+    /** Whether the latest dial reached a member that does not accept links yet. */
+    boolean starting;
+
     boolean dialling;
     int failures;
     long notBefore;
@@ -54,5 +57,6 @@ final class DialTarget {
         asked = false;
         failures = 0;
         refusal = null;
+        starting = false;
     }
 }

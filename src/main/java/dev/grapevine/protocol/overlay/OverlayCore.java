@@ -65,6 +65,7 @@ public final class OverlayCore {
     private boolean nothingNamed;
 
     private boolean seedsIncomplete;
+    private boolean awaitsStarting;
 
     /** Frozen on leaving: giving up the search does not show that there is no cluster. */
     private @Nullable PeerSearch abandoned;
@@ -275,6 +276,11 @@ public final class OverlayCore {
                 && !links.isLinkedAt(target.address);
     }
 
+    /** Makes the search wait for members that are starting, because they may be loading the cluster's state. */
+    public void awaitStartingMembers() {
+        awaitsStarting = true;
+    }
+
     /** Returns how far the search for peers has come. */
     public PeerSearch search() {
         if (abandoned != null) {
@@ -285,7 +291,8 @@ public final class OverlayCore {
                 .map(target -> target.refusal)
                 .filter(Objects::nonNull)
                 .toList();
-        return new PeerSearch(isSeeking(), seedsIncomplete || !unreached.isEmpty(), refusals);
+        boolean loading = awaitsStarting && unreached.stream().anyMatch(target -> target.starting);
+        return new PeerSearch(isSeeking() || loading, seedsIncomplete || !unreached.isEmpty(), refusals);
     }
 
     /** Caps the backoff of unreached addresses, which could otherwise outlast the grace period. */

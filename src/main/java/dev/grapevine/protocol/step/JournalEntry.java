@@ -1,9 +1,11 @@
 package dev.grapevine.protocol.step;
 
+import dev.grapevine.bytes.Bytes;
 import dev.grapevine.crdt.CausalContext;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.protocol.frame.Operation;
+import org.jspecify.annotations.Nullable;
 
 /** A change of a store that must be persisted. Replaying the entries in order reproduces the stores. Immutable. */
 public sealed interface JournalEntry {
@@ -11,10 +13,17 @@ public sealed interface JournalEntry {
     /** Returns the approximate memory that the entry holds while it is queued. */
     int size();
 
+    /** Returns the approximate bytes that a key frees when it gets a smaller value, or none. */
+    static int freed(Bytes key, @Nullable Siblings before, @Nullable Bytes after) {
+        return before == null
+                ? 0
+                : Math.max(0, before.winner().value().length() + (after == null ? key.length() : -after.length()));
+    }
+
     /**
      * An operation was applied.
      *
-     * @param freed the bytes of the value that a removal has freed; 0 for a write
+     * @param freed the bytes by which it has shrunk the state
      */
     record Applied(String store, Operation operation, int freed) implements JournalEntry {
         @Override

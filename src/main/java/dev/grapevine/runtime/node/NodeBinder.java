@@ -41,11 +41,12 @@ public final class NodeBinder {
 
     private Mono<BoundResources> bindNow() {
         Transport transport = config.transport().get();
-        return node.storage()
-                .load(transport.scheduler(), self::newOrigin, status::isStopRequested)
-                .then(Mono.defer(() -> transport.bind(config.bind(), node.handshake())))
+        // The port opens first, so that peers learn that this member is loading and wait for its state.
+        return transport
+                .bind(config.bind(), node.handshake())
                 .publishOn(transport.scheduler())
                 .flatMap(endpoint -> checkTls(endpoint)
+                        .then(node.storage().load(transport.scheduler(), self::newOrigin, status::isStopRequested))
                         .then(Mono.fromCallable(() -> begin(transport, endpoint)))
                         .onErrorResume(error -> endpoint.close().then(Mono.error(error))))
                 .onErrorResume(error -> node.storage()

@@ -61,6 +61,7 @@ public final class NodeShutdown {
     /** Logs a failure of the node's loop and returns a Mono that releases all resources. */
     Mono<Void> failed(Throwable error) {
         node.ingress().ending();
+        node.storage().coreFailed(error);
         log.error(
                 "{}: stopping after an internal error. This is a bug in Grapevine; please report it", cluster(), error);
         return closed;

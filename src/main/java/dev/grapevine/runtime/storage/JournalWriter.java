@@ -52,6 +52,13 @@ final class JournalWriter {
     private static final long LINGER_NANOS = 10_000_000L;
 
     private static final long MAX_BACKOFF_NANOS = 30 * SECOND;
+
+    /** Each failed snapshot leaves one more log. */
+    private static final long MAX_SNAPSHOT_BACKOFF_NANOS = 600 * SECOND;
+
+    /** How often an idle node checks that its files still exist. A writing one does so every second. */
+    private static final long IDLE_CHECK_NANOS = 10 * SECOND;
+
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
 
     private final StateDirectory directory;
@@ -85,7 +92,9 @@ final class JournalWriter {
     private boolean isReleased;
     private @Nullable Throwable logFailure;
     private @Nullable Throwable snapshotFailure;
+    private @Nullable Throwable coreFailure;
     private long syncedAt;
+    private long verifiedAt;
     private long retryAt;
     private long backoff = SECOND;
     private @Nullable Disposable timer;
@@ -113,6 +122,7 @@ final class JournalWriter {
         this.observer = observer;
         this.syncedAt = nanos.getAsLong();
         this.retryAt = syncedAt;
+        this.verifiedAt = syncedAt;
         this.status = currentStatus();
         observer.storageChanged(status);
         wakeIn(0); // a snapshot may be due
@@ -157,8 +167,16 @@ final class JournalWriter {
         return taken;
     }
 
+    /** Continues to write the queue, but takes no more snapshots of the core. */
+    void coreFailed(Throwable error) {
+        coreFailure = error;
+    }
+
     /** Returns when a write that has just been applied may complete. */
     Mono<Void> afterWrite(String store) {
+        if (coreFailure != null && policy == SyncPolicy.ALWAYS) {
+            return Mono.error(notStored(coreFailure)); // the failed step was not journaled
+        }
         boolean mustWait = policy == SyncPolicy.ALWAYS
                 || (logFailure == null && (hasGap || queuedBytes + inFlightBytes > BACKPRESSURE_BYTES));
         if (!mustWait || stored == position || !core.isPersistent(store)) {
@@ -198,8 +216,8 @@ final class JournalWriter {
             wakeIn(SECOND); // keeps the status current while the disk hangs
         } else if (!hasGap) {
             writeIfDue(now, untilRetry);
-        } else if (untilRetry > 0 && isClosing) {
-            release(logFailure);
+        } else if (coreFailure != null || (untilRetry > 0 && isClosing)) {
+            release(logFailure == null ? coreFailure : logFailure);
         } else if (untilRetry > 0) {
             wakeIn(untilRetry);
         } else if (!isSnapshotting) {
@@ -209,7 +227,10 @@ final class JournalWriter {
     }
 
     private void writeIfDue(long now, long untilRetry) {
-        boolean wantsSnapshot = !isSnapshotting && !isClosing && (snapshotFailure != null || directory.isSnapshotDue());
+        boolean wantsSnapshot = !isSnapshotting
+                && !isClosing
+                && coreFailure == null
+                && (snapshotFailure != null || directory.isSnapshotDue());
         boolean rotates = wantsSnapshot && untilRetry <= 0;
         long untilSync = syncedAt + SECOND - now;
         boolean syncs = rotates
@@ -221,10 +242,15 @@ final class JournalWriter {
             write(syncs, rotates ? core.capture() : null);
             return;
         }
+        if (now - verifiedAt >= IDLE_CHECK_NANOS) {
+            write(false, null);
+            return;
+        }
         if (isClosing) {
             release(null);
             return;
         }
+        wakeIn(verifiedAt + IDLE_CHECK_NANOS - now);
         if (hasUnsynced && policy == SyncPolicy.EVERY_SECOND) {
             wakeIn(untilSync);
         }
@@ -237,9 +263,15 @@ final class JournalWriter {
     private void write(boolean syncs, @Nullable List<StoredState> state) {
         inFlightBytes = queuedBytes;
         List<JournalEntry> batch = takeQueue();
-        hasUnsynced = !syncs;
+        hasUnsynced = !syncs && (hasUnsynced || !batch.isEmpty());
+        long now = nanos.getAsLong();
+        boolean verifies = now - verifiedAt >= SECOND;
+        verifiedAt = verifies ? now : verifiedAt;
         onLogWorker(
                 () -> {
+                    if (verifies) {
+                        directory.verify();
+                    }
                     directory.append(batch);
                     if (syncs) {
                         long startedAt = nanos.getAsLong();
@@ -315,7 +347,9 @@ final class JournalWriter {
             log.failed(failure);
         }
         dropQueue();
-        backOff();
+        if (logFailure != null || !isClosing) { // a stop gets one attempt to rebuild
+            backOff(MAX_BACKOFF_NANOS);
+        }
         endWaiting(failure);
     }
 
@@ -331,9 +365,9 @@ final class JournalWriter {
         }
     }
 
-    private void backOff() {
-        retryAt = nanos.getAsLong() + backoff;
-        backoff = Math.min(2 * backoff, MAX_BACKOFF_NANOS);
+    private void backOff(long max) {
+        retryAt = nanos.getAsLong() + Math.min(backoff, max);
+        backoff = Math.min(2 * backoff, max);
     }
 
     private void writeSnapshot(SnapshotWriter snapshot) {
@@ -349,7 +383,7 @@ final class JournalWriter {
                 log.snapshotFailed(failure);
             }
             snapshotFailure = failure;
-            backOff();
+            backOff(MAX_SNAPSHOT_BACKOFF_NANOS);
         }));
     }
 
@@ -387,6 +421,7 @@ final class JournalWriter {
     Mono<Void> close() {
         isClosing = true;
         retryAt = nanos.getAsLong();
+        verifiedAt = retryAt - IDLE_CHECK_NANOS;
         advance();
         String timedOut =
                 "The disk of " + directory.location() + " did not respond within " + CLOSE_TIMEOUT.toSeconds() + " s";

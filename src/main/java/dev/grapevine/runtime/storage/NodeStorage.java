@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
-/** The lifecycle of a node's storage: it is loaded before the bind, written until the stop, and then released. */
+/** The lifecycle of a node's storage: it is loaded during the bind, written until the stop, and then released. */
 public final class NodeStorage implements WriteBarrier {
 
     private record Loaded(StateDirectory directory, StorageThreads threads, StorageLog log) {}
@@ -53,7 +53,7 @@ public final class NodeStorage implements WriteBarrier {
     }
 
     /**
-     * Locks and loads the directory. Subscribes on the event loop, whose thread keeps the JVM alive meanwhile.
+     * Locks and loads the directory. Completes on the event loop.
      *
      * @param candidate supplies the origin that the node would have without storage
      * @param isStopping aborts the load
@@ -86,7 +86,7 @@ public final class NodeStorage implements WriteBarrier {
     private Mono<Void> opened(Outcome<StateDirectory.Opened> outcome, StorageThreads threads, StorageLog log) {
         StateDirectory.Opened opened = outcome.value();
         if (opened == null) {
-            return Mono.error(Objects.requireNonNull(outcome.failure()));
+            return Mono.error(log.loadFailure(Objects.requireNonNull(outcome.failure())));
         }
         loaded = new Loaded(opened.directory(), threads, log);
         stores = opened.stores();
@@ -132,6 +132,13 @@ public final class NodeStorage implements WriteBarrier {
     public void append(Effect.Journaled changes) {
         if (writer != null) {
             writer.append(changes);
+        }
+    }
+
+    /** Records that a step has failed, after which the core's state must not replace what is stored. */
+    public void coreFailed(Throwable error) {
+        if (writer != null) {
+            writer.coreFailed(error);
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.grapevine.runtime.storage;
 
 import dev.grapevine.runtime.support.StoppedErrors;
+import dev.grapevine.storage.StorageException;
 import dev.grapevine.storage.SyncPolicy;
 import dev.grapevine.storage.log.LoadListener;
 import java.util.function.BooleanSupplier;
@@ -56,6 +57,17 @@ final class StorageLog implements LoadListener {
     @Override
     public void skipped(long changes) {
         log.warn("{}: skipped {} stored changes that depend on lost ones", cluster, changes);
+    }
+
+    /** Wraps an {@code Error}, which Reactor would rethrow past the caller of {@code start()}. */
+    RuntimeException loadFailure(Throwable failure) {
+        if (failure instanceof RuntimeException described) {
+            return described;
+        }
+        String reason = failure instanceof OutOfMemoryError
+                ? "the stored state does not fit in the heap. Raise -Xmx"
+                : failure.toString();
+        return new StorageException("Cannot load " + location + ": " + reason, failure);
     }
 
     void loaded(long entries, long elapsed, SyncPolicy sync) {

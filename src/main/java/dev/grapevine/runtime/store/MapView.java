@@ -369,6 +369,12 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
             if (!hasSameWrites(entries.get(key), siblings)) {
                 throw new KeyChangedException();
             }
+            if (expiring == null
+                    && siblings instanceof Sibling held
+                    && held.value().equals(value)
+                    && !store.view().isMerged()) {
+                return List.of(); // rewriting a stale value would make it win over newer ones
+            }
             return expiring instanceof Sibling only && Objects.equals(unchanged, value)
                     ? renewals(key, only)
                     : resolve(entries, write);

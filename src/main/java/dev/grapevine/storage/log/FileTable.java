@@ -1,6 +1,7 @@
 package dev.grapevine.storage.log;
 
 import dev.grapevine.storage.StorageException;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Predicate;
@@ -69,6 +70,13 @@ final class FileTable {
     private boolean isFallback(FileName name) {
         FileName newest = base;
         return newest != null && name.compareTo(newest) < 0;
+    }
+
+    /** Returns the files from which the state would be loaded. */
+    List<FileName> needed() {
+        return sizes.keySet().stream()
+                .filter(name -> name.suffix().isEmpty() && !isFallback(name))
+                .toList();
     }
 
     /** Returns the generation of the next log, which continues the last log or a later snapshot. */

@@ -22,7 +22,7 @@ final class LogWriter {
         return blocks;
     }
 
-    /** Returns the approximate bytes of the entries that this log has removed. */
+    /** Returns the approximate bytes by which this log has shrunk the state. */
     long freed() {
         return freed;
     }
@@ -47,10 +47,11 @@ final class LogWriter {
         records.begin(after.store(), before.size() == 0);
         after.state().entries().changesSince(before).forEachRemaining(change -> {
             records.entry(change.key(), change.after());
-            Siblings removed = change.after() == null ? change.before() : null;
-            freed += removed == null
-                    ? 0
-                    : change.key().length() + removed.winner().value().length();
+            Siblings now = change.after();
+            freed += JournalEntry.freed(
+                    change.key(),
+                    change.before(),
+                    now == null ? null : now.winner().value());
         });
         records.commit(after);
     }

@@ -1,6 +1,8 @@
 package dev.grapevine.storage.log;
 
+import dev.grapevine.bytes.Bytes;
 import dev.grapevine.crdt.DotSet;
+import dev.grapevine.crdt.Siblings;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.JournalEntry;
 import dev.grapevine.protocol.step.StoredState;
@@ -8,7 +10,9 @@ import dev.grapevine.storage.Disk;
 import dev.grapevine.storage.StorageException;
 import dev.grapevine.storage.log.FileHeader.LogEnd;
 import java.nio.ByteBuffer;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
@@ -31,6 +35,9 @@ public final class StateDirectory {
     /** With a log of a third of the snapshot, two generations take less than three times the snapshot. */
     private static final int SNAPSHOT_TO_LOG = 3;
 
+    /** About the bytes that an entry takes in a snapshot besides its key and value. */
+    private static final int ENTRY_BYTES = 20;
+
     private static final int MAX_EPOCH_JUMP = 1 << 20;
 
     /** A directory that is ready for writing, and the stores that it held. */
@@ -42,10 +49,11 @@ public final class StateDirectory {
     private final Origin self;
     private final RandomGenerator random;
     private final FileTable files;
-    private final List<String> damaged;
+    private volatile List<String> damaged;
     private LogWriter log;
     private long generation;
     private boolean needsSnapshot;
+    private boolean needsLock;
 
     private StateDirectory(
             DiskAccess disk, String cluster, Origin self, RandomGenerator random, DirectoryLoader.Content content) {
@@ -56,7 +64,7 @@ public final class StateDirectory {
         this.random = random;
         this.files = new FileTable(disk, content.files(), content.base());
         this.damaged = content.damaged();
-        this.needsSnapshot = content.hasHoles();
+        this.needsSnapshot = content.hasHoles() || hasShrunk(content.stores(), files.snapshotBytes());
         this.generation = files.nextGeneration();
         this.log = createLog(content.tail());
     }
@@ -109,6 +117,26 @@ public final class StateDirectory {
         }
         return new Origin(
                 candidate.id(), last + 1 + (own == 0 ? 0 : Math.floorMod(nanos / 1_000_000 - last, MAX_EPOCH_JUMP)));
+    }
+
+    /** Returns whether earlier runs have removed much of what the snapshot holds. */
+    private static boolean hasShrunk(List<StoredState> stores, long snapshotBytes) {
+        long freed = snapshotBytes;
+        for (StoredState stored : stores) {
+            Iterator<Map.Entry<Bytes, Siblings>> entries =
+                    stored.state().entries().iterator(null);
+            while (entries.hasNext() && isWorthASnapshot(freed, snapshotBytes)) {
+                Map.Entry<Bytes, Siblings> entry = entries.next();
+                freed -= ENTRY_BYTES
+                        + entry.getKey().length()
+                        + entry.getValue().winner().value().length();
+            }
+        }
+        return isWorthASnapshot(freed, snapshotBytes);
+    }
+
+    private static boolean isWorthASnapshot(long garbage, long snapshotBytes) {
+        return garbage >= Math.max(MIN_LOG_BYTES, snapshotBytes / SNAPSHOT_TO_LOG);
     }
 
     /**
@@ -181,9 +209,26 @@ public final class StateDirectory {
         long snapshot = files.snapshotBytes();
         long garbage = Math.max(files.logBytes(), log.freed());
         return needsSnapshot
-                || garbage >= Math.max(MIN_LOG_BYTES, snapshot / SNAPSHOT_TO_LOG)
+                || isWorthASnapshot(garbage, snapshot)
                 || files.logs() > MAX_LOGS
                 || files.fallbackSnapshotBytes() >= Math.max(MIN_LOG_BYTES, 2 * snapshot); // the state has shrunk
+    }
+
+    /** Fails if a file has been deleted, which appending to it would not reveal. */
+    public void verify() {
+        List<FileName> needed = files.needed();
+        needsLock = true; // if the listing fails, the directory is gone with its lock file
+        List<String> present = disk.get("list", DiskAccess.DIRECTORY, disk.disk()::list);
+        for (FileName name : needed) {
+            if (!present.contains(name.toString())) {
+                throw new StorageException("Cannot find " + disk.locate(name) + ": it was deleted while in use", null);
+            }
+        }
+        needsLock = false;
+        List<String> paths = present.stream().map(disk::locate).toList();
+        damaged = damaged.stream()
+                .filter(path -> !path.endsWith(FileName.DAMAGED) || paths.contains(path))
+                .toList();
     }
 
     public void append(List<JournalEntry> entries) {
@@ -210,6 +255,11 @@ public final class StateDirectory {
 
     /** Writes a snapshot in place of entries that never reached the log, begins a new log, and returns the snapshot's size. */
     public long rebuild(List<StoredState> stores) {
+        if (needsLock) {
+            disk.run("unlock", DiskAccess.DIRECTORY, disk.disk()::unlock);
+            disk.run("use the storage directory", DiskAccess.DIRECTORY, disk.disk()::lock);
+            needsLock = false;
+        }
         SnapshotWriter snapshot = nextSnapshot(stores);
         try {
             while (!snapshot.writeSlice()) {}

@@ -61,7 +61,7 @@ public final class StoreReplica {
     private final DotGenerator dots;
     private final StoreSweeper sweeper;
 
-    /** False once the store has held a presence entry, which ends with its member. */
+    /** False while the store is used for presence, whose entries end with their members. */
     private boolean isPersistent = true;
 
     private long applied;
@@ -164,9 +164,10 @@ public final class StoreReplica {
     /** Journals a change of the entries and the context that no operation has caused. */
     void replaced(SortedTree<Siblings> before) {
         if (journal.isEnabled()) {
-            isPersistent &= !isPresence();
+            boolean wasPersistent = isPersistent;
+            isPersistent = map.entries().size() == 0 ? wasPersistent : !isPresence();
             if (isPersistent) {
-                journal.add(new JournalEntry.Replaced(before, stored()));
+                journal.add(new JournalEntry.Replaced(wasPersistent ? before : DotMap.NOTHING, stored()));
             }
         }
     }
@@ -511,13 +512,15 @@ public final class StoreReplica {
     }
 
     private void journal(Operation operation, @Nullable Bytes value) {
-        isPersistent &= shown == null || value == null || !TypedValue.isPresence(value);
+        if (shown != null && value != null && TypedValue.isPresence(value)) {
+            isPersistent = false;
+        } else if (!isPersistent && value != null && !isPresence()) { // the name is reused for another type
+            isPersistent = true;
+            replaced(DotMap.NOTHING);
+        }
         if (isPersistent) {
-            Siblings removed = value == null ? map.get(operation.key()) : null;
-            int freed = removed == null
-                    ? 0
-                    : operation.key().length() + removed.winner().value().length();
-            journal.add(new JournalEntry.Applied(name, operation, freed));
+            Siblings held = operation.superseded().isEmpty() ? null : map.get(operation.key());
+            journal.add(new JournalEntry.Applied(name, operation, JournalEntry.freed(operation.key(), held, value)));
         }
     }
 
