@@ -138,7 +138,7 @@ public final class SnapshotLatencyHost {
         while (true) {
             map.awaitIdle();
             long snapshotBytes = map.snapshots() == 0 ? 0 : map.lastSnapshot().bytes();
-            long missing = Math.max(16 << 20, snapshotBytes / 3) - logBytes();
+            long missing = Math.max(16 << 20, snapshotBytes / 4) - logBytes();
             if (missing > MARGIN_BYTES && missing < MARGIN_BYTES * 5 / 4) {
                 return;
             }

@@ -6,6 +6,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -122,6 +123,23 @@ public final class SortedTree<V> {
      */
     public Iterator<Map.Entry<Bytes, V>> iterator(@Nullable Bytes from) {
         return new TreeCursor<>(root, from);
+    }
+
+    /**
+     * Visits entries in key order until the visitor returns false, without allocating for each. The visitor must not
+     * modify a key.
+     *
+     * @param from the index of the first entry
+     * @return the index after the last entry visited
+     */
+    public int visit(int from, BiPredicate<byte[], V> visitor) {
+        TreeCursor<V> cursor = new TreeCursor<>(root, at(from).getKey());
+        int index = from;
+        for (boolean goesOn = true; goesOn && cursor.hasNext(); index++) {
+            goesOn = visitor.test(cursor.descend(), cursor.value());
+            cursor.skip();
+        }
+        return index;
     }
 
     /** Returns the rank of a key, which is the number of smaller keys. The key need not be present. */

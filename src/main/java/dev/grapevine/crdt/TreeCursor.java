@@ -94,8 +94,8 @@ final class TreeCursor<V> implements Iterator<Map.Entry<Bytes, V>> {
         return !position.isPast();
     }
 
-    @Override
-    public Map.Entry<Bytes, V> next() {
+    /** Opens subtrees until the cursor is at an entry, and returns its key. */
+    byte[] descend() {
         for (TreeNode<V> next = subtree(); next != null; next = subtree()) {
             open(next);
         }
@@ -103,7 +103,12 @@ final class TreeCursor<V> implements Iterator<Map.Entry<Bytes, V>> {
         if (key == null) {
             throw new NoSuchElementException();
         }
-        Map.Entry<Bytes, V> entry = Map.entry(Bytes.wrap(key), value());
+        return key;
+    }
+
+    @Override
+    public Map.Entry<Bytes, V> next() {
+        Map.Entry<Bytes, V> entry = Map.entry(Bytes.wrap(descend()), value());
         skip();
         return entry;
     }

@@ -1,12 +1,9 @@
 package dev.grapevine.storage.log;
 
 import dev.grapevine.bytes.Bytes;
-import dev.grapevine.crdt.Siblings;
 import dev.grapevine.protocol.step.StoredState;
-import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Writes one snapshot in slices, so that it can be paced and cancelled. Used by one thread at a time. */
@@ -26,7 +23,9 @@ public final class SnapshotWriter {
     private final Iterator<StoredState> stores;
     private @Nullable Output output;
     private @Nullable StoredState store;
-    private Iterator<Map.Entry<Bytes, Siblings>> entries = Collections.emptyIterator();
+    /** The index of the next entry of {@link #store}. */
+    private int index;
+
     private long length;
 
     SnapshotWriter(DiskAccess disk, FileTable files, FileName name, FileHeader header, List<StoredState> stores) {
@@ -46,8 +45,8 @@ public final class SnapshotWriter {
     public boolean writeSlice() {
         Output out = output == null ? create() : output;
         boolean hasMore = true;
-        while (hasMore && out.blocks.length() - length < SLICE_BYTES) {
-            hasMore = writeRecord(out.records);
+        while (hasMore && fitsSlice(out)) {
+            hasMore = writeRecords(out);
         }
         length = out.blocks.length();
         files.resize(out.blocks.name(), length);
@@ -72,17 +71,25 @@ public final class SnapshotWriter {
         return created;
     }
 
-    private boolean writeRecord(RecordWriter records) {
-        if (entries.hasNext()) {
-            Map.Entry<Bytes, Siblings> entry = entries.next();
-            records.entry(entry.getKey(), entry.getValue());
+    private boolean fitsSlice(Output out) {
+        return out.blocks.length() - length < SLICE_BYTES;
+    }
+
+    private boolean writeRecords(Output out) {
+        RecordWriter records = out.records;
+        if (store != null && index < store.state().entries().size()) {
+            // An iterator's garbage would cause collections, which pause the event loop.
+            index = store.state().entries().visit(index, (key, siblings) -> {
+                records.entry(Bytes.wrap(key), siblings);
+                return fitsSlice(out);
+            });
         } else if (store != null) {
             records.commit(store);
             store = null;
         } else if (stores.hasNext()) {
             StoredState next = stores.next();
             records.begin(next.store(), true);
-            entries = next.state().entries().iterator(null);
+            index = 0;
             store = next;
         } else {
             records.end();

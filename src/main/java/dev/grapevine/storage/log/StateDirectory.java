@@ -32,8 +32,8 @@ public final class StateDirectory {
     /** Each start begins a log, and this many cause a snapshot. */
     private static final int MAX_LOGS = 16;
 
-    /** With a log of a third of the snapshot, two generations take less than three times the snapshot. */
-    private static final int SNAPSHOT_TO_LOG = 3;
+    /** With a log of a quarter of the snapshot, two generations take less than three times the state. */
+    private static final int SNAPSHOT_TO_LOG = 4;
 
     /** About the bytes that an entry takes in a snapshot besides its key and value. */
     private static final int ENTRY_BYTES = 20;

@@ -57,11 +57,11 @@ class SnapshotScheduleTest {
     }
 
     @Test
-    void aLargeStateIsSnapshottedAfterAThirdOfItsSizeAndTakesLessThanThreeTimesAsMuch() {
-        write(60, LARGE);
+    void aLargeStateIsSnapshottedAfterAQuarterOfItsSizeAndTakesLessThanThreeTimesAsMuch() {
+        write(80, LARGE);
         writesUntilSnapshot();
         assertThat(writesUntilSnapshot()).isEqualTo(20 * KEYS_PER_MIB);
-        assertThat(write(45, LARGE)).isLessThan(3 * 60 * MIB);
+        assertThat(write(45, LARGE)).isLessThan(3 * 80 * MIB);
     }
 
     @Test
