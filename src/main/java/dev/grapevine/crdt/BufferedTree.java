@@ -21,9 +21,15 @@ final class BufferedTree<V> {
     private static final int MAX_BUFFERED = 1024;
 
     private final Map<Bytes, TreeChange<V>> changed = new LinkedHashMap<>();
+    private final int maxBuffered;
     private SortedTree<V> version;
 
     BufferedTree(SortedTree<V> version) {
+        this(version, MAX_BUFFERED);
+    }
+
+    BufferedTree(SortedTree<V> version, int maxBuffered) {
+        this.maxBuffered = maxBuffered;
         this.version = version;
     }
 
@@ -52,7 +58,7 @@ final class BufferedTree<V> {
     /** Sets the value of a key; null removes it. */
     void put(Bytes key, @Nullable V value) {
         changed.put(key, new TreeChange<>(key, null, value));
-        if (changed.size() == MAX_BUFFERED) {
+        if (changed.size() == maxBuffered) {
             version();
         }
     }

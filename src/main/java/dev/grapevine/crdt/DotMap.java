@@ -39,8 +39,10 @@ public final class DotMap {
         }
     });
 
+    private static final int REPLAY_BUFFER = 1 << 17;
+
     private final DotSet context;
-    private final BufferedTree<Siblings> entries = new BufferedTree<>(NOTHING);
+    private final BufferedTree<Siblings> entries;
     private @Nullable StateMerge merge;
 
     /** Creates a map to which no operation has been applied. */
@@ -55,12 +57,16 @@ public final class DotMap {
      */
     public DotMap(CausalContext applied) {
         this.context = DotSet.of(applied);
+        this.entries = new BufferedTree<>(NOTHING);
     }
 
-    /** Creates a map with a state that was stored earlier. */
+    /**
+     * Creates a map onto which a log is replayed. It has no readers yet, so it buffers many more changes: scattered keys
+     * would otherwise each copy a leaf.
+     */
     public DotMap(Snapshot state) {
-        this(state.context());
-        entries.replace(state.entries());
+        this.context = DotSet.of(state.context());
+        this.entries = new BufferedTree<>(state.entries(), REPLAY_BUFFER);
     }
 
     /**

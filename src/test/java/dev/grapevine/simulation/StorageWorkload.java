@@ -105,8 +105,9 @@ final class StorageWorkload {
                 return;
             }
         }
-        DataType type =
-                random.nextInt(4) == 0 ? DataType.MAP : DataType.values()[random.nextInt(DataType.values().length)];
+        DataType type = random.nextInt(4) == 0
+                ? DataType.MAP
+                : List.of(DataType.values()).get(random.nextInt(DataType.values().length));
         Duration timeToLive = Duration.ofSeconds(type == DataType.EXPIRING_MAP ? random.nextInt(2, 40) : 86_400);
         write(run, new StoredEntry(type, entries.size(), timeToLive), 1);
     }

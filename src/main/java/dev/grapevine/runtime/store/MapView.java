@@ -371,7 +371,7 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
             }
             if (expiring == null
                     && siblings instanceof Sibling held
-                    && held.value().equals(value)
+                    && Objects.equals(held.value(), value)
                     && !store.view().isMerged()) {
                 return List.of(); // rewriting a stale value would make it win over newer ones
             }
