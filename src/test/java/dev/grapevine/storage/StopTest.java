@@ -149,7 +149,7 @@ class StopTest extends StoredNodes {
                 try {
                     open.add(Files.readSymbolicLink(descriptor));
                 } catch (NoSuchFileException closedMeanwhile) {
-                    continue;
+                    // the descriptor has just been closed
                 }
             }
         }

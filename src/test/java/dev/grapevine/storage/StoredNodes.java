@@ -160,7 +160,7 @@ abstract class StoredNodes {
             try {
                 Files.copy(file, target.resolve(file.getFileName()));
             } catch (NoSuchFileException deletedMeanwhile) {
-                continue;
+                // a snapshot has replaced it
             }
         }
     }
