@@ -19,7 +19,7 @@ import reactor.core.publisher.Mono;
  * <p>The two have separate phases because a node must carry messages for longer than it is a member:
  *
  * <ol>
- *   <li>On startup the node loads its state and binds its port, the web server starts, and then the node joins.
+ *   <li>On startup the node binds its port and loads its state, the web server starts, and then the node joins.
  *   <li>On shutdown the node leaves, the web server completes its requests, which can still publish and write, and then
  *       the node stops.
  * </ol>
