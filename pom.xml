@@ -876,6 +876,7 @@
               <include>dev.grapevine.cache</include>
               <include>dev.grapevine.codec</include>
               <include>dev.grapevine.discovery</include>
+              <include>dev.grapevine.header</include>
               <include>dev.grapevine.membership</include>
               <include>dev.grapevine.micrometer</include>
               <include>dev.grapevine.observe</include>

@@ -36,10 +36,12 @@ import dev.grapevine.runtime.node.NodeStatus;
 import dev.grapevine.runtime.node.NodeViews;
 import dev.grapevine.runtime.storage.NodeStorage;
 import dev.grapevine.runtime.support.StoppedErrors;
+import dev.grapevine.runtime.topic.PatternView;
 import dev.grapevine.storage.StorageStatus;
 import dev.grapevine.tls.TlsStatus;
 import dev.grapevine.topic.Order;
 import dev.grapevine.topic.Topic;
+import dev.grapevine.topic.TopicPattern;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -218,6 +220,11 @@ final class DefaultGrapevine implements Grapevine {
     @Deprecated
     public <T> Topic<T> topic(String name, Codec<T> codec, Order order) {
         return handles.topic(name, codec, order == Order.CAUSAL);
+    }
+
+    @Override
+    public <T> TopicPattern<T> matching(String pattern, Codec<T> codec) {
+        return new PatternView<>(handles.pattern(pattern, codec));
     }
 
     @Override

@@ -25,6 +25,7 @@ import dev.grapevine.storage.StorageStatus;
 import dev.grapevine.tls.TlsStatus;
 import dev.grapevine.topic.Order;
 import dev.grapevine.topic.Topic;
+import dev.grapevine.topic.TopicPattern;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -333,6 +334,20 @@ public interface Grapevine {
      */
     @Deprecated(since = "0.2.0")
     <T> Topic<T> topic(String name, Codec<T> codec, Order order);
+
+    /**
+     * Selects the topics whose names match a pattern, to subscribe to all of them.
+     *
+     * @param pattern tokens separated by dots, up to 128 characters. The token {@code *} matches any one token, and
+     *     {@code >} as the last token matches one or more: {@code orders.*.paid}, {@code orders.>}
+     * @param codec the codec for the values of all matching topics
+     * @param <T> the value type
+     * @return the matching topics, including those that are first used later
+     * @throws IllegalArgumentException if the pattern is malformed
+     */
+    default <T> TopicPattern<T> matching(String pattern, Codec<T> codec) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support topic patterns");
+    }
 
     /**
      * Opens a request/reply service, to serve it or to call it.

@@ -14,7 +14,7 @@ import java.util.Objects;
  *
  * <p>Equality, hash code and order (unsigned, lexicographic) are based on the content.
  */
-public final class Bytes implements Comparable<Bytes> {
+public sealed class Bytes implements Comparable<Bytes> permits HeaderedBytes {
 
     /** The empty sequence. */
     public static final Bytes EMPTY = new Bytes(new byte[0], 0, 0);
@@ -27,6 +27,10 @@ public final class Bytes implements Comparable<Bytes> {
         this.array = array;
         this.offset = offset;
         this.length = length;
+    }
+
+    Bytes(Bytes content) {
+        this(content.array, content.offset, content.length);
     }
 
     /**

@@ -1,5 +1,6 @@
 package dev.grapevine.queue;
 
+import dev.grapevine.header.Headers;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
 import java.util.Locale;
@@ -16,6 +17,11 @@ public interface Job<T> {
 
     /** {@return the member that sent the job} */
     Member sender();
+
+    /** {@return the headers that the sender set, which are the same for every attempt} */
+    default Headers headers() {
+        return Headers.EMPTY;
+    }
 
     /** {@return a number that increases with each job of the sender, not necessarily by one} */
     long sequence();

@@ -1,5 +1,6 @@
 package dev.grapevine.queue;
 
+import dev.grapevine.header.Headers;
 import dev.grapevine.membership.Member;
 import dev.grapevine.request.Serving;
 import java.util.List;
@@ -69,6 +70,17 @@ public interface WorkQueue<T> {
     Mono<Void> send(T job);
 
     /**
+     * Enqueues a job with headers, which the worker reads with {@link Job#headers()}.
+     *
+     * @param job the job
+     * @param headers the headers
+     * @return a {@code Mono}, as for {@link #send(Object)}
+     */
+    default Mono<Void> send(T job, Headers headers) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support headers");
+    }
+
+    /**
      * Enqueues the jobs of a source in order, and requests only as many as fit in the backlog.
      *
      * <p>If the source fails or the node stops, the error follows once the jobs already taken have ended. Cancelling
@@ -78,6 +90,17 @@ public interface WorkQueue<T> {
      * @return the jobs that were given up or could not be encoded; completes when all jobs have ended
      */
     Flux<DeadLetter<T>> sendAll(Publisher<? extends T> jobs);
+
+    /**
+     * Enqueues the jobs of a source, each with its own headers.
+     *
+     * @param jobs the source
+     * @param headers returns the headers of a job; if it fails, the job is treated as one that could not be encoded
+     * @return a {@code Flux}, as for {@link #sendAll(Publisher)}
+     */
+    default Flux<DeadLetter<T>> sendAll(Publisher<? extends T> jobs, Function<? super T, Headers> headers) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support headers");
+    }
 
     /**
      * Streams the jobs that this member sent to the queue and gave up, including those that are unfinished when the

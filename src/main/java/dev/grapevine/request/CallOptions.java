@@ -1,5 +1,6 @@
 package dev.grapevine.request;
 
+import dev.grapevine.header.Headers;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
 import java.time.Duration;
@@ -7,7 +8,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The timeout and destination of calls to a {@link Service}. Immutable.
+ * The timeout, destination and headers of calls to a {@link Service}. Immutable.
  *
  * <pre>{@code
  * carts.with(CallOptions.defaults().withKey(cartId).withTimeout(Duration.ofSeconds(1))).request(item)
@@ -18,13 +19,15 @@ public final class CallOptions {
     /** The timeout of a request whose options set none. */
     public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
 
-    private static final CallOptions DEFAULTS = new CallOptions(null, null, null);
+    private static final CallOptions DEFAULTS = new CallOptions(null, null, null, Headers.EMPTY);
 
     private final @Nullable Duration timeout;
     private final @Nullable String key;
     private final @Nullable MemberId member;
+    private final Headers headers;
 
-    private CallOptions(@Nullable Duration timeout, @Nullable String key, @Nullable MemberId member) {
+    private CallOptions(@Nullable Duration timeout, @Nullable String key, @Nullable MemberId member, Headers headers) {
+        this.headers = headers;
         this.timeout = timeout;
         this.key = key;
         this.member = member;
@@ -46,7 +49,7 @@ public final class CallOptions {
         if (timeout.compareTo(Duration.ofMillis(1)) < 0) {
             throw new IllegalArgumentException("timeout must be at least 1 ms, but was " + timeout);
         }
-        return new CallOptions(timeout, key, member);
+        return new CallOptions(timeout, key, member, headers);
     }
 
     /**
@@ -56,7 +59,8 @@ public final class CallOptions {
      * @return the modified copy
      */
     public CallOptions withKey(String key) {
-        return new CallOptions(timeout, Objects.requireNonNull(key, "The key of a call must not be null"), null);
+        return new CallOptions(
+                timeout, Objects.requireNonNull(key, "The key of a call must not be null"), null, headers);
     }
 
     /**
@@ -67,7 +71,8 @@ public final class CallOptions {
      * @return the modified copy
      */
     public CallOptions withMember(MemberId member) {
-        return new CallOptions(timeout, null, Objects.requireNonNull(member, "The member of a call must not be null"));
+        return new CallOptions(
+                timeout, null, Objects.requireNonNull(member, "The member of a call must not be null"), headers);
     }
 
     /**
@@ -81,14 +86,30 @@ public final class CallOptions {
     }
 
     /**
+     * Returns a copy with headers added, which replace those of the same name.
+     *
+     * @param headers the headers, which the handler reads with {@link Request#headers()}
+     * @return the modified copy
+     * @throws IllegalArgumentException if all headers together exceed {@link Headers#MAX_BYTES}
+     */
+    public CallOptions withHeaders(Headers headers) {
+        return new CallOptions(timeout, key, member, this.headers.with(headers));
+    }
+
+    /**
      * Returns a copy that takes its timeout and its destination from other options, unless these options set them.
+     * Headers are merged.
      *
      * @param fallback the other options
      * @return the combined options
      */
     public CallOptions orElse(CallOptions fallback) {
         CallOptions destination = key == null && member == null ? fallback : this;
-        return new CallOptions(timeout == null ? fallback.timeout : timeout, destination.key, destination.member);
+        return new CallOptions(
+                timeout == null ? fallback.timeout : timeout,
+                destination.key,
+                destination.member,
+                fallback.headers.with(headers));
     }
 
     /** {@return the timeout, or null if it is not set} */
@@ -106,8 +127,14 @@ public final class CallOptions {
         return member;
     }
 
+    /** {@return the headers of each call} */
+    public Headers headers() {
+        return headers;
+    }
+
     @Override
     public String toString() {
-        return "CallOptions[timeout=" + timeout + ", key=" + key + ", member=" + member + "]";
+        return "CallOptions[timeout=" + timeout + ", key=" + key + ", member=" + member
+                + (headers.isEmpty() ? "" : ", " + headers) + "]";
     }
 }

@@ -1,5 +1,6 @@
 package dev.grapevine.request;
 
+import dev.grapevine.header.Headers;
 import dev.grapevine.membership.Member;
 import java.time.Duration;
 import java.util.Optional;
@@ -16,6 +17,11 @@ public interface Request<Q> {
 
     /** {@return the member that made the call} */
     Member sender();
+
+    /** {@return the headers that the caller set with {@link CallOptions#withHeaders}} */
+    default Headers headers() {
+        return Headers.EMPTY;
+    }
 
     /**
      * Returns the time until the caller's deadline, at which the handler is cancelled. It does not depend on the

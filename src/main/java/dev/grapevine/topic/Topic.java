@@ -1,5 +1,6 @@
 package dev.grapevine.topic;
 
+import dev.grapevine.header.Headers;
 import java.util.function.Function;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
@@ -61,6 +62,30 @@ public interface Topic<T> {
      * @return a {@code Mono}, as for {@link #publish(Object)}
      */
     Mono<Void> publish(T value, Priority priority);
+
+    /**
+     * Publishes a value with headers. For other priorities and for {@code publishAll}, use {@link #envelopes()}.
+     *
+     * @param value the value
+     * @param headers the headers, which subscribers read through {@link #envelopes()}
+     * @return a {@code Mono}, as for {@link #publish(Object)}
+     */
+    default Mono<Void> publish(T value, Headers headers) {
+        return Mono.defer(() -> envelopes().publish(new Envelope<>(value, headers)));
+    }
+
+    /**
+     * Returns a view of this topic that publishes and delivers each value together with its headers:
+     * {@code topic.envelopes().handle(message -> store(message.value().value(), message.value().headers()))}.
+     *
+     * <p>Subscribers that do not use this view receive the same values without their headers.
+     *
+     * @return a view of the same topic, with the same subscriber options
+     * @throws UnsupportedOperationException if this is a third-party implementation that does not override this method
+     */
+    default Topic<Envelope<T>> envelopes() {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support headers");
+    }
 
     /**
      * Publishes all values of a source in order, with backpressure.

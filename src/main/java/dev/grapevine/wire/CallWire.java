@@ -1,5 +1,6 @@
 package dev.grapevine.wire;
 
+import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.protocol.frame.CallMessage;
 import dev.grapevine.protocol.frame.CallMessage.Call;
 import dev.grapevine.protocol.frame.CallMessage.Grant;
@@ -95,6 +96,7 @@ final class CallWire {
         out.writeVarint(call.demand(), "demand");
         out.writeVarint(call.attempt(), "attempt");
         out.writeBytes(call.payload());
+        HeaderWire.write(out, HeaderedBytes.headersOf(call.payload()));
         return block;
     }
 
@@ -153,7 +155,7 @@ final class CallWire {
                         in.readVarint("timeout"),
                         in.readInt(CallMessage.MAX_DEMAND, "demand"),
                         in.readInt(Integer.MAX_VALUE, "attempt"),
-                        in.readBytes("payload"));
+                        HeaderedBytes.of(in.readBytes("payload"), HeaderWire.read(in)));
             case REPLY ->
                 new Reply(
                         in.readVarint("id"),

@@ -1,6 +1,7 @@
 package dev.grapevine.wire;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.DisseminationFrame;
@@ -84,6 +85,7 @@ final class DisseminationWire {
             out.writeVarint(announcement.sequence(), "sequence");
             out.writeVarint(announcement.length(), "length");
             writeWay(out, announcement.way());
+            HeaderWire.write(out, announcement.headers());
             out.close(body);
         } else if (frame instanceof ChunkRequest request) {
             int body = out.open(FrameType.CHUNK_REQUEST);
@@ -108,7 +110,8 @@ final class DisseminationWire {
                 ValueWire.readName(in),
                 in.readVarint("sequence"),
                 in.readInt(Integer.MAX_VALUE, "length"),
-                readWay(in));
+                readWay(in),
+                HeaderWire.read(in));
     }
 
     static ChunkRequest readChunkRequest(WireReader in) {
@@ -136,11 +139,17 @@ final class DisseminationWire {
         List<Bytes> payloads = publications.payloads();
         out.writeCount(payloads.size(), DisseminationFrame.MAX_PAYLOADS, "payloads");
         int content = out.open();
+        boolean hasHeaders = false;
         for (int i = 0; i < payloads.size(); i++) {
-            out.writeBytes(payloads.get(i));
+            Bytes payload = payloads.get(i);
+            out.writeBytes(payload);
+            hasHeaders |= payload instanceof HeaderedBytes;
         }
         out.close(content);
         writeWay(out, publications.way());
+        if (hasHeaders) {
+            HeaderWire.writeAll(out, payloads);
+        }
         out.close(body);
     }
 
@@ -155,7 +164,8 @@ final class DisseminationWire {
         }
         Bytes content = in.readRest();
         in.close(block);
-        return new Publications(origin, topic, first, PayloadSlices.of(content, count), readWay(in));
+        PathMetrics way = readWay(in);
+        return new Publications(origin, topic, first, HeaderWire.readAll(in, PayloadSlices.of(content, count)), way);
     }
 
     private static void writeDigest(WireWriter out, StreamDigest digest) {

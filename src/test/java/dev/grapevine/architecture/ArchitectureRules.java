@@ -28,7 +28,7 @@ final class ArchitectureRules {
     /** From the bottom up: a line may use its own line and the lines before it. {@code ""} is the root package. */
     private static final List<List<String>> ORDER = List.of(
             List.of("bytes"),
-            List.of("membership"),
+            List.of("membership", "header"),
             List.of("clock"),
             List.of("crdt"),
             List.of("protocol"),
@@ -60,7 +60,7 @@ final class ArchitectureRules {
                             List.of("causal", "replay"),
                             List.of("")));
 
-    private static final List<String> PURE = List.of("bytes", "membership", "clock", "crdt", "protocol");
+    private static final List<String> PURE = List.of("bytes", "header", "membership", "clock", "crdt", "protocol");
 
     private static final List<String> CORES =
             List.of("membership", "topics", "stores", "overlay", "health", "writes", "tuning", "conduct", "calls");

@@ -1,5 +1,6 @@
 package dev.grapevine.protocol.calls;
 
+import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.protocol.frame.CallMessage;
 import dev.grapevine.protocol.frame.CallName;
 import java.util.Iterator;
@@ -92,12 +93,12 @@ final class Handler {
 
     void enqueue(Execution execution) {
         waiting.add(execution);
-        waitingBytes += execution.call.payload().length();
+        waitingBytes += HeaderedBytes.size(execution.call.payload());
     }
 
     void dequeue(Execution execution) {
         if (waiting.remove(execution)) {
-            waitingBytes -= execution.call.payload().length();
+            waitingBytes -= HeaderedBytes.size(execution.call.payload());
         }
     }
 
@@ -111,7 +112,7 @@ final class Handler {
             Execution execution = each.next();
             if (execution.session == null || !execution.session.isCongested()) {
                 each.remove();
-                waitingBytes -= execution.call.payload().length();
+                waitingBytes -= HeaderedBytes.size(execution.call.payload());
                 starter.accept(execution);
             }
         }
@@ -124,7 +125,7 @@ final class Handler {
 
     void started(Execution execution) {
         execution.isPrefetched = running++ >= concurrency;
-        runningBytes += execution.call.payload().length();
+        runningBytes += HeaderedBytes.size(execution.call.payload());
     }
 
     void finished(Execution execution, boolean isSuccess, long now) {
@@ -132,7 +133,7 @@ final class Handler {
         if (!execution.call.isStream()) {
             duration += (now - execution.startedAt - duration) / 8;
         }
-        runningBytes -= execution.call.payload().length();
+        runningBytes -= HeaderedBytes.size(execution.call.payload());
         boolean isShort = isSuccess && now - execution.acceptedAt < PREFETCH_NANOS;
         prefetch = Math.max(0, Math.min(MAX_PREFETCH, prefetch + (isShort ? 1 : -1)));
     }

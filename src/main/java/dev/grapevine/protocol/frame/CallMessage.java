@@ -1,6 +1,7 @@
 package dev.grapevine.protocol.frame;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.bytes.HeaderedBytes;
 
 /** A message of the protocol for requests and jobs. A job is a call whose reply is its acknowledgement. */
 public sealed interface CallMessage {
@@ -49,6 +50,7 @@ public sealed interface CallMessage {
      * @param timeout in nanoseconds, or 0 for none: from the arrival of a request, or from the start of a job
      * @param demand the initial demand of a stream; 0 for a request with a single reply and for a job
      * @param attempt the attempt of a job, counted from 1; 0 for a request
+     * @param payload the payload, with the headers attached
      */
     record Call(long id, CallName name, long timeout, int demand, int attempt, Bytes payload) implements Carrier {
         public boolean isStream() {
@@ -57,12 +59,20 @@ public sealed interface CallMessage {
 
         @Override
         public Call withPayload(Bytes payload) {
-            return new Call(id, name, timeout, demand, attempt, payload);
+            return new Call(
+                    id,
+                    name,
+                    timeout,
+                    demand,
+                    attempt,
+                    HeaderedBytes.of(payload, HeaderedBytes.headersOf(this.payload)));
         }
 
         @Override
         public int size() {
-            return 40 + SizeBounds.text(name.name()) + payload.length();
+            return (payload instanceof HeaderedBytes ? 42 : 40)
+                    + SizeBounds.text(name.name())
+                    + HeaderedBytes.size(payload);
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.grapevine.protocol.frame;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.bytes.HeaderedBytes;
 import java.util.List;
 
 /**
@@ -48,7 +49,8 @@ public record Demand(long window, long leaseMillis, boolean strict) {
 
     /** The approximate heap size of one message. */
     public static long cost(Bytes payload) {
-        return (long) payload.length() + DisseminationFrame.MESSAGE_OVERHEAD;
+        int objects = payload instanceof HeaderedBytes ? 2 : 1;
+        return (long) HeaderedBytes.size(payload) + objects * DisseminationFrame.MESSAGE_OVERHEAD;
     }
 
     /** Whether publishers are not limited. */

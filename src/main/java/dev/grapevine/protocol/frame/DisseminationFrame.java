@@ -1,6 +1,7 @@
 package dev.grapevine.protocol.frame;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.membership.Origin;
 import java.util.List;
 
@@ -89,10 +90,12 @@ public sealed interface DisseminationFrame extends Frame {
         @Override
         public int size() {
             int size = 54 + SizeBounds.text(topic);
+            boolean hasHeaders = false;
             for (Bytes payload : payloads) {
-                size += payload.length() + 5;
+                size += HeaderedBytes.size(payload) + 5;
+                hasHeaders |= payload instanceof HeaderedBytes;
             }
-            return size;
+            return hasHeaders ? size + 3 + 2 * payloads.size() : size;
         }
     }
 
@@ -219,8 +222,16 @@ public sealed interface DisseminationFrame extends Frame {
      * @param sequence the sequence number, from 1
      * @param length the message size in bytes, above {@value #MAX_CHUNK_BYTES}
      * @param way the path metrics from the publisher to the sender
+     * @param headers the encoded headers of the message, which are not part of its chunks
      */
-    record Announcement(Origin origin, String topic, long sequence, int length, PathMetrics way) implements Pushed {
+    record Announcement(Origin origin, String topic, long sequence, int length, PathMetrics way, Bytes headers)
+            implements Pushed {
+
+        /** Announces a message without headers. */
+        public Announcement(Origin origin, String topic, long sequence, int length, PathMetrics way) {
+            this(origin, topic, sequence, length, way, Bytes.EMPTY);
+        }
+
         @Override
         public long first() {
             return sequence;
@@ -233,12 +244,12 @@ public sealed interface DisseminationFrame extends Frame {
 
         @Override
         public Announcement withWay(PathMetrics longer) {
-            return longer.equals(way) ? this : new Announcement(origin, topic, sequence, length, longer);
+            return longer.equals(way) ? this : new Announcement(origin, topic, sequence, length, longer, headers);
         }
 
         @Override
         public int size() {
-            return 64 + SizeBounds.text(topic);
+            return 64 + SizeBounds.text(topic) + (headers.length() == 0 ? 0 : headers.length() + 2);
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.grapevine.runtime.call;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.membership.Member;
 import dev.grapevine.observe.GrapevineObserver;
@@ -65,7 +66,7 @@ record CallContext(
      */
     <T> T decode(Codec<T> codec, Bytes payload, CallName name) {
         try {
-            return Objects.requireNonNull(codec.decode(payload), "The codec returned null");
+            return Objects.requireNonNull(codec.decode(HeaderedBytes.strip(payload)), "The codec returned null");
         } catch (Throwable error) {
             String reason = CallErrors.describe(error);
             observer.rejected(RejectReason.UNDECODABLE, name.name() + ": " + reason);

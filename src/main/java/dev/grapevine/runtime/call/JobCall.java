@@ -1,5 +1,7 @@
 package dev.grapevine.runtime.call;
 
+import dev.grapevine.bytes.HeaderedBytes;
+import dev.grapevine.header.Headers;
 import dev.grapevine.protocol.step.CallCommand;
 import dev.grapevine.protocol.step.CallEvent;
 import dev.grapevine.queue.DeadLetter;
@@ -36,7 +38,7 @@ final class JobCall<T> extends PendingCall {
 
     /** Returns the bytes that the job counts in the backlog. */
     long size() {
-        return (long) submit.payload().length() + QueueOptions.JOB_OVERHEAD_BYTES;
+        return (long) HeaderedBytes.size(submit.payload()) + QueueOptions.JOB_OVERHEAD_BYTES;
     }
 
     @Override
@@ -56,7 +58,8 @@ final class JobCall<T> extends PendingCall {
         if (event instanceof CallEvent.Failed failed && failed.cause() != CallEvent.Cause.CANCELLED) {
             Throwable error = CallErrors.of(failed, queue.name, submit.policy().timeout(), null);
             outcome = CallErrors.outcome(error);
-            letter = new DeadLetter<>(queue.name.name(), value, failed.attempts(), error);
+            Headers headers = Headers.fromBytes(HeaderedBytes.headersOf(submit.payload()));
+            letter = new DeadLetter<>(queue.name.name(), value, failed.attempts(), error, headers);
             queue.giveUp(letter);
         }
         context.observer().jobEnded(queue.name.name(), outcome, context.now() - sentAt);

@@ -1,11 +1,13 @@
 package dev.grapevine.runtime.call;
 
+import dev.grapevine.header.Headers;
 import dev.grapevine.queue.DeadLetter;
 import dev.grapevine.request.CallOutcome;
 import dev.grapevine.runtime.support.StoppedErrors;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import org.reactivestreams.Subscription;
@@ -24,6 +26,7 @@ final class JobSource<T> extends BaseSubscriber<T> implements JobCall.Listener<T
     private static final int MAX_OPEN = 8_192;
 
     private final QueueView<T> queue;
+    private final Function<? super T, Headers> headers;
     private final CallGateway gateway;
     private final Context subscriberContext;
 
@@ -35,8 +38,9 @@ final class JobSource<T> extends BaseSubscriber<T> implements JobCall.Listener<T
     private boolean isDone;
     private @Nullable Throwable failure;
 
-    JobSource(QueueView<T> queue, Context subscriberContext) {
+    JobSource(QueueView<T> queue, Function<? super T, Headers> headers, Context subscriberContext) {
         this.queue = queue;
+        this.headers = headers;
         this.gateway = queue.context.gateway();
         this.subscriberContext = subscriberContext;
     }
@@ -103,7 +107,7 @@ final class JobSource<T> extends BaseSubscriber<T> implements JobCall.Listener<T
             return;
         }
         try {
-            submit(queue.prepare(value, Long.MAX_VALUE, this));
+            submit(queue.prepare(value, headers.apply(value), Long.MAX_VALUE, this));
         } catch (RuntimeException unencodable) {
             reject(value, unencodable);
         }

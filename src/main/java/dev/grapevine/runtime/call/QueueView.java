@@ -1,7 +1,9 @@
 package dev.grapevine.runtime.call;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.codec.Codec;
+import dev.grapevine.header.Headers;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.frame.CallMessage;
 import dev.grapevine.protocol.step.CallCommand;
@@ -64,16 +66,29 @@ final class QueueView<T> implements WorkQueue<T> {
     private Job<T> jobOf(CallEvent.Execute execute) {
         CallMessage.Call call = execute.call();
         T value = context.decode(codec, call.payload(), state.name);
-        return new ReceivedJob<>(value, execute.sender(), call.id(), call.attempt());
+        return new ReceivedJob<>(
+                value,
+                Headers.fromBytes(HeaderedBytes.headersOf(call.payload())),
+                execute.sender(),
+                call.id(),
+                call.attempt());
     }
 
-    private record ReceivedJob<T>(T value, Member sender, long sequence, int attempt) implements Job<T> {}
+    private record ReceivedJob<T>(T value, Headers headers, Member sender, long sequence, int attempt)
+            implements Job<T> {}
 
     @Override
     public Mono<Void> send(T job) {
+        return send(job, Headers.EMPTY);
+    }
+
+    @Override
+    public Mono<Void> send(T job, Headers headers) {
+        Objects.requireNonNull(headers, "headers");
         return Mono.create(sink -> {
             handlers.checkAccepting(sink.contextView());
-            JobCall<T> call = prepare(job, options.backlogBytes(), (ended, letter) -> signal(sink, ended, letter));
+            JobCall<T> call =
+                    prepare(job, headers, options.backlogBytes(), (ended, letter) -> signal(sink, ended, letter));
             context.gateway().submit(call);
             sink.onCancel(() -> call.cancel(context.gateway()));
         });
@@ -88,8 +103,8 @@ final class QueueView<T> implements WorkQueue<T> {
     }
 
     /** Encodes a job and counts it in the backlog. The caller must submit it. */
-    JobCall<T> prepare(T job, long backlogLimit, JobCall.Listener<T> listener) {
-        Bytes payload = context.encode(codec, job, state.name);
+    JobCall<T> prepare(T job, Headers headers, long backlogLimit, JobCall.Listener<T> listener) {
+        Bytes payload = HeaderedBytes.of(context.encode(codec, job, state.name), headers.toBytes());
         Object key = options.key() == null ? null : options.key().apply(job);
         var submit = new CallCommand.Submit(
                 context.gateway().nextId(), state.name, key == null ? null : new OrderKey(key), policy, payload);
@@ -128,10 +143,16 @@ final class QueueView<T> implements WorkQueue<T> {
 
     @Override
     public Flux<DeadLetter<T>> sendAll(Publisher<? extends T> jobs) {
+        return sendAll(jobs, job -> Headers.EMPTY);
+    }
+
+    @Override
+    public Flux<DeadLetter<T>> sendAll(Publisher<? extends T> jobs, Function<? super T, Headers> headers) {
+        Objects.requireNonNull(headers, "headers");
         Objects.requireNonNull(jobs, "jobs");
         return Flux.deferContextual(subscriber -> {
             handlers.checkAccepting(subscriber);
-            JobSource<T> source = new JobSource<>(this, Context.of(subscriber));
+            JobSource<T> source = new JobSource<>(this, headers, Context.of(subscriber));
             return onSignalThread(source.deadLetters())
                     .doOnNext(letter -> source.consumed())
                     .doOnCancel(source::withdraw)

@@ -1,7 +1,9 @@
 package dev.grapevine.runtime.call;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.codec.Codec;
+import dev.grapevine.header.Headers;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.protocol.calls.Rendezvous;
@@ -66,6 +68,11 @@ record ServiceView<Q, R>(
         }
 
         @Override
+        public Headers headers() {
+            return Headers.fromBytes(HeaderedBytes.headersOf(execute.call().payload()));
+        }
+
+        @Override
         public Optional<Duration> timeLeft() {
             return execute.call().timeout() == 0
                     ? Optional.empty()
@@ -82,8 +89,8 @@ record ServiceView<Q, R>(
     public Mono<R> request(Q value) {
         return Mono.create(sink -> {
             handlers.checkAccepting(sink.contextView());
-            Bytes payload = context.encode(requests, value, callName);
-            inFlight.acquire(payload.length());
+            Bytes payload = encode(value);
+            inFlight.acquire(HeaderedBytes.size(payload));
             new SingleCall<>(this, command(timeout(), 0, payload), sink, true).start();
         });
     }
@@ -92,7 +99,7 @@ record ServiceView<Q, R>(
     public Flux<R> stream(Q value) {
         return Flux.create(sink -> {
             handlers.checkAccepting(sink.contextView());
-            Bytes payload = context.encode(requests, value, callName);
+            Bytes payload = encode(value);
             new StreamCall<>(this, options.timeout() == null ? 0 : timeout(), payload, sink).start();
         });
     }
@@ -101,9 +108,15 @@ record ServiceView<Q, R>(
     public Flux<Answer<R>> requestAll(Q value) {
         return Flux.deferContextual(subscriber -> {
             handlers.checkAccepting(subscriber);
-            Bytes payload = context.encode(requests, value, callName);
-            return Flux.using(() -> inFlight.acquire(payload.length()), size -> gather(payload), inFlight::release);
+            Bytes payload = encode(value);
+            return Flux.using(
+                    () -> inFlight.acquire(HeaderedBytes.size(payload)), size -> gather(payload), inFlight::release);
         });
+    }
+
+    private Bytes encode(Q value) {
+        return HeaderedBytes.of(
+                context.encode(requests, value, callName), options.headers().toBytes());
     }
 
     private Flux<Answer<R>> gather(Bytes payload) {

@@ -1,5 +1,6 @@
 package dev.grapevine.runtime.call;
 
+import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.protocol.step.CallCommand;
 import dev.grapevine.protocol.step.CallEvent;
 import dev.grapevine.request.CallOutcome;
@@ -40,7 +41,7 @@ final class SingleCall<R> extends PendingCall {
     @Override
     void end(CallEvent.Terminal event) {
         if (isCounted) {
-            service.inFlight().release(request.payload().length());
+            service.inFlight().release(HeaderedBytes.size(request.payload()));
         }
         service.context().gateway().signals.add(() -> signal(event));
     }

@@ -1,6 +1,7 @@
 package dev.grapevine.runtime.call;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.protocol.frame.CallMessage;
 import dev.grapevine.protocol.step.CallCommand;
 import dev.grapevine.protocol.step.CallEvent;
@@ -92,7 +93,7 @@ final class StreamCall<R> {
     }
 
     private void open(int demand) {
-        service.inFlight().acquire(payload.length());
+        service.inFlight().acquire(HeaderedBytes.size(payload));
         startedAt = service.context().now();
         CallCommand.Request request = service.command(timeout, demand, payload);
         call = new PendingCall(request.id()) {
@@ -108,7 +109,7 @@ final class StreamCall<R> {
 
             @Override
             void end(CallEvent.Terminal event) {
-                service.inFlight().release(payload.length());
+                service.inFlight().release(HeaderedBytes.size(payload));
                 enqueue(event);
             }
         };

@@ -1,8 +1,11 @@
 package dev.grapevine.runtime.ingress;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.crdt.TypedValue;
 import dev.grapevine.protocol.NodeSettings;
+import dev.grapevine.protocol.frame.Demand;
+import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.PublishFlow;
@@ -182,14 +185,14 @@ public final class Ingress implements PublishIngress, WriteIngress {
         if (open != null && open.admission.isOnEventLoop()) {
             // The caller is a subscriber that chose the event loop. Its continuation may block, so it runs elsewhere.
             return calls.track(
-                    payload.length(),
+                    HeaderedBytes.size(payload),
                     () -> open.publishes.tryAccept(flow, priority, payload)
                             ? onAnswerThread(Mono.empty())
                             : submit(open, flow, priority, payload));
         }
         return open != null && open.publishes.tryAccept(flow, priority, payload)
                 ? Mono.empty()
-                : calls.track(payload.length(), () -> submit(open, flow, priority, payload));
+                : calls.track(HeaderedBytes.size(payload), () -> submit(open, flow, priority, payload));
     }
 
     private Mono<Void> submit(@Nullable Stages open, PublishFlow flow, Priority priority, Bytes payload) {
@@ -267,12 +270,17 @@ public final class Ingress implements PublishIngress, WriteIngress {
         int limit = StreamName.isCausal(topic)
                 ? settings.dissemination().longestCausalMessage()
                 : settings.dissemination().longestMessage();
-        if (payload.length() > limit) {
-            String setting = settings.dissemination().longestMessage()
-                            < settings.dissemination().maxPayloadBytes()
+        boolean isLimitedByRetention = settings.dissemination().longestMessage()
+                < settings.dissemination().maxPayloadBytes();
+        // A large message is fetched from the retained window, which must hold its headers too.
+        int length = isLimitedByRetention && Waiter.isLarge(payload)
+                ? (int) Demand.cost(payload) - DisseminationFrame.MESSAGE_OVERHEAD
+                : payload.length();
+        if (length > limit) {
+            String setting = isLimitedByRetention
                     ? "retainedBytes, grapevine.topics.retained"
                     : "maxPayloadBytes, grapevine.topics.max-payload";
-            throw tooLarge("A message on '" + StreamName.topic(topic) + "'", payload.length(), limit, setting);
+            throw tooLarge("A message on '" + StreamName.topic(topic) + "'", length, limit, setting);
         }
         return payload;
     }

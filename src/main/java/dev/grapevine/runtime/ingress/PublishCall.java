@@ -1,6 +1,7 @@
 package dev.grapevine.runtime.ingress;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.step.PublishFlow;
 import dev.grapevine.topic.Priority;
@@ -55,13 +56,13 @@ final class PublishCall extends Waiter {
                 continue;
             }
             if (next.isLarge() != first.isLarge()
-                    || (!batch.isEmpty() && bytes + next.payload.length() > BATCH_BYTES)) {
+                    || (!batch.isEmpty() && bytes + HeaderedBytes.size(next.payload) > BATCH_BYTES)) {
                 break;
             }
             calls.remove();
             if (next.claim()) {
                 batch.add(next);
-                bytes += next.payload.length();
+                bytes += HeaderedBytes.size(next.payload);
                 creditLeft -= Demand.cost(next.payload);
             }
         }

@@ -1,6 +1,7 @@
 package dev.grapevine.runtime.ingress;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.PublishFlow;
 import dev.grapevine.runtime.support.InFlightCalls;
@@ -59,7 +60,7 @@ final class PublishQueue {
                 || blockers(priority).get() > 0
                 || !admission.isClear(flow.stream(), priority)
                 || admission.isThrottled(flow)
-                || accepted.tryAcquire(payload.length()) != null) {
+                || accepted.tryAcquire(HeaderedBytes.size(payload)) != null) {
             return false;
         }
         PublishCall call = new PublishCall(flow, priority, payload, null);
@@ -104,7 +105,7 @@ final class PublishQueue {
             return false;
         }
         if (call.isAccepted()) {
-            accepted.release(call.payload.length());
+            accepted.release(HeaderedBytes.size(call.payload));
         } else {
             call.unblockFastPath();
         }
@@ -158,7 +159,7 @@ final class PublishQueue {
             return;
         }
         String refusal = admission.publish(batch);
-        batch.forEach(call -> accepted.release(call.payload.length()));
+        batch.forEach(call -> accepted.release(HeaderedBytes.size(call.payload)));
         if (refusal != null) {
             stopping.set(true);
             log.warn(

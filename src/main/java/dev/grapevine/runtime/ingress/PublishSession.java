@@ -1,6 +1,7 @@
 package dev.grapevine.runtime.ingress;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.PublishFlow;
@@ -156,7 +157,7 @@ final class PublishSession extends AdmissionController.Source implements CoreSub
 
     @Override
     public void onNext(Bytes payload) {
-        window.onReceived(payload.length());
+        window.onReceived(HeaderedBytes.size(payload));
         buffer.offer(payload);
         // Orders the lazy writes above before the reads below. Otherwise the event loop could miss the payload while
         // this thread still sees its task as scheduled.
@@ -225,9 +226,9 @@ final class PublishSession extends AdmissionController.Source implements CoreSub
                 && creditLeft > 0
                 && isLarge(next) == isLarge
                 && batch.size() < BATCH_MESSAGES
-                && (batch.isEmpty() || bytes + next.length() <= BATCH_BYTES)) {
+                && (batch.isEmpty() || bytes + HeaderedBytes.size(next) <= BATCH_BYTES)) {
             buffer.poll();
-            bytes += next.length();
+            bytes += HeaderedBytes.size(next);
             creditLeft -= Demand.cost(next);
             batch.add(next);
             next = buffer.peek();

@@ -87,6 +87,11 @@ public final class HandleRegistry {
         return (Topic<T>) channel;
     }
 
+    /** Returns the topics that match a pattern as one topic, which is only for subscribing. */
+    public <T> Topic<T> pattern(String pattern, Codec<T> codec) {
+        throw new UnsupportedOperationException();
+    }
+
     /**
      * Opens a store as the given data type.
      *

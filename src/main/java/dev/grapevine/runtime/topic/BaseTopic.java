@@ -1,10 +1,13 @@
 package dev.grapevine.runtime.topic;
 
+import dev.grapevine.codec.Codec;
 import dev.grapevine.topic.AcknowledgeOptions;
 import dev.grapevine.topic.Acknowledgeable;
 import dev.grapevine.topic.Delivery;
+import dev.grapevine.topic.Envelope;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Overflow;
+import dev.grapevine.topic.Priority;
 import dev.grapevine.topic.Start;
 import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
@@ -14,6 +17,7 @@ import java.util.Objects;
 import java.util.function.Function;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
 /**
@@ -24,29 +28,46 @@ import reactor.core.scheduler.Scheduler;
 public interface BaseTopic<T> extends Topic<T> {
 
     /** Returns the underlying topic. */
-    TopicChannel<T> channel();
+    TopicChannel<?> channel();
+
+    Codec<T> codec();
 
     /** Returns the options for new subscriptions. */
     SubscriberOptions options();
 
     @Override
     default Topic<T> with(SubscriberOptions options) {
-        return channel().view(options);
+        return channel().view(codec(), options);
+    }
+
+    @Override
+    default Topic<Envelope<T>> envelopes() {
+        return channel().view(new EnvelopeCodec<>(codec(), name()), options());
+    }
+
+    @Override
+    default Mono<Void> publish(T value, Priority priority) {
+        return channel().publish(codec(), value, priority);
+    }
+
+    @Override
+    default Mono<Void> publishAll(Publisher<? extends T> values, Priority priority) {
+        return channel().publishAll(codec(), values, priority);
     }
 
     @Override
     default Flux<Message<T>> messages() {
-        return channel().messages(options());
+        return channel().messages(codec(), options());
     }
 
     @Override
     default Flux<Delivery<T>> deliveries() {
-        return channel().deliveries(options());
+        return channel().deliveries(codec(), options());
     }
 
     @Override
     default Flux<Acknowledgeable<T>> acknowledgeable() {
-        return channel().acknowledgeable(options());
+        return channel().acknowledgeable(codec(), options());
     }
 
     @Override

@@ -1,6 +1,7 @@
 package dev.grapevine.runtime.topic;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.runtime.support.DecodingErrors;
@@ -37,7 +38,7 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
      */
     private static final int SLICE = 64;
 
-    private final TopicChannel<T> channel;
+    private final TopicChannel<?> channel;
     private final int buffer;
     private final boolean showGaps;
     private final UndecodableHandler undecodable;
@@ -56,7 +57,8 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
     private final AtomicLong taken = new AtomicLong();
 
     DeliverySubscription(
-            TopicChannel<T> channel,
+            TopicChannel<?> channel,
+            Codec<T> codec,
             CoreSubscriber<? super Delivery<T>> actual,
             SubscriberOptions options,
             boolean showGaps,
@@ -66,8 +68,8 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
         this.buffer = options.acknowledge().buffer();
         this.showGaps = showGaps;
         UndecodableHandler custom = options.undecodable();
-        this.undecodable = custom != null ? custom : channel::logUndecodable;
-        this.codec = channel.codec();
+        this.undecodable = custom != null ? custom : (message, error) -> channel.logUndecodable(codec, message, error);
+        this.codec = codec;
         this.quota = quota;
         this.options = options;
         // Last, because the event loop sees a cursor as soon as it is open.
@@ -211,11 +213,13 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
 
     private @Nullable T decode(Priority priority, MessageBatch batch, long sequence, Bytes payload) {
         try {
-            return codec.decode(payload);
+            return EnvelopeCodec.decode(codec, payload);
         } catch (Throwable error) {
             DecodingErrors.throwIfOutOfMemory(error);
             channel.observer().rejected(RejectReason.UNDECODABLE, channel.name() + ": " + error);
-            notifyUndecodable(new Message<>(channel.name(), batch.origin(), priority, sequence, payload), error);
+            notifyUndecodable(
+                    new Message<>(channel.name(), batch.origin(), priority, sequence, HeaderedBytes.strip(payload)),
+                    error);
             return null;
         }
     }

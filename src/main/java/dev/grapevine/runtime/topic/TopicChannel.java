@@ -54,8 +54,8 @@ public final class TopicChannel<T> implements BaseTopic<T> {
     private final Scheduler delivery;
     private final GrapevineObserver observer;
     private final AcknowledgeTimeouts acknowledgeTimeouts;
-    private final List<DeliverySubscription<T>> subscribers = new CopyOnWriteArrayList<>();
-    private final List<DeliverySubscription<T>> replaySubscribers = new CopyOnWriteArrayList<>();
+    private final List<DeliverySubscription<?>> subscribers = new CopyOnWriteArrayList<>();
+    private final List<DeliverySubscription<?>> replaySubscribers = new CopyOnWriteArrayList<>();
     private final Set<TopicChannel<?>> subscribed;
     private final Backlog backlog;
     private final StreamBacklog normal;
@@ -95,6 +95,7 @@ public final class TopicChannel<T> implements BaseTopic<T> {
         return name;
     }
 
+    @Override
     public Codec<T> codec() {
         return codec;
     }
@@ -132,19 +133,17 @@ public final class TopicChannel<T> implements BaseTopic<T> {
         return backlog.isOwn(batch);
     }
 
-    @Override
-    public Mono<Void> publish(T value, Priority priority) {
-        return call(feedback -> ingress.publish(streamFor(priority), priority, encode(value), feedback));
+    <V> Mono<Void> publish(Codec<V> format, V value, Priority priority) {
+        return call(feedback -> ingress.publish(streamFor(priority), priority, encode(format, value), feedback));
     }
 
-    @Override
-    public Mono<Void> publishAll(Publisher<? extends T> values, Priority priority) {
+    <V> Mono<Void> publishAll(Codec<V> format, Publisher<? extends V> values, Priority priority) {
         return call(feedback -> {
             // The source may itself be a subscription to this topic, which is detectable only once subscribed.
             AtomicBoolean loops = new AtomicBoolean(feedback);
-            Flux<Bytes> payloads = NullCheckingFlux.<T>wrap(values)
+            Flux<Bytes> payloads = NullCheckingFlux.<V>wrap(values)
                     .doOnSubscribe(source -> loops.compareAndSet(false, FeedbackDetector.isFedBy(this, source)))
-                    .map(this::encode);
+                    .map(value -> encode(format, value));
             return ingress.publishAll(streamFor(priority), priority, payloads, loops::get);
         });
     }
@@ -175,8 +174,8 @@ public final class TopicChannel<T> implements BaseTopic<T> {
         return isCausal ? StreamName.causal(name) : name;
     }
 
-    private Bytes encode(T value) {
-        return ingress.withinLimit(stream(), ValueEncoder.encode(codec, value, "topic", name));
+    private <V> Bytes encode(Codec<V> format, V value) {
+        return ingress.withinLimit(stream(), ValueEncoder.encode(format, value, "topic", name));
     }
 
     @Override
@@ -189,12 +188,12 @@ public final class TopicChannel<T> implements BaseTopic<T> {
         return SubscriberOptions.DEFAULT;
     }
 
-    Topic<T> view(SubscriberOptions options) {
+    public <V> Topic<V> view(Codec<V> format, SubscriberOptions options) {
         if (options.start() == Start.RETAINED && isCausal) {
             throw new IllegalArgumentException("Cannot use Start.RETAINED on causal topic '" + name
                     + "': retained messages are not replayed in causal order");
         }
-        return new TopicView<>(this, options);
+        return new TopicView<>(this, format, options);
     }
 
     /** Returns the scheduler on which subscribers with these options are called. */
@@ -204,19 +203,20 @@ public final class TopicChannel<T> implements BaseTopic<T> {
     }
 
     @SuppressWarnings("unchecked") // without gaps all deliveries are messages, so no filter is needed
-    Flux<Message<T>> messages(SubscriberOptions options) {
-        Flux<? extends Delivery<T>> messages = open(options, false, LargeMessageQuota.UNLIMITED);
-        return (Flux<Message<T>>) messages;
+    <V> Flux<Message<V>> messages(Codec<V> format, SubscriberOptions options) {
+        Flux<? extends Delivery<V>> messages = open(format, options, false, LargeMessageQuota.UNLIMITED);
+        return (Flux<Message<V>>) messages;
     }
 
-    Flux<Delivery<T>> deliveries(SubscriberOptions options) {
-        return open(options, true, LargeMessageQuota.UNLIMITED);
+    <V> Flux<Delivery<V>> deliveries(Codec<V> format, SubscriberOptions options) {
+        return open(format, options, true, LargeMessageQuota.UNLIMITED);
     }
 
-    private Flux<Delivery<T>> open(SubscriberOptions options, boolean showGaps, LargeMessageQuota quota) {
+    private <V> Flux<Delivery<V>> open(
+            Codec<V> format, SubscriberOptions options, boolean showGaps, LargeMessageQuota quota) {
         return new Flux<>() {
             @Override
-            public void subscribe(CoreSubscriber<? super Delivery<T>> actual) {
+            public void subscribe(CoreSubscriber<? super Delivery<V>> actual) {
                 if (options.stallTimeout() != null && !addPacingSubscriber()) {
                     Operators.error(
                             actual,
@@ -224,8 +224,8 @@ public final class TopicChannel<T> implements BaseTopic<T> {
                                     + "': a node applies backpressure to at most " + Demand.MAX_TOPICS + " topics"));
                     return;
                 }
-                DeliverySubscription<T> subscription =
-                        new DeliverySubscription<>(TopicChannel.this, actual, options, showGaps, quota);
+                DeliverySubscription<V> subscription =
+                        new DeliverySubscription<>(TopicChannel.this, format, actual, options, showGaps, quota);
                 // Registers before onSubscribe, in which the subscriber may already cancel.
                 if (options.start() == Start.NOW) {
                     subscribers.add(subscription);
@@ -247,17 +247,18 @@ public final class TopicChannel<T> implements BaseTopic<T> {
         };
     }
 
-    Flux<Acknowledgeable<T>> acknowledgeable(SubscriberOptions options) {
+    <V> Flux<Acknowledgeable<V>> acknowledgeable(Codec<V> format, SubscriberOptions options) {
         return new Flux<>() {
             @Override
-            public void subscribe(CoreSubscriber<? super Acknowledgeable<T>> actual) {
-                acknowledge(actual, options);
+            public void subscribe(CoreSubscriber<? super Acknowledgeable<V>> actual) {
+                acknowledge(format, actual, options);
             }
         };
     }
 
-    private void acknowledge(CoreSubscriber<? super Acknowledgeable<T>> actual, SubscriberOptions options) {
-        AcknowledgeSubscription<T> subscription = new AcknowledgeSubscription<>(
+    private <V> void acknowledge(
+            Codec<V> format, CoreSubscriber<? super Acknowledgeable<V>> actual, SubscriberOptions options) {
+        AcknowledgeSubscription<V> subscription = new AcknowledgeSubscription<>(
                 actual,
                 options,
                 options.stallTimeout() != null ? this : null,
@@ -267,17 +268,17 @@ public final class TopicChannel<T> implements BaseTopic<T> {
                 () -> completed,
                 acknowledgeTimeouts::remove);
         acknowledgeTimeouts.add(subscription);
-        subscription.begin(open(options, true, subscription.largeQuota()));
+        subscription.begin(open(format, options, true, subscription.largeQuota()));
     }
 
     /** The default handler for undecodable messages. */
-    void logUndecodable(Message<Bytes> message, Throwable error) {
+    void logUndecodable(Codec<?> format, Message<Bytes> message, Throwable error) {
         log.warn(
                 "Failed to decode message {} from {} on topic '{}' with codec {}: {}",
                 message.sequence(),
                 message.publisher(),
-                LogSanitizer.sanitize(name),
-                codec.name(),
+                LogSanitizer.sanitize(message.topic()),
+                format.name(),
                 LogSanitizer.sanitize(error.toString()));
     }
 
@@ -311,7 +312,7 @@ public final class TopicChannel<T> implements BaseTopic<T> {
             return;
         }
         backlog(priority).append(batch);
-        for (DeliverySubscription<T> subscriber : subscribers) {
+        for (DeliverySubscription<?> subscriber : subscribers) {
             if (!subscriber.usesBacklog()) {
                 subscriber.offer(priority, batch);
                 toWake.accept(subscriber);
@@ -352,7 +353,7 @@ public final class TopicChannel<T> implements BaseTopic<T> {
         return true;
     }
 
-    private synchronized void removeIfPacing(DeliverySubscription<T> subscription) {
+    private synchronized void removeIfPacing(DeliverySubscription<?> subscription) {
         if (subscription.pacedTopic() != null && pacingSubscribers.decrementAndGet() == 0) {
             backlog.removeBackpressureTopic();
         }
@@ -374,7 +375,7 @@ public final class TopicChannel<T> implements BaseTopic<T> {
         }
     }
 
-    void remove(DeliverySubscription<T> subscription) {
+    void remove(DeliverySubscription<?> subscription) {
         if (subscribers.remove(subscription)) {
             removeIfPacing(subscription);
         } else if (replaySubscribers.remove(subscription)) {

@@ -26,6 +26,7 @@ import dev.grapevine.storage.StorageStatus;
 import dev.grapevine.tls.TlsStatus;
 import dev.grapevine.topic.Order;
 import dev.grapevine.topic.Topic;
+import dev.grapevine.topic.TopicPattern;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -203,6 +204,11 @@ public final class RestartableGrapevine implements Grapevine {
     @Deprecated
     public <T> Topic<T> topic(String name, Codec<T> codec, Order order) {
         return new RestartableTopic<>(new NodeScoped<>(() -> node, now -> now.topic(name, codec, order)));
+    }
+
+    @Override
+    public <T> TopicPattern<T> matching(String pattern, Codec<T> codec) {
+        return new RestartablePattern<>(new NodeScoped<>(() -> node, now -> now.matching(pattern, codec)));
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.grapevine.spring.restart;
 
+import dev.grapevine.header.Headers;
 import dev.grapevine.membership.Member;
 import dev.grapevine.queue.DeadLetter;
 import dev.grapevine.queue.Job;
@@ -35,8 +36,18 @@ record RestartableQueue<T>(NodeScoped<WorkQueue<T>> queue) implements WorkQueue<
     }
 
     @Override
+    public Mono<Void> send(T job, Headers headers) {
+        return queue.get().send(job, headers);
+    }
+
+    @Override
     public Flux<DeadLetter<T>> sendAll(Publisher<? extends T> jobs) {
         return queue.stream(now -> now.sendAll(jobs));
+    }
+
+    @Override
+    public Flux<DeadLetter<T>> sendAll(Publisher<? extends T> jobs, Function<? super T, Headers> headers) {
+        return queue.stream(now -> now.sendAll(jobs, headers));
     }
 
     @Override

@@ -1,8 +1,10 @@
 package dev.grapevine.spring.restart;
 
+import dev.grapevine.header.Headers;
 import dev.grapevine.topic.AcknowledgeOptions;
 import dev.grapevine.topic.Acknowledgeable;
 import dev.grapevine.topic.Delivery;
+import dev.grapevine.topic.Envelope;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Overflow;
 import dev.grapevine.topic.Priority;
@@ -53,6 +55,16 @@ record RestartableTopic<T>(NodeScoped<Topic<T>> topic) implements Topic<T> {
     @Override
     public Topic<T> with(SubscriberOptions options) {
         return new RestartableTopic<>(topic.then(now -> now.with(options)));
+    }
+
+    @Override
+    public Mono<Void> publish(T value, Headers headers) {
+        return topic.get().publish(value, headers);
+    }
+
+    @Override
+    public Topic<Envelope<T>> envelopes() {
+        return new RestartableTopic<>(topic.then(Topic::envelopes));
     }
 
     @Override

@@ -1,6 +1,7 @@
 package dev.grapevine.protocol.topics.causal;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.topics.stream.Limits;
@@ -55,7 +56,7 @@ final class CausalEnvelope {
         byte[] sealed = new byte[head.position() + payload.length()];
         head.flip().get(sealed, 0, head.limit());
         payload.copyTo(sealed, head.limit());
-        return Bytes.wrap(sealed);
+        return HeaderedBytes.of(Bytes.wrap(sealed), HeaderedBytes.headersOf(payload));
     }
 
     private static void putNumber(ByteBuffer buffer, long number) {
@@ -89,7 +90,7 @@ final class CausalEnvelope {
         }
         int head = buffer.position();
         Bytes payload = sealed.read((array, offset, length) -> Bytes.wrap(array, offset + head, length - head));
-        return new Opened(causes, payload);
+        return new Opened(causes, HeaderedBytes.of(payload, HeaderedBytes.headersOf(sealed)));
     }
 
     /** Reads a varint, or returns -1 if it is malformed. */

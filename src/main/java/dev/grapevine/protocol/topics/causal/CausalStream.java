@@ -1,6 +1,7 @@
 package dev.grapevine.protocol.topics.causal;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.topics.causal.CausalEnvelope.Cause;
 import dev.grapevine.protocol.topics.stream.Limits;
@@ -45,7 +46,9 @@ final class CausalStream {
         /** Copies a payload that is a view of a much larger frame. */
         private static Bytes compact(Bytes payload) {
             return payload.read((array, offset, length) ->
-                    array.length <= length + length / 4 ? payload : Bytes.wrap(payload.toArray()));
+                    array.length <= length + length / 4 && !(payload instanceof HeaderedBytes)
+                            ? payload
+                            : HeaderedBytes.copy(payload));
         }
     }
 

@@ -283,6 +283,12 @@ public final class InboundStream extends KnownStream {
     }
 
     @Override
+    public Bytes largeHeaders(long sequence) {
+        Transfer transfer = large.find(sequence);
+        return transfer == null ? super.largeHeaders(sequence) : transfer.headers();
+    }
+
+    @Override
     public @Nullable Bytes part(long sequence, int offset, int length) {
         Transfer transfer = large.find(sequence);
         return transfer == null ? super.part(sequence, offset, length) : transfer.part(offset, length);

@@ -109,14 +109,14 @@ final class LargeMessages {
 
     private int overhead(Announcement announcement) {
         boolean isFetched = announcement.length() <= settings.maxPayloadBytes();
-        return Limits.transferOverhead(isFetched ? announcement.length() : 0);
+        return Limits.transferOverhead(isFetched ? announcement.length() : 0)
+                + announcement.headers().length();
     }
 
     private Transfer create(Announcement announcement, int overhead, boolean isForReplay) {
         return new Transfer(
                 stream,
-                announcement.sequence(),
-                announcement.length(),
+                announcement,
                 announcement.length() > settings.maxPayloadBytes(),
                 pacer.failoverNanos(),
                 overhead,

@@ -1,6 +1,7 @@
 package dev.grapevine.protocol.topics.inbound;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.topics.stream.ByteBudget;
 import dev.grapevine.protocol.topics.stream.Limits;
@@ -109,7 +110,7 @@ final class ReorderBuffer {
     static List<Bytes> copy(Publications run, Range part) {
         List<Bytes> copies = new ArrayList<>();
         for (Bytes payload : part.of(run.payloads(), run.first())) {
-            copies.add(Bytes.wrap(payload.toArray()));
+            copies.add(HeaderedBytes.copy(payload));
         }
         return List.copyOf(copies);
     }

@@ -1,8 +1,10 @@
 package dev.grapevine.protocol.topics.inbound;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.DisseminationFrame;
+import dev.grapevine.protocol.frame.DisseminationFrame.Announcement;
 import dev.grapevine.protocol.frame.DisseminationFrame.Chunk;
 import dev.grapevine.protocol.frame.DisseminationFrame.ChunkRequest;
 import dev.grapevine.protocol.topics.stream.Limits;
@@ -26,6 +28,7 @@ public final class Transfer implements BufferEntry {
     private final InboundStream stream;
     private final long sequence;
     private final int length;
+    private final Bytes headers;
     private final boolean isTooLong;
     private final int overhead;
     private final Set<Origin> holders = new LinkedHashSet<>();
@@ -51,8 +54,7 @@ public final class Transfer implements BufferEntry {
      * Creates a transfer with no chunks.
      *
      * @param stream the stream
-     * @param sequence the sequence of the message
-     * @param length its length in bytes
+     * @param announcement the sequence, length and headers of the message
      * @param isTooLong whether it exceeds this member's payload limit, and so becomes a gap
      * @param timeout how long to wait for a chunk before asking another holder, in nanoseconds
      * @param overhead the bytes of the reorder budget reserved for bookkeeping
@@ -60,15 +62,15 @@ public final class Transfer implements BufferEntry {
      */
     Transfer(
             InboundStream stream,
-            long sequence,
-            int length,
+            Announcement announcement,
             boolean isTooLong,
             long timeout,
             int overhead,
             boolean isForReplay) {
         this.stream = stream;
-        this.sequence = sequence;
-        this.length = length;
+        this.sequence = announcement.sequence();
+        this.length = announcement.length();
+        this.headers = announcement.headers();
         this.isTooLong = isTooLong;
         this.timeout = timeout;
         this.overhead = overhead;
@@ -90,6 +92,10 @@ public final class Transfer implements BufferEntry {
 
     int length() {
         return length;
+    }
+
+    Bytes headers() {
+        return headers;
     }
 
     @Override
@@ -342,7 +348,7 @@ public final class Transfer implements BufferEntry {
                 at += chunk.length();
             }
         }
-        return Bytes.wrap(bytes);
+        return HeaderedBytes.of(Bytes.wrap(bytes), headers);
     }
 
     /** Returns a part of the message, or null if it has not arrived. */

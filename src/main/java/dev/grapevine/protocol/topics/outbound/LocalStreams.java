@@ -1,6 +1,7 @@
 package dev.grapevine.protocol.topics.outbound;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.dissemination.DisseminationSettings;
 import dev.grapevine.protocol.frame.DisseminationFrame;
@@ -157,12 +158,12 @@ public final class LocalStreams {
     private static int endOfRun(List<Bytes> payloads, int from) {
         int end = from + 1;
         int max = Math.min(payloads.size(), from + DisseminationFrame.MAX_PAYLOADS);
-        long bytes = payloads.get(from).length();
-        if (Limits.isLarge((int) bytes)) {
+        long bytes = HeaderedBytes.size(payloads.get(from));
+        if (Limits.isLarge(payloads.get(from).length())) {
             return end;
         }
         while (end < max
-                && (bytes += payloads.get(end).length()) <= DisseminationFrame.RUN_BYTES
+                && (bytes += HeaderedBytes.size(payloads.get(end))) <= DisseminationFrame.RUN_BYTES
                 && !Limits.isLarge(payloads.get(end).length())) {
             end++;
         }
@@ -176,7 +177,8 @@ public final class LocalStreams {
             lagCheckedAt = now;
         }
         int length = run.payloads().get(0).length();
-        send(stream, new Announcement(self, stream.topic(), run.first(), length, PathMetrics.NONE), now, out);
+        Bytes headers = HeaderedBytes.headersOf(run.payloads().get(0));
+        send(stream, new Announcement(self, stream.topic(), run.first(), length, PathMetrics.NONE, headers), now, out);
         for (RemoteReader peer : readers.linked()) {
             if (!topology.isPartial() || tree.isPushed(stream, peer.origin())) {
                 peer.unfetched().announced(stream, run.first(), length, now);

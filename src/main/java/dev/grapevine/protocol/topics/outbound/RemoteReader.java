@@ -114,7 +114,8 @@ public final class RemoteReader {
                 stream.topic(),
                 sequence,
                 length,
-                stream.edges().way());
+                stream.edges().way(),
+                stream.largeHeaders(sequence));
     }
 
     /** Returns this member's large messages that the peer has yet to fetch. */

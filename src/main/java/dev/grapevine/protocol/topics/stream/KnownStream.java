@@ -1,6 +1,7 @@
 package dev.grapevine.protocol.topics.stream;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
 import dev.grapevine.protocol.frame.Lane;
@@ -118,6 +119,12 @@ public abstract class KnownStream {
     public int largeLength(long sequence) {
         Bytes large = runs.large(sequence);
         return large == null ? 0 : large.length();
+    }
+
+    /** Returns the encoded headers of a large message that is at least partly available. */
+    public Bytes largeHeaders(long sequence) {
+        Bytes large = runs.large(sequence);
+        return large == null ? Bytes.EMPTY : HeaderedBytes.headersOf(large);
     }
 
     /** Returns a part of a large message, or null if that part is not available. */

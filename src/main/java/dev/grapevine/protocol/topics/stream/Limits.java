@@ -1,6 +1,7 @@
 package dev.grapevine.protocol.topics.stream;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.DisseminationFrame.ChunkRequest;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
@@ -232,7 +233,7 @@ public final class Limits {
     private Limits() {}
 
     public static long cost(Bytes payload) {
-        return payload.length() + (long) MESSAGE_OVERHEAD;
+        return Demand.cost(payload);
     }
 
     /** Returns the memory overhead of a transfer that fetches the given number of bytes. */

@@ -1,6 +1,7 @@
 package dev.grapevine.protocol.topics.stream;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import java.util.ArrayList;
@@ -119,7 +120,7 @@ public final class RetainedRuns {
                 run = run(position);
             }
             Bytes payload = run.payloads().get((int) (at - run.first()));
-            bytes += payload.length();
+            bytes += HeaderedBytes.size(payload);
             boolean isFull = bytes > DisseminationFrame.RUN_BYTES || payloads.size() == DisseminationFrame.MAX_PAYLOADS;
             if (at > from && (isFull || isAlone || Limits.isLarge(payload.length()))) {
                 break;
