@@ -86,6 +86,23 @@ class FrameFuzzTest {
     }
 
     @Test
+    void aRunOfTheSmallestMessagesWithHeadersStaysWithinTheFactor() {
+        for (String smallest : List.of("", "\0\1a\0\0")) {
+            WireBytes payloads = WireBytes.part();
+            WireBytes headers = WireBytes.part();
+            for (int i = 0; i < DisseminationFrame.MAX_PAYLOADS; i++) {
+                payloads.raw(1, i);
+                headers.text(smallest);
+            }
+            WireBytes run = WireBytes.part().origin().text("t").number(1).number(DisseminationFrame.MAX_PAYLOADS);
+            run.block(payloads).raw(0, 0).block(headers);
+
+            check(1, bytesOf(WireBytes.frame().typed(FrameType.PUBLICATIONS, run)), codec::decode);
+        }
+        assertThat(refused).isZero();
+    }
+
+    @Test
     void mutatedHellosAreReadOrRefused() {
         byte[][] corpus = new byte[50][];
         for (int i = 0; i < corpus.length; i++) {
@@ -176,7 +193,9 @@ class FrameFuzzTest {
         try {
             List<Frame> frames = codec.decode(input).frames();
             ByteBuf wire = codec.encode(frames, UnpooledByteBufAllocator.DEFAULT);
-            assertThat(new FrameCodec().decode(wire).frames()).isEqualTo(frames);
+            List<Frame> again = new FrameCodec().decode(wire).frames();
+            assertThat(again).isEqualTo(frames);
+            assertThat(HeaderWireTest.headersOf(again)).isEqualTo(HeaderWireTest.headersOf(frames));
             wire.release();
         } catch (MalformedFrameException e) {
             assertThat(e).hasMessageMatching("(?s).{5,1000}");

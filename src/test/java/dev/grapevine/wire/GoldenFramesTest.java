@@ -3,12 +3,14 @@ package dev.grapevine.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.clock.Dot;
 import dev.grapevine.clock.HybridTimestamp;
 import dev.grapevine.clock.VersionVector;
 import dev.grapevine.crdt.CausalContext;
 import dev.grapevine.crdt.DotRange;
 import dev.grapevine.crdt.PrunedOrigins;
+import dev.grapevine.header.Headers;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
@@ -152,6 +154,9 @@ class GoldenFramesTest {
                     byte[] file = checkFile(golden.getKey(), ByteBufUtil.getBytes(wire));
                     wire.release();
                     assertThat(codec.decode(Unpooled.wrappedBuffer(file))).isEqualTo(new Decoded(golden.getValue(), 0));
+                    assertThat(HeaderWireTest.headersOf(
+                                    codec.decode(Unpooled.wrappedBuffer(file)).frames()))
+                            .isEqualTo(HeaderWireTest.headersOf(golden.getValue()));
                 }))
                 .toList();
     }
@@ -283,8 +288,21 @@ class GoldenFramesTest {
                 "state-chunk-that-has-forgotten",
                 List.of(new StateChunk("flags", 77, null, null, List.of(), forgetful)));
         frames.put("call-segment-with-every-status", List.of(everyStatus()));
+        frames.putAll(framesWithHeaders());
         frames.put("batch", List.of(new Ack(1, List.of()), new StateOffer("flags"), new Pull(A, "chat", 2, 3)));
         return frames;
+    }
+
+    private static Map<String, List<Frame>> framesWithHeaders() {
+        Bytes headers = Headers.of("tenant", "zürich").with("empty", "").toBytes();
+        Bytes hello = HeaderedBytes.of(Bytes.utf8("hello"), headers);
+        List<Bytes> payloads = List.of(hello, Bytes.utf8("world"), HeaderedBytes.of(Bytes.EMPTY, headers));
+        CallMessage call = new CallMessage.Call(300, new CallName(false, "prices"), 0, 16, 0, hello);
+        return Map.of(
+                "publications-with-headers", List.of(new Publications(A, "chat", 128, payloads)),
+                "announcement-with-headers",
+                        List.of(new Announcement(A, "chat", 7, 4 << 20, PathMetrics.NONE, headers)),
+                "call-segment-with-headers", List.of(new CallSegment(1, 2, 3, 4, List.of(call))));
     }
 
     /** Names the statuses, so that a change of their order changes the bytes. */

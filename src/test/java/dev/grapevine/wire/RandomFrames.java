@@ -1,12 +1,14 @@
 package dev.grapevine.wire;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.clock.Dot;
 import dev.grapevine.clock.HybridTimestamp;
 import dev.grapevine.clock.VersionVector;
 import dev.grapevine.crdt.CausalContext;
 import dev.grapevine.crdt.DotRange;
 import dev.grapevine.crdt.PrunedOrigins;
+import dev.grapevine.header.Headers;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
@@ -44,10 +46,15 @@ final class RandomFrames {
     private static final List<String> LETTERS = List.of("a", "Z", "-", "ä", "ж", "漢", "😀");
 
     private final Random random;
+
+    /** For odd seeds. Such frames leave out no field, so what a later version appends stands behind the headers. */
+    private final boolean hasHeaders;
+
     private final List<Supplier<Frame>> kinds;
 
     RandomFrames(long seed) {
         random = new Random(seed);
+        hasHeaders = seed % 2 != 0;
         kinds = List.of(
                 () -> new MembershipFrame.Ping(random.nextLong(), origin(), rumors()),
                 () -> new MembershipFrame.Ack(random.nextLong(), rumors()),
@@ -79,7 +86,8 @@ final class RandomFrames {
                 () -> new DisseminationFrame.Prune(origin()),
                 () -> new Credit(name(), number(), new Demand(number(), number(), random.nextBoolean())),
                 () -> new CreditRequest(name()),
-                () -> new DisseminationFrame.Announcement(origin(), name(), number(), random.nextInt(1 << 30), way()),
+                () -> new DisseminationFrame.Announcement(
+                        origin(), name(), number(), random.nextInt(1 << 30), way(), headers()),
                 () -> new DisseminationFrame.ChunkRequest(
                         origin(), name(), number(), random.nextInt(1 << 30), random.nextInt(1 << 20)),
                 () -> new DisseminationFrame.Chunk(origin(), name(), number(), random.nextInt(1 << 30), bytes(2)),
@@ -128,7 +136,8 @@ final class RandomFrames {
             case 1 -> new CallMessage.Sync();
             case 2 -> new CallMessage.Synced();
             case 3 -> new CallMessage.Part(bytes(200));
-            case 4 -> new CallMessage.Call(number(), name, number(), demand, count, bytes(200));
+            case 4 ->
+                new CallMessage.Call(number(), name, number(), demand, count, HeaderedBytes.of(bytes(200), headers()));
             case 5 -> new CallMessage.Reply(number(), statuses[random.nextInt(statuses.length)], count, bytes(200));
             case 6 -> new CallMessage.More(number(), demand);
             case 7 -> new CallMessage.Grant(name, count);
@@ -194,10 +203,19 @@ final class RandomFrames {
     }
 
     private DisseminationFrame.Publications publications() {
-        List<Bytes> payloads = Stream.generate(() -> bytes(200))
+        List<Bytes> payloads = Stream.iterate(headers(), previous -> random.nextBoolean() ? headers() : Bytes.EMPTY)
+                .map(headers -> HeaderedBytes.of(bytes(200), headers))
                 .limit(1 + (long) random.nextInt(random.nextInt(30) == 0 ? 500 : 10))
                 .toList();
         return new DisseminationFrame.Publications(origin(), name(), number(), payloads, way());
+    }
+
+    private Bytes headers() {
+        Headers headers = Headers.EMPTY;
+        for (int i = hasHeaders ? 1 + random.nextInt(3) : 0; i > 0; i--) {
+            headers = headers.with(text(1, 20), text(0, 200));
+        }
+        return headers.toBytes();
     }
 
     private DisseminationFrame.StreamState streamState() {
