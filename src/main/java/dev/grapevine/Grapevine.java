@@ -338,7 +338,7 @@ public interface Grapevine {
     /**
      * Selects the topics whose names match a pattern, to subscribe to all of them.
      *
-     * @param pattern tokens separated by dots, up to 128 characters. The token {@code *} matches any one token, and
+     * @param pattern tokens separated by dots, up to 127 characters. The token {@code *} matches any one token, and
      *     {@code >} as the last token matches one or more: {@code orders.*.paid}, {@code orders.>}
      * @param codec the codec for the values of all matching topics
      * @param <T> the value type

@@ -188,10 +188,13 @@ public final class NodeCore {
             topics.publish(publish.topic(), publish.payloads(), now, out);
         } else if (input instanceof Input.DemandChanged change) {
             topics.demandChanged(change, now, out);
+        } else if (input instanceof Input.DemandKnown) {
+            topics.demandKnown();
         } else if (input instanceof Input.OfReplay replay) {
             topics.replay(replay, now, out);
         } else if (input instanceof Input.EndPublishing) {
             tailLoss.finish(linked);
+            topics.endPublishing(now, out);
         } else {
             throw unhandled(input);
         }
@@ -275,7 +278,7 @@ public final class NodeCore {
             calls.receive(peer, segment);
         } else if (frame instanceof DisseminationFrame publication) {
             topics.receive(peer, publication, now, out);
-            tailLoss.heard(peer, publication);
+            tailLoss.heard(peer, publication, now.nanos());
         } else if (frame instanceof MembershipFrame membership) {
             swim.receive(peer, membership, now, fromSwim(now));
         } else if (frame instanceof AntiEntropyFrame.Applied answer) {
@@ -362,7 +365,7 @@ public final class NodeCore {
         swim.tick(now, fromSwim(now));
         overlay.tick(now, out);
         topics.tick(now, out);
-        topics.rest(swim.isCalm(), now);
+        topics.rest(swim.isCalm(), now, out);
         tailLoss.check(swim.present().keySet(), linked, now.nanos());
         health.relayed(relays.tick(overlay.isPartial() ? Map.of() : swim.present(), now, out));
         stores.tick(now, out);

@@ -51,8 +51,8 @@ final class TailLossDetector {
     private final PeerCapabilities capabilities;
     private final Map<Origin, Loss> lost = new TreeMap<>();
 
-    /** Peers that have sent their final digest. */
-    private final Set<Origin> finished = new TreeSet<>();
+    /** Peers that have sent their final digest, with the time of its arrival. */
+    private final Map<Origin, Long> finished = new TreeMap<>();
 
     /** The suspected members. In partial-view mode, where most have no link, this indicates a possible partition. */
     private final Set<Origin> suspected = new TreeSet<>();
@@ -79,9 +79,9 @@ final class TailLossDetector {
     }
 
     /** Tracks a peer's final digest. Publishing after it requires another final digest. */
-    void heard(Origin peer, DisseminationFrame frame) {
+    void heard(Origin peer, DisseminationFrame frame, long now) {
         if (frame.equals(StreamDigest.LAST)) {
-            finished.add(peer);
+            finished.put(peer, now);
         } else if (!finished.isEmpty()
                 && frame instanceof Pushed pushed
                 && pushed.origin().equals(peer)) {
@@ -106,7 +106,7 @@ final class TailLossDetector {
 
     /** Discards a removed member's state. Returns whether its final digest was expected but did not arrive. */
     private boolean forget(Origin member) {
-        boolean hasFinished = finished.remove(member);
+        boolean hasFinished = finished.remove(member) != null;
         return capabilities.supports(member, Capability.FINAL_DIGEST) && !hasFinished;
     }
 
@@ -124,7 +124,7 @@ final class TailLossDetector {
         boolean wasSuspected = suspected.remove(member); // it may have left while it was partitioned
         if (status == MemberStatus.DEAD || !isPartial || wasSuspected) {
             // A link may close long after a partition began. A leave that did not arrive over the link reveals that.
-            boolean wasReachable = isJustLost && (status == MemberStatus.DEAD || finished.contains(member));
+            boolean wasReachable = isJustLost && (status == MemberStatus.DEAD || finished.containsKey(member));
             report(member, !wasReachable && !isPartial);
         }
         joins.silent(member);
@@ -134,9 +134,12 @@ final class TailLossDetector {
     /** Handles the closed link of a member that was removed while linked. {@code wasDead} means that it went silent. */
     void closed(Origin member, boolean wasDead, boolean isPartial) {
         suspected.remove(member);
+        Long finishedAt = finished.get(member);
         boolean isCutShort = forget(member) && !isPartial; // otherwise other peers have the rest
         if (wasDead || isCutShort) {
             report(member, !isPartial);
+        } else if (finishedAt != null) {
+            topics.unresumed(member, finishedAt, out);
         }
         joins.silent(member);
     }

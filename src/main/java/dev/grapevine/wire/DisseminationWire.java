@@ -11,9 +11,12 @@ import dev.grapevine.protocol.frame.DisseminationFrame.ChunkRequest;
 import dev.grapevine.protocol.frame.DisseminationFrame.Credit;
 import dev.grapevine.protocol.frame.DisseminationFrame.CreditRequest;
 import dev.grapevine.protocol.frame.DisseminationFrame.Graft;
+import dev.grapevine.protocol.frame.DisseminationFrame.Interest;
 import dev.grapevine.protocol.frame.DisseminationFrame.Prune;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.frame.DisseminationFrame.Pull;
+import dev.grapevine.protocol.frame.DisseminationFrame.Resumed;
+import dev.grapevine.protocol.frame.DisseminationFrame.StreamClock;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamQuery;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
@@ -52,6 +55,12 @@ final class DisseminationWire {
             int body = out.open(FrameType.CREDIT_REQUEST);
             ValueWire.writeName(out, request.topic());
             out.close(body);
+        } else if (frame instanceof Interest interest) {
+            InterestWire.write(out, interest);
+        } else if (frame instanceof StreamClock clock) {
+            InterestWire.write(out, clock);
+        } else if (frame instanceof Resumed resumed) {
+            InterestWire.write(out, resumed);
         } else {
             writeLarge(out, frame);
         }

@@ -180,6 +180,9 @@ public final class FrameCodec {
             case FrameType.CHUNK -> DisseminationWire.readChunk(in);
             case FrameType.CREDIT -> DisseminationWire.readCredit(in);
             case FrameType.CREDIT_REQUEST -> DisseminationWire.readCreditRequest(in);
+            case FrameType.INTEREST -> InterestWire.readInterest(in);
+            case FrameType.STREAM_CLOCK -> InterestWire.readClock(in);
+            case FrameType.RESUMED -> InterestWire.readResumed(in);
             case FrameType.RELAYED -> readRelayed(in);
             case FrameType.OPERATIONS -> AntiEntropyWire.readOperations(in);
             case FrameType.STORE_DIGEST -> AntiEntropyWire.readDigest(in);

@@ -31,6 +31,9 @@ final class FrameType {
     static final int RELAYED = 0x1a;
     static final int CREDIT = 0x1b;
     static final int CREDIT_REQUEST = 0x1c;
+    static final int INTEREST = 0x1d;
+    static final int STREAM_CLOCK = 0x1e;
+    static final int RESUMED = 0x1f;
 
     static final int OPERATIONS = 0x20;
     static final int STORE_DIGEST = 0x21;

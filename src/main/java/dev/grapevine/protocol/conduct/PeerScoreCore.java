@@ -6,8 +6,11 @@ import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.DisseminationFrame.Chunk;
 import dev.grapevine.protocol.frame.DisseminationFrame.Credit;
 import dev.grapevine.protocol.frame.DisseminationFrame.CreditRequest;
+import dev.grapevine.protocol.frame.DisseminationFrame.Interest;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.frame.DisseminationFrame.Pull;
+import dev.grapevine.protocol.frame.DisseminationFrame.Resumed;
+import dev.grapevine.protocol.frame.DisseminationFrame.StreamClock;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
 import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
 import dev.grapevine.protocol.frame.Frame;
@@ -156,7 +159,10 @@ public final class PeerScoreCore {
             boolean isContent = frame instanceof Publications
                     || frame instanceof Chunk
                     || frame instanceof Credit
-                    || frame instanceof CreditRequest;
+                    || frame instanceof CreditRequest
+                    || frame instanceof Interest
+                    || frame instanceof StreamClock
+                    || frame instanceof Resumed;
             if (!isContent && !score.control.take(cost(topics), now.nanos())) {
                 score.offence = "sent too many digests and requests";
             }

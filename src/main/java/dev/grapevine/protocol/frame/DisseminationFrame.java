@@ -312,4 +312,59 @@ public sealed interface DisseminationFrame extends Frame {
             return 8 + SizeBounds.text(topic);
         }
     }
+
+    /**
+     * Mutes or resumes one of the receiver's own streams for the sender.
+     *
+     * @param topic the stream's {@linkplain StreamName name}
+     * @param number increases with each mute and each resume of the sender
+     * @param since for {@link Kind#RESUME}, the time on the receiver's clock from which messages are wanted
+     */
+    record Interest(String topic, Kind kind, long number, long since) implements DisseminationFrame {
+
+        /** The steps, in their order. */
+        public enum Kind {
+            /** Stops payloads and digests. */
+            MUTE,
+            /** Starts a resume, and asks for a {@link StreamClock}. */
+            QUERY,
+            /** Restarts payloads and digests, and asks for {@link Resumed}. */
+            RESUME,
+            /** The sender has fetched the messages that it was not sent. */
+            CAUGHT_UP
+        }
+
+        @Override
+        public int size() {
+            return 24 + SizeBounds.text(topic);
+        }
+    }
+
+    /**
+     * A reading of the publisher's monotonic clock. If it was not requested, the stream has been evicted as idle.
+     *
+     * @param topic the {@linkplain StreamName name} of the sender's stream
+     */
+    record StreamClock(String topic, long nanos) implements DisseminationFrame {
+
+        @Override
+        public int size() {
+            return 16 + SizeBounds.text(topic);
+        }
+    }
+
+    /**
+     * Answers {@link Interest.Kind#RESUME}. Messages after {@code last} are pushed again.
+     *
+     * @param topic the {@linkplain StreamName name} of the sender's stream
+     * @param number the number of the request
+     * @param start the first sequence that was published since the requested time, or 0 if that is no longer known
+     */
+    record Resumed(String topic, long number, long start, long last) implements DisseminationFrame {
+
+        @Override
+        public int size() {
+            return 36 + SizeBounds.text(topic);
+        }
+    }
 }

@@ -1,5 +1,7 @@
 package dev.grapevine.protocol.frame;
 
+import java.util.List;
+
 /**
  * Maps topics to stream names.
  *
@@ -43,15 +45,39 @@ public final class StreamName {
 
     /** Returns whether a stream belongs to a causal topic, so that its messages carry their dependencies. */
     public static boolean isCausal(String stream) {
-        return !stream.isEmpty() && stream.charAt(0) == CAUSAL_MARK;
+        return !stream.isEmpty() && stream.charAt(0) == CAUSAL_MARK && !isPattern(stream);
+    }
+
+    /** Returns the name that stands for all matching streams of one priority. Its two prefixes set it apart from any real stream. */
+    public static String pattern(String pattern, boolean isCritical) {
+        return String.valueOf(isCritical ? CRITICAL_MARK : CAUSAL_MARK) + CAUSAL_MARK + pattern;
+    }
+
+    /** Returns whether a name stands for the streams that match a pattern. */
+    public static boolean isPattern(String stream) {
+        return isMarked(stream) && stream.length() > 1 && stream.charAt(1) == CAUSAL_MARK;
+    }
+
+    /** Returns the names of both priorities for the topic or pattern of a stream. */
+    public static List<String> priorities(String stream) {
+        String topic = topic(stream);
+        if (isPattern(stream)) {
+            return List.of(pattern(topic, false), pattern(topic, true));
+        }
+        return isCausal(stream) ? List.of(stream) : List.of(topic, critical(topic));
+    }
+
+    /** Returns whether a stream, of either priority, belongs to a topic that a pattern stream matches. */
+    public static boolean matches(String pattern, String stream) {
+        return PatternSyntax.matches(topic(pattern), topic(stream));
     }
 
     private static boolean isMarked(String name) {
-        return isCritical(name) || isCausal(name);
+        return !name.isEmpty() && (name.charAt(0) == CRITICAL_MARK || name.charAt(0) == CAUSAL_MARK);
     }
 
-    /** Returns the name of the topic that a stream belongs to. */
+    /** Returns the name of the topic that a stream belongs to, or the pattern that it stands for. */
     public static String topic(String stream) {
-        return isMarked(stream) ? stream.substring(1) : stream;
+        return isMarked(stream) ? stream.substring(isPattern(stream) ? 2 : 1) : stream;
     }
 }

@@ -21,10 +21,12 @@ public enum Capability {
     RENEWAL(3),
 
     /** Takes part in call sessions, for requests and work queues. */
-    CALLS(4);
+    CALLS(4),
+    /** Skips the peers that have muted a stream, and accepts credit for patterns. */
+    INTEREST(5);
 
     /** The newest protocol version of this release. */
-    public static final int LATEST_VERSION = 4;
+    public static final int LATEST_VERSION = 5;
 
     private final int since;
 

@@ -11,6 +11,8 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.frame.StreamName;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -211,6 +213,19 @@ public sealed interface Effect {
             long unknown = wasAway && !StreamName.isCritical(stream) ? 1 : 0;
             long first = next.getOrDefault(stream, unknown);
             return first == 0 ? null : Long.valueOf(first);
+        }
+
+        /** Returns the affected streams of a topic or pattern, with their first sequences that may be missing. A pattern itself stands for the unknown streams. */
+        public Map<String, Long> select(String name) {
+            Map<String, Long> selected = new LinkedHashMap<>();
+            List<String> streams = new ArrayList<>(StreamName.priorities(name));
+            if (StreamName.isPattern(name)) {
+                next.keySet().stream()
+                        .filter(stream -> StreamName.matches(name, stream))
+                        .forEach(streams::add);
+            }
+            streams.forEach(stream -> selected.computeIfAbsent(stream, this::nextOf));
+            return selected;
         }
     }
 

@@ -111,9 +111,16 @@ public sealed interface Input {
     /**
      * The demand of the local subscribers of a stream changed.
      *
+     * @param stream the name of a stream, or of all streams that match a pattern
      * @param demand the limit for all of the stream's publishers together
+     * @param subscribedAt since when the stream has had subscribers, in {@link Time#nanos()}; null if it has none. Ignored
+     *     for a critical stream, which has the subscribers of its topic
      */
-    record DemandChanged(String stream, Demand demand) implements OfTopic {}
+    record DemandChanged(
+            String stream, Demand demand, @Nullable Long subscribedAt) implements OfTopic {}
+
+    /** All subscribers so far have been reported as {@link DemandChanged}, so streams without any may be muted. */
+    record DemandKnown() implements OfTopic {}
 
     /** The node has left and accepts no more messages, so its streams are final. */
     record EndPublishing() implements OfTopic {}

@@ -36,4 +36,11 @@ public interface PublishCapacity {
      *     {@link Effect.CreditAvailable}
      */
     long credit(PublishFlow flow);
+
+    /**
+     * Returns whether no responsive peer may still need messages that it was not sent because it had muted their stream.
+     *
+     * @param nanos the current {@link Time#nanos()}
+     */
+    boolean isCaughtUp(long nanos);
 }

@@ -3,7 +3,6 @@ package dev.grapevine.protocol.topics;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.dissemination.DisseminationSettings;
-import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.DisseminationFrame.Announcement;
 import dev.grapevine.protocol.frame.DisseminationFrame.Chunk;
@@ -11,9 +10,12 @@ import dev.grapevine.protocol.frame.DisseminationFrame.ChunkRequest;
 import dev.grapevine.protocol.frame.DisseminationFrame.Credit;
 import dev.grapevine.protocol.frame.DisseminationFrame.CreditRequest;
 import dev.grapevine.protocol.frame.DisseminationFrame.Graft;
+import dev.grapevine.protocol.frame.DisseminationFrame.Interest;
 import dev.grapevine.protocol.frame.DisseminationFrame.Prune;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.frame.DisseminationFrame.Pull;
+import dev.grapevine.protocol.frame.DisseminationFrame.Resumed;
+import dev.grapevine.protocol.frame.DisseminationFrame.StreamClock;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamQuery;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
@@ -50,12 +52,12 @@ import dev.grapevine.protocol.topics.stream.Pacer;
 import dev.grapevine.protocol.topics.stream.Topology;
 import dev.grapevine.protocol.topics.stream.TreeDigestSender;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
-import java.util.stream.Stream;
 
 /**
  * The protocol core of topics. Delivers each published message to every member, in order and at most once. Lost
@@ -124,7 +126,7 @@ public final class DisseminationCore implements PublishCapacity {
         this.pacer = new Pacer(settings, random);
         this.digests = new TreeDigestSender(pacer, neighbours, this::state);
         this.local = new LocalStreams(self, settings, topology, pacer, tree, digests, startOrder);
-        this.inbound = new InboundStreams(self, settings, pacer, topology, tree, digests, isPresent);
+        this.inbound = new InboundStreams(self, settings, pacer, topology, tree, digests, isPresent, capabilities);
         this.requestHandler = new RequestHandler(self, local, inbound, topology);
         this.treeHandler = new TreeFrameHandler(self, isPresent, topology, local, inbound, this::state);
         this.replays = new ReplayManager(new ReplaySources(self, local, inbound, topology, pacer));
@@ -185,6 +187,9 @@ public final class DisseminationCore implements PublishCapacity {
         inbound.prepareSwitch(partial, now.nanos(), ordered(now, out));
         topology.switchTo(partial);
         issuer.resetGrants(now.nanos(), out);
+        if (partial) {
+            inbound.interest().resumeAll(now.nanos(), out);
+        }
     }
 
     /**
@@ -210,6 +215,7 @@ public final class DisseminationCore implements PublishCapacity {
     /** Ends a step; {@code seeking} returns whether a seed or member has yet to be tried. */
     public void settle(BooleanSupplier seeking, Time now, Effects out) {
         joinGuard.update(() -> neighbours.isJoining(now.nanos()) && seeking.getAsBoolean(), now.nanos(), out);
+        local.interest().settle(now.nanos(), out);
     }
 
     /** Returns whether the first peers may still lack what this member published before it had links to them. */
@@ -219,30 +225,37 @@ public final class DisseminationCore implements PublishCapacity {
 
     /** Applies the demand of local subscribers to all publishers of a stream, this member included. */
     public void demandChanged(Input.DemandChanged change, Time now, Effects out) {
+        // First, because credit answers a probe, which must not overtake the request to resume.
+        inbound.interest().demandChanged(change, now.nanos(), out);
+        if (change.demand().equals(issuer.demand(change.stream()))) {
+            return;
+        }
         issuer.demandChanged(change.stream(), change.demand(), now.nanos(), out);
         // Even a pause releases the feedback flows, of either priority.
-        streamsOfTopic(change.stream()).forEach(stream -> out.add(new Effect.CreditAvailable(stream)));
+        StreamName.priorities(change.stream()).forEach(stream -> out.add(new Effect.CreditAvailable(stream)));
+    }
+
+    /** Allows muting, now that all local subscribers are known. */
+    public void demandKnown() {
+        inbound.interest().enable();
+    }
+
+    /** Asks the peers that muted streams for new subscribers, since nothing more is published. */
+    public void endPublishing(Time now, Effects out) {
+        local.interest().end(now.nanos(), out);
     }
 
     @Override
     public long credit(PublishFlow flow) {
         if (flow.feedback()
-                && streamsOfTopic(flow.stream())
-                        .anyMatch(stream -> issuer.demand(stream).isPaused())) {
+                && StreamName.priorities(flow.stream()).stream().anyMatch(stream -> issuer.credit(stream, true) == 0)) {
             // A subscriber that holds publishers back never waits for credit, so no cycle can form.
             return Long.MAX_VALUE;
         }
-        if (joinGuard.parkIfFull(flow.stream())) {
+        if (joinGuard.parkIfFull(flow.stream()) || local.interest().parkIfFull(flow.stream())) {
             return 0;
         }
-        Demand own = issuer.demand(flow.stream());
-        boolean applies = !own.isUnlimited() && (own.strict() || flow.bulk());
-        return Math.min(applies ? own.window() : Long.MAX_VALUE, ledger.credit(flow));
-    }
-
-    private static Stream<String> streamsOfTopic(String stream) {
-        String topic = StreamName.topic(stream);
-        return StreamName.isCausal(stream) ? Stream.of(stream) : Stream.of(topic, StreamName.critical(topic));
+        return Math.min(issuer.credit(flow.stream(), flow.bulk()), ledger.credit(flow));
     }
 
     private long lastReceived(Origin publisher, String name) {
@@ -283,7 +296,7 @@ public final class DisseminationCore implements PublishCapacity {
             inbound.replaced(before, now.nanos());
         }
         local.linkUp(peer, startOrder.meet(peer, now.nanos()), neighbours.presentSince(peer), out);
-        inbound.linkUp(neighbour, now.nanos());
+        inbound.linkUp(neighbour, now.nanos(), out);
         order.linkUp();
         if (neighbours.isJoining(now.nanos())) {
             joinGuard.linkUp(now.nanos());
@@ -386,6 +399,14 @@ public final class DisseminationCore implements PublishCapacity {
         observed(out).add(new Effect.TailLoss(member, order.unheard(member, inbound.next(member)), wasAway));
     }
 
+    /** Reports possible tail loss for the streams that could not be resumed before their publisher stopped. */
+    public void unresumed(Origin member, long stoppedAt, Effects out) {
+        Map<String, Long> next = inbound.interest().unresumed(member, stoppedAt);
+        if (!next.isEmpty()) {
+            observed(out).add(new Effect.TailLoss(member, next, false));
+        }
+    }
+
     /**
      * Sends the final positions of the local streams before this member leaves, so that peers can detect what they
      * missed.
@@ -394,7 +415,7 @@ public final class DisseminationCore implements PublishCapacity {
      * @param out receives the effects
      */
     public void leave(Set<Origin> linked, Effects out) {
-        linked.forEach(peer -> local.linkUp(peer, false, neighbours.presentSince(peer), out));
+        linked.forEach(peer -> local.leave(peer, neighbours.presentSince(peer), out));
     }
 
     /**
@@ -422,6 +443,11 @@ public final class DisseminationCore implements PublishCapacity {
     public void receive(Origin from, DisseminationFrame frame, Time now, Effects out) {
         if (frame instanceof Credit credit) {
             ledger.granted(from, credit, now.nanos(), out);
+            local.interest().answered(from, credit.topic(), now.nanos(), out);
+        } else if (frame instanceof Interest interest) {
+            local.interest().receive(from, interest, now.nanos(), out);
+        } else if (frame instanceof StreamClock clock) {
+            inbound.interest().clock(from, clock, now.nanos(), out);
         } else if (frame instanceof CreditRequest request) {
             issuer.requested(from, request.topic(), now.nanos(), out);
         } else {
@@ -449,8 +475,17 @@ public final class DisseminationCore implements PublishCapacity {
             treeHandler.graft(from, graft.origin(), out);
         } else if (frame instanceof Prune prune) {
             treeHandler.prune(from, prune.origin(), out);
+        } else if (frame instanceof Resumed answer) {
+            resumed(from, answer, now, out);
         } else {
             dispatchLarge(from, frame, now, out);
+        }
+    }
+
+    private void resumed(Origin from, Resumed answer, long now, Effects out) {
+        InboundStream stream = inbound.interest().resumed(from, answer, now, out);
+        if (stream != null) {
+            replays.discovered(stream);
         }
     }
 
@@ -525,6 +560,7 @@ public final class DisseminationCore implements PublishCapacity {
                         && replays.isIdle()
                         && order.isIdle()
                         && ledger.isIdle()
+                        && local.interest().isIdle()
                         && !joinGuard.isWaiting()
                 ? local.untilTick(now.nanos())
                 : 0;
@@ -545,20 +581,26 @@ public final class DisseminationCore implements PublishCapacity {
         return local.unfetched(nanos) == 0;
     }
 
+    @Override
+    public boolean isCaughtUp(long nanos) {
+        return local.interest().isCaughtUp(nanos);
+    }
+
     /**
      * Evicts idle streams of publishers that have many. Eviction is suspended while a member seems paused, and briefly
      * afterwards, because that member must first learn the positions and request what it lacks.
      *
      * @param isCalm whether no member seems paused
      * @param now the current time
+     * @param out receives the effects
      */
-    public void rest(boolean isCalm, Time now) {
+    public void rest(boolean isCalm, Time now, Effects out) {
         if (!isCalm || !hasSweepDue) {
             hasSweepDue = true;
             sweepDue = now.nanos() + Limits.UNUSED_NANOS;
         } else if (!topology.isPartial() && now.nanos() - sweepDue >= 0) {
             sweepDue = now.nanos() + Limits.IDLE_SWEEP_NANOS;
-            local.evictIdle(now.nanos());
+            local.evictIdle(now.nanos(), out);
             inbound.table().evictIdle(now.nanos());
         }
     }

@@ -251,8 +251,14 @@ public final class AdmissionController {
         });
     }
 
-    /** Reactivates the parked flows of a stream. They try again after the current step. */
+    /** Reactivates the parked flows of a stream or pattern. They try again after the current step. */
     public void creditAvailable(String stream) {
+        if (StreamName.isPattern(stream)) {
+            parked.keySet().stream()
+                    .filter(name -> StreamName.matches(stream, name))
+                    .toList()
+                    .forEach(this::creditAvailable);
+        }
         List<WaitQueue> queues = parked.remove(stream);
         if (queues != null) {
             active.addAll(queues);

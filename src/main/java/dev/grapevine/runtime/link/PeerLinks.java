@@ -351,6 +351,11 @@ public final class PeerLinks implements AdmissionController.Room {
         return core == null || core.isLargeFetched(nanos.getAsLong());
     }
 
+    /** Returns whether the peers have fetched what their new subscribers are owed of muted streams. */
+    public boolean isCaughtUp() {
+        return core == null || core.isCaughtUp(nanos.getAsLong());
+    }
+
     public boolean isDrained() {
         return links.values().stream().allMatch(PeerLink::isDrained);
     }

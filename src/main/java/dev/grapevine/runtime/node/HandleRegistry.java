@@ -4,6 +4,7 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.crdt.TypedValue;
 import dev.grapevine.observe.GrapevineObserver;
+import dev.grapevine.protocol.frame.PatternSyntax;
 import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.runtime.Environment;
@@ -14,10 +15,12 @@ import dev.grapevine.runtime.store.StoreContext;
 import dev.grapevine.runtime.store.StoreType;
 import dev.grapevine.runtime.store.StoreView;
 import dev.grapevine.runtime.support.DecodingErrors;
+import dev.grapevine.runtime.support.LogSanitizer;
 import dev.grapevine.runtime.topic.AcknowledgeTimeouts;
 import dev.grapevine.runtime.topic.Backlog;
 import dev.grapevine.runtime.topic.ReplayRegistry;
 import dev.grapevine.runtime.topic.TopicChannel;
+import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
@@ -65,7 +68,29 @@ public final class HandleRegistry {
     @SuppressWarnings("unchecked") // codecs with the same name are interchangeable
     public <T> Topic<T> topic(String name, Codec<T> codec, boolean isCausal) {
         checkTopic(name);
-        TopicChannel<?> channel = views.topics()
+        TopicChannel<?> channel = channel(name, codec, isCausal);
+        checkFormat("Topic", name, channel.codec().name(), codec.name());
+        if (channel.isCausal() != isCausal) {
+            throw new IllegalArgumentException("Topic '" + name + "' is already open with order " + channel.order()
+                    + "; use the same order or another name");
+        }
+        return (Topic<T>) channel;
+    }
+
+    /** Returns the topics that match a pattern as one topic, which is only for subscribing. */
+    public <T> Topic<T> pattern(String pattern, Codec<T> codec) {
+        String problem = PatternSyntax.problem(Objects.requireNonNull(pattern, "The pattern must not be null"));
+        if (problem != null) {
+            throw new IllegalArgumentException(
+                    "Malformed topic pattern '" + LogSanitizer.sanitize(pattern) + "': " + problem);
+        }
+        checkTopic(pattern);
+        return channel(StreamName.pattern(pattern, false), codec, false)
+                .view(Objects.requireNonNull(codec, "codec"), SubscriberOptions.DEFAULT);
+    }
+
+    private TopicChannel<?> channel(String name, Codec<?> codec, boolean isCausal) {
+        return views.topics()
                 .of(
                         name,
                         used -> new TopicChannel<>(
@@ -79,17 +104,6 @@ public final class HandleRegistry {
                                 observer,
                                 used,
                                 backlog));
-        checkFormat("Topic", name, channel.codec().name(), codec.name());
-        if (channel.isCausal() != isCausal) {
-            throw new IllegalArgumentException("Topic '" + name + "' is already open with order " + channel.order()
-                    + "; use the same order or another name");
-        }
-        return (Topic<T>) channel;
-    }
-
-    /** Returns the topics that match a pattern as one topic, which is only for subscribing. */
-    public <T> Topic<T> pattern(String pattern, Codec<T> codec) {
-        throw new UnsupportedOperationException();
     }
 
     /**

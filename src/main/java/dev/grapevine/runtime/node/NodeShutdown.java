@@ -21,7 +21,7 @@ public final class NodeShutdown {
     private static final Duration DRAIN_LIMIT = Duration.ofSeconds(1);
 
     /**
-     * The limit for peers to fetch large messages. Stalled peers are not awaited; see
+     * The limit for peers to fetch large or skipped messages. Stalled peers are not awaited; see
      * {@link dev.grapevine.protocol.step.PublishCapacity#isLargeFetched}.
      */
     private static final Duration FETCH_LIMIT = Duration.ofSeconds(10);
@@ -88,6 +88,8 @@ public final class NodeShutdown {
                 .then(Mono.defer(joinLeave::handOver).subscribeOn(bound.scheduler()))
                 .then(drained)
                 .then(Mono.fromRunnable(joinLeave::endPublishing))
+                .then(awaited(
+                        bound.scheduler(), FETCH_LIMIT, () -> bound.links().isCaughtUp()))
                 .then(drained);
         return gone.takeUntilOther(status.stopping()).onErrorComplete().then(closed);
     }

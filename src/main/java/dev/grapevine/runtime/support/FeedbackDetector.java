@@ -1,6 +1,7 @@
 package dev.grapevine.runtime.support;
 
 import dev.grapevine.topic.Topic;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import reactor.core.CoreSubscriber;
 import reactor.core.Scannable;
@@ -42,8 +43,8 @@ public final class FeedbackDetector {
      * Returns whether the call is made within a subscriber that applies backpressure to the topic, or its result flows
      * into an operator that such a subscription feeds.
      */
-    public static boolean isFeedback(Topic<?> topic, CoreSubscriber<?> caller) {
-        if (DELIVERING.get() == topic) {
+    public static boolean isFeedback(Predicate<@Nullable Topic<?>> topic, CoreSubscriber<?> caller) {
+        if (topic.test(DELIVERING.get())) {
             return true;
         }
         Scannable operator = Scannable.from(caller);
@@ -57,11 +58,11 @@ public final class FeedbackDetector {
     }
 
     /** Returns whether a subscription with backpressure on the topic is upstream of an operator. */
-    public static boolean isFedBy(Topic<?> topic, Object operator) {
+    public static boolean isFedBy(Predicate<@Nullable Topic<?>> topic, Object operator) {
         Object upstream = operator;
         for (int depth = 0; upstream instanceof Scannable scannable && depth < MAX_DEPTH; depth++) {
             if (upstream instanceof Source source) {
-                return source.pacedTopic() == topic;
+                return topic.test(source.pacedTopic());
             }
             upstream = scannable.scanUnsafe(Scannable.Attr.PARENT);
         }

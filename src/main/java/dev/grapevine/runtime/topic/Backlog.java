@@ -16,6 +16,7 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +46,7 @@ public final class Backlog {
     private final DeliveryWarnings warnings;
     private final AtomicLong bytes = new AtomicLong();
     private final AtomicLong messages = new AtomicLong();
+    private final AtomicInteger backpressurePatterns = new AtomicInteger();
 
     /** The streams that hold messages or pause publishers. */
     private final Set<StreamBacklog> active = new LinkedHashSet<>();
@@ -79,6 +81,7 @@ public final class Backlog {
             eventLoop = scheduler;
         }
         updateStale();
+        commands.accept(new Input.DemandKnown());
     }
 
     long now() {
@@ -111,16 +114,22 @@ public final class Backlog {
     }
 
     /** Counts a topic with backpressure, or returns false if there are too many. Thread-safe. */
-    synchronized boolean addBackpressureTopic() {
+    synchronized boolean addBackpressureTopic(boolean isPattern) {
         if (backpressureTopics == Demand.MAX_TOPICS) {
             return false;
         }
         backpressureTopics++;
+        backpressurePatterns.addAndGet(isPattern ? 1 : 0);
         return true;
     }
 
-    synchronized void removeBackpressureTopic() {
+    synchronized void removeBackpressureTopic(boolean isPattern) {
         backpressureTopics--;
+        backpressurePatterns.addAndGet(isPattern ? -1 : 0);
+    }
+
+    boolean hasBackpressurePatterns() {
+        return backpressurePatterns.get() > 0;
     }
 
     /** Schedules the recomputation of a stream's demand on the event loop. Thread-safe. */
@@ -144,15 +153,16 @@ public final class Backlog {
     }
 
     void update(StreamBacklog stream) {
-        Demand before = stream.demand();
+
         active.add(stream);
         busy.add(stream);
         // Two thirds of the budget remain for messages in flight and for subscribers that do not slow publishers.
         if (!stream.update(Math.max(minShare(), budget / 3 / busy.size()), now())) {
             busy.remove(stream);
         }
-        if (!stream.demand().equals(before)) {
-            commands.accept(new Input.DemandChanged(stream.name(), stream.demand()));
+        Input.DemandChanged change = stream.takeChange();
+        if (change != null) {
+            commands.accept(change);
         }
     }
 

@@ -1,6 +1,5 @@
 package dev.grapevine.runtime.topic;
 
-import dev.grapevine.membership.Origin;
 import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Overflow;
 import java.util.ArrayDeque;
@@ -117,24 +116,22 @@ final class BacklogLog {
      */
     private void skip(Deque<Entry> newestFirst, Entry kept) {
         Map<Entry, List<Cursor>> readers = cursors.stream().collect(Collectors.groupingBy(cursor -> cursor.entry));
-        Map<Origin, MessageBatch> openEnded = new TreeMap<>();
-        Map<Origin, MessageBatch> missing = new TreeMap<>();
+        Map<MessageBatch.Source, MessageBatch> openEnded = new TreeMap<>();
+        Map<MessageBatch.Source, MessageBatch> missing = new TreeMap<>();
         for (Entry entry : newestFirst) {
             MessageBatch gap = asGap(Objects.requireNonNull(entry.content).batch, 0);
             readers.getOrDefault(entry, List.of())
                     .forEach(cursor -> cursor.skipTo(kept, openEnded.values(), missing.values()));
             if (gap.isOpenEnded()) {
-                openEnded.putIfAbsent(gap.origin(), gap);
+                openEnded.putIfAbsent(gap.source(), gap);
             } else {
-                missing.merge(gap.origin(), gap, (later, earlier) -> DeliveryBuffer.cover(earlier, later));
+                missing.merge(gap.source(), gap, (later, earlier) -> DeliveryBuffer.cover(earlier, later));
             }
         }
     }
 
     private static MessageBatch asGap(MessageBatch batch, int taken) {
-        return batch.isGap()
-                ? batch
-                : MessageBatch.gap(batch.origin(), batch.first() + taken, batch.last(), Gap.Reason.OVERFLOW);
+        return batch.isGap() ? batch : batch.toGap(batch.first() + taken, batch.last(), Gap.Reason.OVERFLOW);
     }
 
     private record Content(MessageBatch batch, Backlog.Charge charge, long arrivedAt, Entry next) {}

@@ -6,6 +6,7 @@ import dev.grapevine.topic.Overflow;
 import java.util.ArrayDeque;
 import java.util.HashSet;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -23,16 +24,19 @@ final class DeliveryBuffer implements DeliveryQueue {
     /** The limit for large messages: twice the maximum message size, so that any message fits while half is free. */
     static final long MAX_LARGE_BYTES = 128L << 20;
 
+    /** The limit of gaps for a pattern, which may match any number of topics. */
+    static final int MAX_PATTERN_GAPS = 65_536;
+
     private final int capacity;
     private final Overflow overflow;
     private final ArrayDeque<MessageBatch> batches = new ArrayDeque<>();
     /** Gaps for the oldest messages that were dropped, by publisher. Emitted before any other of its messages. */
-    private final Map<Origin, MessageBatch> leadingGaps = new TreeMap<>();
+    private final Map<MessageBatch.Source, MessageBatch> leadingGaps = new TreeMap<>();
     /** Gaps after the last buffered message, by publisher. Emitted before its next message. */
-    private final Map<Origin, MessageBatch> trailingGaps = new TreeMap<>();
+    private final Map<MessageBatch.Source, MessageBatch> trailingGaps = new TreeMap<>();
 
     /** Gaps of publishers that may have published more than is known. Emitted after all their known messages. */
-    private final Map<Origin, MessageBatch> openEndedGaps = new TreeMap<>();
+    private final Map<MessageBatch.Source, MessageBatch> openEndedGaps = new TreeMap<>();
 
     private int messages;
     private long largeBytes;
@@ -54,18 +58,22 @@ final class DeliveryBuffer implements DeliveryQueue {
         if (overflowed) {
             return 0;
         }
+        if (batch.topic() != null
+                && leadingGaps.size() + trailingGaps.size() + openEndedGaps.size() > MAX_PATTERN_GAPS) {
+            collapseGaps();
+        }
         if (batch.isOpenEnded()) {
-            openEndedGaps.put(batch.origin(), batch);
+            openEndedGaps.put(batch.source(), batch);
             return 0;
         }
         if (!openEndedGaps.isEmpty()) {
             openEndedGaps.computeIfPresent(
-                    batch.origin(), (origin, before) -> MessageBatch.openEndedGap(origin, batch.last() + 1));
+                    batch.source(), (source, before) -> batch.toGap(batch.last() + 1, batch.last(), Gap.Reason.LOST));
         }
         if (batch.isGap()) {
             // Merged to at most one gap between two messages of a publisher, so gaps cannot accumulate without
             // messages.
-            trailingGaps.merge(batch.origin(), batch, DeliveryBuffer::cover);
+            trailingGaps.merge(batch.source(), batch, DeliveryBuffer::cover);
             return 0;
         }
         int fitting = countFitting(batch);
@@ -87,6 +95,20 @@ final class DeliveryBuffer implements DeliveryQueue {
             }
         }
         return (long) batch.messages() - fitting;
+    }
+
+    /** Replaces the gaps of all topics by one open-ended gap per publisher. */
+    private void collapseGaps() {
+        Set<Origin> publishers = new HashSet<>();
+        for (Map<MessageBatch.Source, MessageBatch> gaps : List.of(leadingGaps, trailingGaps, openEndedGaps)) {
+            gaps.keySet().forEach(source -> publishers.add(source.origin()));
+            gaps.clear();
+        }
+        for (Origin publisher : publishers) {
+            MessageBatch gap = MessageBatch.gap(publisher, 1, 0, Gap.Reason.OVERFLOW);
+            leadingGaps.put(gap.source(), gap);
+        }
+        takenSinceGaps = capacity; // emits them first
     }
 
     /** Returns how many leading messages of a batch fit into the buffer. */
@@ -113,7 +135,7 @@ final class DeliveryBuffer implements DeliveryQueue {
     }
 
     private void accept(MessageBatch batch) {
-        MessageBatch refused = trailingGaps.remove(batch.origin());
+        MessageBatch refused = trailingGaps.remove(batch.source());
         if (refused != null) {
             batches.add(refused);
         }
@@ -146,7 +168,7 @@ final class DeliveryBuffer implements DeliveryQueue {
         }
         int skipped = countExcess(batch);
         if (skipped > 0) {
-            MessageBatch missing = trailingGaps.remove(batch.origin());
+            MessageBatch missing = trailingGaps.remove(batch.source());
             if (missing != null) {
                 recordDropped(leadingGaps, missing);
             }
@@ -169,18 +191,16 @@ final class DeliveryBuffer implements DeliveryQueue {
         return excess;
     }
 
-    private static void recordDropped(Map<Origin, MessageBatch> dropped, MessageBatch batch) {
+    private static void recordDropped(Map<MessageBatch.Source, MessageBatch> dropped, MessageBatch batch) {
         dropped.merge(
-                batch.origin(),
-                MessageBatch.gap(batch.origin(), batch.first(), batch.last(), Gap.Reason.OVERFLOW),
-                (a, b) -> cover(a, b));
+                batch.source(), batch.toGap(batch.first(), batch.last(), Gap.Reason.OVERFLOW), (a, b) -> cover(a, b));
     }
 
     static MessageBatch cover(MessageBatch earlier, MessageBatch later) {
         Gap.Reason reason = earlier.gap() == Gap.Reason.LOST && later.gap() == Gap.Reason.LOST
                 ? Gap.Reason.LOST
                 : Gap.Reason.OVERFLOW;
-        return MessageBatch.gap(earlier.origin(), earlier.first(), later.last(), reason);
+        return earlier.toGap(earlier.first(), later.last(), reason);
     }
 
     /**
@@ -198,7 +218,7 @@ final class DeliveryBuffer implements DeliveryQueue {
             MessageBatch trailing = before != null ? before : takeAny(trailingGaps);
             return trailing != null ? trailing : takeAny(openEndedGaps);
         }
-        MessageBatch before = takenSinceGaps >= capacity ? pollOverdueGap() : leadingGaps.remove(next.origin());
+        MessageBatch before = takenSinceGaps >= capacity ? pollOverdueGap() : leadingGaps.remove(next.source());
         if (before != null) {
             return before;
         }
@@ -228,8 +248,8 @@ final class DeliveryBuffer implements DeliveryQueue {
         if (before != null) {
             return before;
         }
-        Set<Origin> waiting = new HashSet<>();
-        batches.forEach(batch -> waiting.add(batch.origin()));
+        Set<MessageBatch.Source> waiting = new HashSet<>();
+        batches.forEach(batch -> waiting.add(batch.source()));
         MessageBatch trailing = takeExcept(waiting, trailingGaps);
         if (trailing == null) {
             trailing = takeExcept(waiting, openEndedGaps);
@@ -240,16 +260,17 @@ final class DeliveryBuffer implements DeliveryQueue {
         return trailing;
     }
 
-    private static @Nullable MessageBatch takeExcept(Set<Origin> waiting, Map<Origin, MessageBatch> gaps) {
-        for (Origin origin : gaps.keySet()) {
-            if (!waiting.contains(origin)) {
-                return gaps.remove(origin);
+    private static @Nullable MessageBatch takeExcept(
+            Set<MessageBatch.Source> waiting, Map<MessageBatch.Source, MessageBatch> gaps) {
+        for (MessageBatch.Source source : gaps.keySet()) {
+            if (!waiting.contains(source)) {
+                return gaps.remove(source);
             }
         }
         return null;
     }
 
-    private static @Nullable MessageBatch takeAny(Map<Origin, MessageBatch> dropped) {
+    private static @Nullable MessageBatch takeAny(Map<MessageBatch.Source, MessageBatch> dropped) {
         Iterator<MessageBatch> all = dropped.values().iterator();
         if (!all.hasNext()) {
             return null;

@@ -101,8 +101,18 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
         return options.stallTimeout() != null ? channel : null;
     }
 
+    /** Returns the name of the topic, or the stream name of the pattern. */
     String topic() {
-        return channel.name();
+        return channel.stream();
+    }
+
+    /** Queues a replayed batch of a stream. */
+    void offer(String stream, MessageBatch batch) {
+        offer(TopicChannel.priority(stream), channel.labelled(stream, batch));
+    }
+
+    private String topicOf(MessageBatch batch) {
+        return batch.topic() != null ? batch.topic() : channel.name();
     }
 
     /** Queues a batch without waking the subscription. Called on the event loop. */
@@ -183,7 +193,7 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
         if (!showGaps) {
             return 0;
         }
-        next(new Gap<>(channel.name(), batch.origin(), priority, batch.first(), batch.last(), reason));
+        next(new Gap<>(topicOf(batch), batch.origin(), priority, batch.first(), batch.last(), reason));
         return 1;
     }
 
@@ -200,10 +210,10 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
             T value = decode(priority, batch, sequence, payload);
             if (value != null) {
                 quota.taken(batch.largeBytes(i));
-                next(new Message<>(channel.name(), batch.origin(), priority, sequence, value));
+                next(new Message<>(topicOf(batch), batch.origin(), priority, sequence, value));
                 emitted++;
             } else if (showGaps) {
-                next(new Gap<>(channel.name(), batch.origin(), priority, sequence, sequence, Gap.Reason.UNDECODABLE));
+                next(new Gap<>(topicOf(batch), batch.origin(), priority, sequence, sequence, Gap.Reason.UNDECODABLE));
                 emitted++;
             }
             sequence++;
@@ -216,9 +226,9 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
             return EnvelopeCodec.decode(codec, payload);
         } catch (Throwable error) {
             DecodingErrors.throwIfOutOfMemory(error);
-            channel.observer().rejected(RejectReason.UNDECODABLE, channel.name() + ": " + error);
+            channel.observer().rejected(RejectReason.UNDECODABLE, topicOf(batch) + ": " + error);
             notifyUndecodable(
-                    new Message<>(channel.name(), batch.origin(), priority, sequence, HeaderedBytes.strip(payload)),
+                    new Message<>(topicOf(batch), batch.origin(), priority, sequence, HeaderedBytes.strip(payload)),
                     error);
             return null;
         }

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param offset the index of the first message in {@code payloads}
  * @param mayBeLarge whether any of the payloads is large, computed once to avoid repeated scans
  * @param gap the reason for the gap, or null for a batch of messages
+ * @param topic the topic if the subscriber has a pattern; null if the batch concerns all that it subscribes to
  */
 public record MessageBatch(
         Origin origin,
@@ -27,18 +28,42 @@ public record MessageBatch(
         List<Bytes> payloads,
         int offset,
         boolean mayBeLarge,
-        Gap.@Nullable Reason gap) {
+        Gap.@Nullable Reason gap,
+        @Nullable String topic) {
+
+    /** One publisher of one topic, whose sequence numbers are consecutive. */
+    record Source(Origin origin, String topic) implements Comparable<Source> {
+
+        @Override
+        public int compareTo(Source other) {
+            int order = origin.compareTo(other.origin);
+            return order != 0 ? order : topic.compareTo(other.topic);
+        }
+    }
+
+    Source source() {
+        return new Source(origin, topic == null ? "" : topic);
+    }
+
+    MessageBatch on(String name) {
+        return new MessageBatch(origin, first, last, payloads, offset, mayBeLarge, gap, name);
+    }
+
+    /** Returns a gap of the same source. */
+    MessageBatch toGap(long from, long to, Gap.Reason reason) {
+        return new MessageBatch(origin, from, to, List.of(), 0, false, reason, topic);
+    }
 
     public static MessageBatch messages(Origin origin, long first, List<Bytes> payloads) {
         boolean mayBeLarge = false;
         for (Bytes payload : payloads) {
             mayBeLarge |= isLarge(payload);
         }
-        return new MessageBatch(origin, first, first + payloads.size() - 1, payloads, 0, mayBeLarge, null);
+        return new MessageBatch(origin, first, first + payloads.size() - 1, payloads, 0, mayBeLarge, null, null);
     }
 
     static MessageBatch gap(Origin origin, long first, long last, Gap.Reason reason) {
-        return new MessageBatch(origin, first, last, List.of(), 0, false, reason);
+        return new MessageBatch(origin, first, last, List.of(), 0, false, reason, null);
     }
 
     private static boolean isLarge(Bytes payload) {
@@ -91,11 +116,11 @@ public record MessageBatch(
 
     /** Returns the first {@code count} messages. */
     MessageBatch head(int count) {
-        return new MessageBatch(origin, first, first + count - 1, payloads, offset, mayBeLarge, null);
+        return new MessageBatch(origin, first, first + count - 1, payloads, offset, mayBeLarge, null, topic);
     }
 
     /** Returns the batch without its first {@code skip} messages. */
     MessageBatch tail(int skip) {
-        return new MessageBatch(origin, first + skip, last, payloads, offset + skip, mayBeLarge, null);
+        return new MessageBatch(origin, first + skip, last, payloads, offset + skip, mayBeLarge, null, topic);
     }
 }

@@ -84,14 +84,14 @@ public final class ReplayRegistry {
             if (subscription != null) {
                 Effect.Deliver messages = replayed.messages();
                 subscription.offer(
-                        TopicChannel.priority(messages.topic()),
+                        messages.topic(),
                         MessageBatch.messages(messages.origin(), messages.first(), messages.payloads()));
                 subscription.wake();
             }
         } else if (effect instanceof Effect.ReplayGap replayed) {
             DeliverySubscription<?> subscription = subscriptions.get(replayed.subscription());
             if (subscription != null) {
-                subscription.offer(TopicChannel.priority(replayed.gap().topic()), MessageBatch.lost(replayed.gap()));
+                subscription.offer(replayed.gap().topic(), MessageBatch.lost(replayed.gap()));
                 subscription.wake();
             }
         } else if (effect instanceof Effect.ReplayAvailable waits) {

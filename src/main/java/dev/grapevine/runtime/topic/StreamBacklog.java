@@ -2,6 +2,7 @@ package dev.grapevine.runtime.topic;
 
 import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.StreamName;
+import dev.grapevine.protocol.step.Input;
 import dev.grapevine.topic.Start;
 import dev.grapevine.topic.SubscriberOptions;
 import java.util.ArrayList;
@@ -35,6 +36,9 @@ final class StreamBacklog {
     private @Nullable BacklogLog remoteMessages;
     private Backlog.@Nullable Charge latest;
     private Demand demand = Demand.UNLIMITED;
+    private @Nullable Long subscribedAt;
+    private Demand reportedDemand = Demand.UNLIMITED;
+    private boolean reportedSubscribers;
     private long untilUpdate;
     private long updatedAt;
     private long pausedNanos;
@@ -48,10 +52,6 @@ final class StreamBacklog {
         this.backlog = backlog;
         this.updatedAt = backlog.now();
         this.replayingUntil = updatedAt;
-    }
-
-    String name() {
-        return name;
     }
 
     synchronized DeliveryQueue open(DeliverySubscription<?> subscriber, SubscriberOptions options) {
@@ -143,8 +143,22 @@ final class StreamBacklog {
         return bypassed ? 0 : protectedBytes;
     }
 
-    synchronized Demand demand() {
-        return demand;
+    /** Records whether the topic has subscribers of any kind. */
+    synchronized void subscribed(boolean hasAny) {
+        if (hasAny == (subscribedAt == null)) {
+            subscribedAt = hasAny ? Long.valueOf(backlog.now()) : null;
+            backlog.scheduleUpdate(this);
+        }
+    }
+
+    /** Returns the input that brings the core up to date, or null if it is. */
+    synchronized Input.@Nullable DemandChanged takeChange() {
+        if (demand.equals(reportedDemand) && reportedSubscribers == (subscribedAt != null)) {
+            return null;
+        }
+        reportedDemand = demand;
+        reportedSubscribers = subscribedAt != null;
+        return new Input.DemandChanged(name, demand, subscribedAt);
     }
 
     synchronized List<BacklogLog> logs() {

@@ -2,7 +2,6 @@ package dev.grapevine.runtime.topic;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
-import dev.grapevine.membership.Origin;
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.StreamName;
@@ -21,10 +20,10 @@ import dev.grapevine.topic.Start;
 import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -38,7 +37,7 @@ import reactor.core.publisher.Operators;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * The local state of one topic: its subscribers on this node, and the entry point for publishing to it.
+ * The local state of one topic or pattern: its subscribers on this node, and the entry point for publishing to it.
  *
  * @param <T> the type of the values
  */
@@ -47,6 +46,10 @@ public final class TopicChannel<T> implements BaseTopic<T> {
     private static final Logger log = LoggerFactory.getLogger(TopicChannel.class);
 
     private final String name;
+
+    /** The name of the stream of normal priority. */
+    private final String stream;
+
     private final Codec<T> codec;
     private final boolean isCausal;
     private final PublishIngress ingress;
@@ -56,7 +59,8 @@ public final class TopicChannel<T> implements BaseTopic<T> {
     private final AcknowledgeTimeouts acknowledgeTimeouts;
     private final List<DeliverySubscription<?>> subscribers = new CopyOnWriteArrayList<>();
     private final List<DeliverySubscription<?>> replaySubscribers = new CopyOnWriteArrayList<>();
-    private final Set<TopicChannel<?>> subscribed;
+    private final BiConsumer<TopicChannel<?>, Boolean> onSubscribers;
+    private final boolean isPattern;
     private final Backlog backlog;
     private final StreamBacklog normal;
     private final StreamBacklog critical;
@@ -65,6 +69,7 @@ public final class TopicChannel<T> implements BaseTopic<T> {
     private boolean warnedOfBypass;
     private boolean warnedOfOrderMismatch;
 
+    /** Creates the channel for a topic name, or for the stream name of a pattern. */
     public TopicChannel(
             String name,
             Codec<T> codec,
@@ -74,9 +79,11 @@ public final class TopicChannel<T> implements BaseTopic<T> {
             Scheduler delivery,
             AcknowledgeTimeouts acknowledgeTimeouts,
             GrapevineObserver observer,
-            Set<TopicChannel<?>> subscribed,
+            BiConsumer<TopicChannel<?>, Boolean> onSubscribers,
             Backlog backlog) {
-        this.name = name;
+        this.isPattern = StreamName.isPattern(name);
+        this.name = StreamName.topic(name);
+        this.stream = isCausal ? StreamName.causal(name) : name;
         this.codec = codec;
         this.isCausal = isCausal;
         this.ingress = ingress;
@@ -84,10 +91,10 @@ public final class TopicChannel<T> implements BaseTopic<T> {
         this.delivery = delivery;
         this.acknowledgeTimeouts = acknowledgeTimeouts;
         this.observer = observer;
-        this.subscribed = subscribed;
+        this.onSubscribers = onSubscribers;
         this.backlog = backlog;
-        this.normal = new StreamBacklog(stream(), backlog);
-        this.critical = new StreamBacklog(StreamName.critical(name), backlog);
+        this.normal = new StreamBacklog(stream, backlog);
+        this.critical = new StreamBacklog(StreamName.priorities(name).get(1), backlog);
     }
 
     @Override
@@ -142,7 +149,7 @@ public final class TopicChannel<T> implements BaseTopic<T> {
             // The source may itself be a subscription to this topic, which is detectable only once subscribed.
             AtomicBoolean loops = new AtomicBoolean(feedback);
             Flux<Bytes> payloads = NullCheckingFlux.<V>wrap(values)
-                    .doOnSubscribe(source -> loops.compareAndSet(false, FeedbackDetector.isFedBy(this, source)))
+                    .doOnSubscribe(source -> loops.compareAndSet(false, FeedbackDetector.isFedBy(this::feeds, source)))
                     .map(value -> encode(format, value));
             return ingress.publishAll(streamFor(priority), priority, payloads, loops::get);
         });
@@ -153,8 +160,8 @@ public final class TopicChannel<T> implements BaseTopic<T> {
         return new Mono<>() {
             @Override
             public void subscribe(CoreSubscriber<? super Void> actual) {
-                Mono.defer(() -> action.apply(
-                                pacingSubscribers.get() > 0 && FeedbackDetector.isFeedback(TopicChannel.this, actual)))
+                Mono.defer(() -> action.apply((pacingSubscribers.get() > 0 || backlog.hasBackpressurePatterns())
+                                && FeedbackDetector.isFeedback(TopicChannel.this::feeds, actual)))
                         .subscribe(actual);
             }
         };
@@ -169,9 +176,26 @@ public final class TopicChannel<T> implements BaseTopic<T> {
         return stream();
     }
 
-    /** Returns the name of the stream of normal priority. */
-    private String stream() {
-        return isCausal ? StreamName.causal(name) : name;
+    String stream() {
+        return stream;
+    }
+
+    boolean isPattern() {
+        return isPattern;
+    }
+
+    /** Labels a batch with the topic of its stream if the subscribers need that. */
+    MessageBatch labelled(String source, MessageBatch batch) {
+        return isPattern && !StreamName.isPattern(source) ? batch.on(StreamName.topic(source)) : batch;
+    }
+
+    /** Returns whether a subscription to the given topic or pattern receives the messages of this topic. */
+    private boolean feeds(@Nullable Topic<?> other) {
+        return other instanceof TopicChannel<?> channel
+                && (channel == this
+                        || (channel.isPattern
+                                && channel.backlog == backlog
+                                && StreamName.matches(channel.stream, stream)));
     }
 
     private <V> Bytes encode(Codec<V> format, V value) {
@@ -227,15 +251,10 @@ public final class TopicChannel<T> implements BaseTopic<T> {
                 DeliverySubscription<V> subscription =
                         new DeliverySubscription<>(TopicChannel.this, format, actual, options, showGaps, quota);
                 // Registers before onSubscribe, in which the subscriber may already cancel.
-                if (options.start() == Start.NOW) {
-                    subscribers.add(subscription);
-                    updateSubscribed();
-                } else if (replays.begin(subscription)) {
-                    replaySubscribers.add(subscription);
-                    updateSubscribed();
-                } else {
+                register(subscription, options.start());
+                if (options.start() == Start.RETAINED && !replays.begin(subscription)) {
                     subscription.clear();
-                    removeIfPacing(subscription);
+                    remove(subscription);
                     Operators.error(actual, ReplayRegistry.tooMany(name));
                     return;
                 }
@@ -286,9 +305,9 @@ public final class TopicChannel<T> implements BaseTopic<T> {
      * Like {@link #offer(Priority, MessageBatch, Consumer)}, but rejects the batch if its stream has a different
      * delivery order from this topic.
      */
-    void offer(String stream, MessageBatch batch, Consumer<? super DrainSubscription<?>> toWake) {
-        if (StreamName.isCausal(stream) == isCausal) {
-            offer(priority(stream), batch, toWake);
+    void offer(String source, MessageBatch batch, Consumer<? super DrainSubscription<?>> toWake) {
+        if (isPattern || StreamName.isCausal(source) == isCausal) {
+            offer(priority(source), labelled(source, batch), toWake);
             return;
         }
         observer.rejected(RejectReason.OTHER_ORDER, name + " of " + batch.origin());
@@ -346,7 +365,7 @@ public final class TopicChannel<T> implements BaseTopic<T> {
     }
 
     private synchronized boolean addPacingSubscriber() {
-        if (pacingSubscribers.get() == 0 && !backlog.addBackpressureTopic()) {
+        if (pacingSubscribers.get() == 0 && !backlog.addBackpressureTopic(isPattern)) {
             return false;
         }
         pacingSubscribers.incrementAndGet();
@@ -355,7 +374,7 @@ public final class TopicChannel<T> implements BaseTopic<T> {
 
     private synchronized void removeIfPacing(DeliverySubscription<?> subscription) {
         if (subscription.pacedTopic() != null && pacingSubscribers.decrementAndGet() == 0) {
-            backlog.removeBackpressureTopic();
+            backlog.removeBackpressureTopic(isPattern);
         }
     }
 
@@ -364,15 +383,15 @@ public final class TopicChannel<T> implements BaseTopic<T> {
      * notifies replaying subscribers itself, because they may still have earlier messages to receive.
      */
     void offer(Effect.TailLoss unheard, Consumer<? super DrainSubscription<?>> toWake) {
-        offer(Priority.NORMAL, unheard.nextOf(stream()), unheard.publisher(), toWake);
-        offer(Priority.CRITICAL, unheard.nextOf(StreamName.critical(name)), unheard.publisher(), toWake);
+        unheard.select(stream)
+                .forEach((source, next) -> offer(source, MessageBatch.openEndedGap(unheard.publisher(), next), toWake));
     }
 
-    private void offer(
-            Priority priority, @Nullable Long next, Origin publisher, Consumer<? super DrainSubscription<?>> toWake) {
-        if (next != null) {
-            offer(priority, MessageBatch.openEndedGap(publisher, next), toWake);
-        }
+    /** Records the time first, so that the subscriber receives nothing that a resume takes to predate it. */
+    private synchronized void register(DeliverySubscription<?> subscription, Start start) {
+        normal.subscribed(true);
+        (start == Start.NOW ? subscribers : replaySubscribers).add(subscription);
+        updateSubscribed();
     }
 
     void remove(DeliverySubscription<?> subscription) {
@@ -385,13 +404,11 @@ public final class TopicChannel<T> implements BaseTopic<T> {
         updateSubscribed();
     }
 
-    /** Keeps this topic strongly reachable while it has subscribers. */
+    /** Keeps this topic strongly reachable, and its streams unmuted, while it has subscribers. */
     private synchronized void updateSubscribed() {
-        if (subscribers.isEmpty() && replaySubscribers.isEmpty()) {
-            subscribed.remove(this);
-        } else {
-            subscribed.add(this);
-        }
+        boolean hasAny = !subscribers.isEmpty() || !replaySubscribers.isEmpty();
+        onSubscribers.accept(this, hasAny);
+        normal.subscribed(hasAny);
     }
 
     void complete() {

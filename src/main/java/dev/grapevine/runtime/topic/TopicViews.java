@@ -1,44 +1,82 @@
 package dev.grapevine.runtime.topic;
 
+import dev.grapevine.protocol.frame.PatternIndex;
 import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.runtime.support.DrainSubscription;
 import dev.grapevine.runtime.support.WeakValueCache;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** The registry of a node's topics. A topic is kept only while it has a local subscriber or is referenced. */
+/** The registry of a node's topics and patterns. Each is kept only while it has a local subscriber or is referenced. */
 public final class TopicViews {
 
+    /** By topic name, or by the stream name of a pattern. */
     private final WeakValueCache<TopicChannel<?>> topics = new WeakValueCache<>();
 
-    /** Strong references to the topics that have subscribers, one per name. */
+    /** Strong references to the channels that have subscribers, one per name. */
     private final Set<TopicChannel<?>> subscribed =
-            new ConcurrentSkipListSet<>(Comparator.comparing(TopicChannel::name));
+            new ConcurrentSkipListSet<>(Comparator.comparing(TopicChannel::stream));
 
+    /** The patterns that have subscribers. Guarded by itself. */
+    private final PatternIndex patterns = new PatternIndex();
+
+    private volatile boolean hasPatterns;
     private volatile boolean completed;
 
     /**
      * Returns the topic with the given name. Thread-safe.
      *
-     * @param name the name
-     * @param factory creates the topic if it is not in use; receives the set to which the topic adds itself while it
+     * @param name the name, or the stream name of a pattern
+     * @param factory creates the topic if it is not in use; receives the callback to which the topic reports whether it
      *     has subscribers
      */
-    public TopicChannel<?> of(String name, Function<Set<TopicChannel<?>>, TopicChannel<?>> factory) {
-        TopicChannel<?> topic = topics.of(name, () -> factory.apply(subscribed));
+    public TopicChannel<?> of(String name, Function<BiConsumer<TopicChannel<?>, Boolean>, TopicChannel<?>> factory) {
+        TopicChannel<?> topic = topics.of(name, () -> factory.apply(this::subscribersChanged));
         if (completed) {
             topic.complete();
         }
         return topic;
     }
 
-    /** Passes a stream's batch to the subscribers of its topic. Called on the event loop. */
+    private void subscribersChanged(TopicChannel<?> topic, boolean hasAny) {
+        if (hasAny) {
+            subscribed.add(topic);
+        } else {
+            subscribed.remove(topic);
+        }
+        if (topic.isPattern()) {
+            synchronized (patterns) {
+                if (hasAny) {
+                    patterns.add(topic.stream());
+                } else {
+                    patterns.remove(topic.stream());
+                }
+                hasPatterns = !patterns.isEmpty();
+            }
+        }
+    }
+
+    /** Passes a stream's batch to the subscribers of its topic and of matching patterns. Called on the event loop. */
     public void offer(String stream, MessageBatch batch, Consumer<? super DrainSubscription<?>> toWake) {
-        TopicChannel<?> topic = topics.find(StreamName.topic(stream));
+        String name = StreamName.topic(stream);
+        offer(name, stream, batch, toWake);
+        if (hasPatterns) {
+            List<String> matching;
+            synchronized (patterns) {
+                matching = patterns.matching(name);
+            }
+            matching.forEach(pattern -> offer(pattern, stream, batch, toWake));
+        }
+    }
+
+    private void offer(String name, String stream, MessageBatch batch, Consumer<? super DrainSubscription<?>> toWake) {
+        TopicChannel<?> topic = topics.find(name);
         if (topic != null) {
             topic.offer(stream, batch, toWake);
         }
@@ -50,7 +88,9 @@ public final class TopicViews {
     }
 
     public void bypassed(Effect.BackpressureBypassed bypass) {
-        TopicChannel<?> topic = topics.find(StreamName.topic(bypass.stream()));
+        String name = StreamName.topic(bypass.stream());
+        TopicChannel<?> topic =
+                topics.find(StreamName.isPattern(bypass.stream()) ? StreamName.pattern(name, false) : name);
         if (topic != null) {
             topic.bypassed(bypass);
         }

@@ -195,7 +195,7 @@ public final class Fixture {
 
     /** Streams that are not used may rest. */
     public void rest(boolean isCalm) {
-        core.rest(isCalm, now());
+        core.rest(isCalm, now(), effect -> {});
     }
 
     public boolean mayPublish(String topic) {

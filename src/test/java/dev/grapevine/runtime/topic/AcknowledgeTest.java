@@ -23,7 +23,6 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -87,7 +86,7 @@ class AcknowledgeTest {
                         missed.add(count);
                     }
                 },
-                new HashSet<>(),
+                (topic, hasSubscribers) -> {},
                 new Backlog(1L << 30, new CommandQueue(), () -> 0, GrapevineObserver.NONE));
     }
 

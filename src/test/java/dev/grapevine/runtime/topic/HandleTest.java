@@ -19,7 +19,6 @@ import dev.grapevine.topic.SubscriberOverflowException;
 import dev.grapevine.topic.Unhandled;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
@@ -64,7 +63,7 @@ class HandleTest {
                     missed.add(count);
                 }
             },
-            new HashSet<>(),
+            (topic, hasSubscribers) -> {},
             new Backlog(1L << 30, new CommandQueue(), () -> 0, GrapevineObserver.NONE));
 
     private void publish(long first, String... words) {

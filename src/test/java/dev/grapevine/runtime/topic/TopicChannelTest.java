@@ -30,7 +30,6 @@ import dev.grapevine.topic.Priority;
 import dev.grapevine.topic.SubscriberOverflowException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
@@ -81,7 +80,7 @@ class TopicChannelTest {
                         rejected.add(reason);
                     }
                 },
-                new HashSet<>(),
+                (topic, hasSubscribers) -> {},
                 new Backlog(1L << 30, new CommandQueue(), () -> 0, GrapevineObserver.NONE));
     }
 

@@ -5,6 +5,8 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.DisseminationFrame.Credit;
 import dev.grapevine.protocol.frame.Lane;
+import dev.grapevine.protocol.frame.PatternIndex;
+import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.Capability;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
@@ -33,6 +35,7 @@ public final class CreditIssuer {
     private final PeerCapabilities capabilities;
     private final ToLongBiFunction<Origin, String> lastReceived;
     private final Map<String, LimitedStream> streams = new LinkedHashMap<>();
+    private final PatternIndex patterns = new PatternIndex();
 
     public CreditIssuer(
             Origin self,
@@ -51,7 +54,22 @@ public final class CreditIssuer {
         return stream == null ? Demand.UNLIMITED : stream.demand;
     }
 
+    /** Returns the credit that local subscribers, also those of patterns, grant this member's own publishers. */
+    public long credit(String name, boolean isBulk) {
+        long credit = window(name, isBulk);
+        for (String pattern : patterns.matching(name)) {
+            credit = Math.min(credit, window(pattern, isBulk));
+        }
+        return credit;
+    }
+
+    private long window(String name, boolean isBulk) {
+        Demand demand = demand(name);
+        return !demand.isUnlimited() && (demand.strict() || isBulk) ? demand.window() : Long.MAX_VALUE;
+    }
+
     public void demandChanged(String name, Demand demand, long now, Effects out) {
+        patterns.add(name);
         LimitedStream stream = streams.computeIfAbsent(name, LimitedStream::new);
         Demand before = stream.demand;
         stream.demand = demand;
@@ -67,6 +85,7 @@ public final class CreditIssuer {
         }
         if (demand.isUnlimited()) {
             streams.remove(name);
+            patterns.remove(name);
         }
     }
 
@@ -92,13 +111,21 @@ public final class CreditIssuer {
     }
 
     private void received(String name, Origin publisher, long last, List<Bytes> payloads, long now, Effects out) {
+        if (!publisher.equals(self)) {
+            charge(name, publisher, last, payloads, now, out);
+            patterns.matching(name).forEach(pattern -> charge(pattern, publisher, last, payloads, now, out));
+        }
+    }
+
+    private void charge(String name, Origin publisher, long last, List<Bytes> payloads, long now, Effects out) {
         LimitedStream stream = streams.get(name);
-        if (stream == null || publisher.equals(self)) {
+        if (stream == null) {
             return;
         }
-        if (canLimit(publisher)) {
+        if (canLimit(publisher, name)) {
             Inflow inflow = stream.inflow(publisher, now);
-            inflow.received = last;
+            // A pattern has no sequence, so a count of batches shows the publisher its progress.
+            inflow.received = StreamName.isPattern(name) ? inflow.received + 1 : last;
             inflow.activeUntil = now + ACTIVE_NANOS;
             inflow.used += Demand.cost(payloads);
             if (inflow.used >= inflow.granted / 4) {
@@ -115,7 +142,7 @@ public final class CreditIssuer {
 
     public void requested(Origin publisher, String name, long now, Effects out) {
         LimitedStream stream = streams.get(name);
-        if (stream != null && canLimit(publisher)) {
+        if (stream != null && canLimit(publisher, name)) {
             stream.grant(stream.inflow(publisher, now), now, out);
         } else {
             out.add(new Effect.Send(publisher, LANE, new Credit(name, 0, Demand.UNLIMITED)));
@@ -140,8 +167,9 @@ public final class CreditIssuer {
         neighbours.all().forEach(peer -> linkUp(peer.origin(), now, out));
     }
 
-    private boolean canLimit(Origin publisher) {
-        return topology.isMeshPeer(publisher) && capabilities.supports(publisher, Capability.FLOW_CONTROL);
+    private boolean canLimit(Origin publisher, String name) {
+        Capability needed = StreamName.isPattern(name) ? Capability.INTEREST : Capability.FLOW_CONTROL;
+        return topology.isMeshPeer(publisher) && capabilities.supports(publisher, needed);
     }
 
     private final class LimitedStream {
@@ -158,7 +186,7 @@ public final class CreditIssuer {
         }
 
         void grant(Inflow inflow, long now, Effects out) {
-            if (canLimit(inflow.publisher)) {
+            if (canLimit(inflow.publisher, name)) {
                 inflow.granted = share(inflow, now);
                 inflow.used = 0;
                 Demand share = new Demand(inflow.granted, demand.leaseMillis(), demand.strict());

@@ -5,6 +5,8 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.DisseminationFrame.Credit;
 import dev.grapevine.protocol.frame.DisseminationFrame.CreditRequest;
+import dev.grapevine.protocol.frame.PatternIndex;
+import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.PublishFlow;
@@ -37,6 +39,7 @@ public final class CreditLedger {
     private final int maxStreams;
     private final ToLongFunction<String> lastPublished;
     private final Map<String, Account> accounts = new HashMap<>();
+    private final PatternIndex patterns = new PatternIndex();
     private final Map<Origin, Set<Grant>> byPeer = new LinkedHashMap<>();
     private final Set<Grant> exhausted = new LinkedHashSet<>();
 
@@ -47,8 +50,16 @@ public final class CreditLedger {
 
     /** Returns the smallest remaining credit among the grants that apply to a flow. */
     public long credit(PublishFlow flow) {
+        long credit = credit(flow.stream(), flow);
+        for (String pattern : patterns.matching(flow.stream())) {
+            credit = Math.min(credit, credit(pattern, flow));
+        }
+        return credit;
+    }
+
+    private long credit(String name, PublishFlow flow) {
         long credit = Long.MAX_VALUE;
-        Account account = accounts.get(flow.stream());
+        Account account = accounts.get(name);
         if (account != null) {
             for (Grant grant : account.grants.values()) {
                 if (grant.demand.strict() || flow.bulk()) {
@@ -60,6 +71,13 @@ public final class CreditLedger {
     }
 
     public void published(String stream, List<Bytes> payloads, long now) {
+        spend(stream, payloads, now);
+        for (String pattern : patterns.matching(stream)) {
+            spend(pattern, payloads, now);
+        }
+    }
+
+    private void spend(String stream, List<Bytes> payloads, long now) {
         Account account = accounts.get(stream);
         if (account != null) {
             account.spent += Demand.cost(payloads);
@@ -73,10 +91,10 @@ public final class CreditLedger {
 
     public void granted(Origin peer, Credit credit, long now, Effects out) {
         String stream = credit.topic();
-        if (!Limits.isName(stream)
+        if (!Limits.isNameOrPattern(stream)
                 || !credit.demand().isValid()
                 || credit.received() < 0
-                || credit.received() > lastPublished.applyAsLong(stream)) {
+                || (!StreamName.isPattern(stream) && credit.received() > lastPublished.applyAsLong(stream))) {
             out.add(new Effect.Rejected(
                     RejectReason.INVALID_RANGE,
                     peer,
@@ -107,13 +125,14 @@ public final class CreditLedger {
         Grant grant = new Grant(peer, accounts.computeIfAbsent(stream, Account::new));
         grant.account.grants.put(peer, grant);
         grantsOf(peer).add(grant);
+        patterns.add(stream);
         return grant;
     }
 
     private void update(Grant grant, Credit credit, long now, Effects out) {
         boolean relaxed = grant.demand.strict() && !credit.demand().strict();
         grant.demand = credit.demand();
-        if (credit.received() > grant.received || grant.demand.isPaused()) {
+        if (grant.isProgress(credit.received()) || grant.demand.isPaused()) {
             grant.renewedAt = now;
         }
         grant.acknowledge(credit.received());
@@ -136,6 +155,7 @@ public final class CreditLedger {
         grantsOf(grant.peer).remove(grant);
         if (account.grants.isEmpty()) {
             accounts.remove(account.stream);
+            patterns.remove(account.stream);
         }
         if (exhausted.remove(grant)) {
             out.add(new Effect.CreditAvailable(account.stream));
@@ -212,8 +232,14 @@ public final class CreditLedger {
             return acknowledged + demand.window() - account.spent;
         }
 
+        /** The count for a pattern starts again with each link. */
+        boolean isProgress(long sequence) {
+            return StreamName.isPattern(account.stream) ? sequence != received : sequence > received;
+        }
+
+        /** A pattern has no sequences: all its batches are recorded under 0, so its window starts at the latest one. */
         void acknowledge(long sequence) {
-            received = Math.max(received, sequence);
+            received = isProgress(sequence) ? sequence : received;
             Map.Entry<Long, Long> batch = account.spentBySequence.floorEntry(received);
             if (batch != null && batch.getValue() > acknowledged) {
                 acknowledged = batch.getValue();

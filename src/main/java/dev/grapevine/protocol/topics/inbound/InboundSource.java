@@ -1,6 +1,7 @@
 package dev.grapevine.protocol.topics.inbound;
 
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.topics.stream.IdleStreams;
 import dev.grapevine.protocol.topics.stream.Limits;
 import dev.grapevine.protocol.topics.stream.TreeEdges;
@@ -8,6 +9,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** A remote publisher: its streams by name, with a one-entry cache of the last lookup. */
@@ -55,6 +57,18 @@ public final class InboundSource {
 
     Collection<InboundStream> streams() {
         return streams.values();
+    }
+
+    /** Returns the streams of both priorities for the topic of a stream, or for the topics that match a pattern. */
+    public List<InboundStream> select(String name) {
+        return StreamName.isPattern(name)
+                ? streams.values().stream()
+                        .filter(stream -> StreamName.matches(name, stream.topic()))
+                        .toList()
+                : StreamName.priorities(StreamName.topic(name)).stream()
+                        .map(streams::get)
+                        .filter(Objects::nonNull)
+                        .toList();
     }
 
     /** Returns the last sequence of a stream evicted as idle, or 0. */

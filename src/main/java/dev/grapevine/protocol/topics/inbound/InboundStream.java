@@ -36,6 +36,12 @@ public final class InboundStream extends KnownStream {
     /** Whether the stream is queued in the {@link TransferScheduler}. */
     boolean awaitsTransfers;
 
+    /** The traffic since the {@link InterestTracker} last looked for subscribers. */
+    long uncheckedBytes;
+
+    /** The earliest time for the next request to mute the stream. */
+    long muteDue;
+
     private final DisseminationSettings settings;
     private final ReorderBuffer held;
     private final Holes holes;
@@ -43,6 +49,7 @@ public final class InboundStream extends KnownStream {
     private final LargeMessages large;
     private final StreamProgress progress;
     private long knownLast;
+    private boolean isMuted;
 
     /**
      * Creates a stream that is not yet open.
@@ -58,6 +65,7 @@ public final class InboundStream extends KnownStream {
             StreamId id, TreeEdges edges, DisseminationSettings settings, Pacer pacer, ByteBudget budget, long now) {
         super(id, edges);
         this.settings = settings;
+        this.muteDue = now;
         this.held = new ReorderBuffer(settings.reorderMessages(), budget);
         this.holes = new Holes(pacer);
         this.requests = new StreamRequests(this, settings, pacer, held, holes, now);
@@ -103,6 +111,27 @@ public final class InboundStream extends KnownStream {
         return next() > 0;
     }
 
+    /** Returns whether the position may be far behind, because the publisher was asked not to send the stream. */
+    public boolean isMuted() {
+        return isMuted;
+    }
+
+    void muted(boolean value) {
+        isMuted = value;
+    }
+
+    /** Moves past messages that no subscriber is owed, without a gap. */
+    void skipTo(long start, long now, Effects out) {
+        if (start > next()) {
+            holes.remove(next(), start - 1, now);
+            long from = held.entryStart(start); // a buffered run is delivered whole
+            held.drop(from);
+            progress.settled(from);
+            knownLast = Math.max(knownLast, from - 1);
+            progress.drain(now, out);
+        }
+    }
+
     long knownLast() {
         return knownLast;
     }
@@ -123,6 +152,7 @@ public final class InboundStream extends KnownStream {
     /** Returns whether the stream is idle with nothing missing or pending. Causal streams are never evicted. */
     boolean isEvictable(long now) {
         return isOpen()
+                && !isMuted
                 && knownLast < next()
                 && held.isEmpty()
                 && !isQueued
@@ -347,6 +377,9 @@ public final class InboundStream extends KnownStream {
             holes.remove(next(), end, now);
             held.drop(end + 1);
             progress.gap(end, out);
+            if (isMuted) {
+                progress.progressed(now); // a resume must not skip what follows this gap
+            }
             progress.drain(now, out);
         }
         knownLast = Math.max(knownLast, next() - 1);

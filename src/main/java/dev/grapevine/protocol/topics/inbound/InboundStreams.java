@@ -12,6 +12,7 @@ import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
 import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
+import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.topics.stream.BroadcastTree;
 import dev.grapevine.protocol.topics.stream.ByteBudget;
@@ -56,6 +57,7 @@ public final class InboundStreams {
     private final TransferScheduler transfers;
     private final RetainedWindow forwarded;
     private final PendingStarts pendingStarts;
+    private final InterestTracker interest;
 
     public InboundStreams(
             Origin self,
@@ -64,7 +66,8 @@ public final class InboundStreams {
             Topology topology,
             BroadcastTree tree,
             TreeDigestSender digests,
-            Predicate<Origin> isPresent) {
+            Predicate<Origin> isPresent,
+            PeerCapabilities capabilities) {
         this.self = self;
         this.settings = settings;
         this.topology = topology;
@@ -80,6 +83,11 @@ public final class InboundStreams {
         this.transfers = new TransferScheduler(budget, new Owner());
         this.forwarded = new RetainedWindow(settings.retainedBytes());
         this.pendingStarts = new PendingStarts(settings.maxStreams());
+        this.interest = new InterestTracker(topology, capabilities, table, repairQueue);
+    }
+
+    public InterestTracker interest() {
+        return interest;
     }
 
     public InboundTable table() {
@@ -137,7 +145,7 @@ public final class InboundStreams {
             return;
         }
         InboundStream stream = table.open(from, run.origin(), run.topic(), now, out);
-        if (stream != null) {
+        if (stream != null && interest.accepts(from, stream, run, now, out)) {
             if (run.first() == 1 && topology.isPartial()) {
                 digestHandler.onFirstMessagePushed(from, stream, now);
             }
@@ -175,7 +183,7 @@ public final class InboundStreams {
             return;
         }
         InboundStream stream = table.open(from, announcement.origin(), announcement.topic(), now, out);
-        if (stream != null) {
+        if (stream != null && interest.accepts(from, stream, announcement, now, out)) {
             long before = stream.knownLast();
             ReceiveResult arrival = stream.announced(announcement, now, out);
             if (announcement.length() > settings.maxPayloadBytes() && arrival != ReceiveResult.DUPLICATE) {
@@ -277,8 +285,10 @@ public final class InboundStreams {
                 mayBegin = false; // reject only once per digest
                 continue;
             }
-            digestHandler.onDigest(from, treeSender, stream, state, now, out);
-            repairQueue.follow(stream, now, out);
+            if (interest.accepts(from, stream, now, out)) {
+                digestHandler.onDigest(from, treeSender, stream, state, now, out);
+                repairQueue.follow(stream, now, out);
+            }
         }
         if (refused != null) {
             reject(RejectReason.FORGED_ORIGIN, from, "Peer may not send on behalf of " + refused, out);
@@ -333,7 +343,7 @@ public final class InboundStreams {
     private void applyPendingStarts(Origin publisher, long now, Effects out) {
         for (StreamState state : pendingStarts.take(publisher)) {
             InboundStream stream = table.open(publisher, publisher, state.topic(), now, out);
-            if (stream != null) {
+            if (stream != null && !stream.isMuted()) {
                 digestHandler.onDigestFromNonNeighbour(stream, state, now, out);
                 repairQueue.followInTree(stream, now, out);
             }
@@ -351,11 +361,12 @@ public final class InboundStreams {
     }
 
     /** Handles a new link. For a new peer the forwarded streams start at about their current positions. */
-    public void linkUp(Neighbour neighbour, long now) {
+    public void linkUp(Neighbour neighbour, long now, Effects out) {
         InboundSource source = table.source(neighbour.origin());
         if (source != null) {
             table.returned(source);
             source.streams().forEach(stream -> stream.requests().linkUp(now));
+            interest.linkUp(source, now, out);
         }
         if (topology.isPartial()) {
             Long arrival = neighbours.presentSince(neighbour.origin());
@@ -395,7 +406,7 @@ public final class InboundStreams {
 
     /** Returns whether no message is missing or being fetched. */
     public boolean isIdle() {
-        return repairQueue.isEmpty() && transfers.isIdle();
+        return repairQueue.isEmpty() && transfers.isIdle() && interest.isIdle();
     }
 
     /** Renews the request budget, expires retained messages, and advances transfers and repairs. */
@@ -407,6 +418,7 @@ public final class InboundStreams {
         forwarded.expire(now - settings.retainedAge().toNanos());
         transfers.tick(now, out);
         repairQueue.tick(now, out);
+        interest.tick(now, out);
     }
 
     private final class Owner implements TransferScheduler.Owner {

@@ -186,6 +186,12 @@ final class ReorderBuffer {
         return Long.MAX_VALUE;
     }
 
+    /** Returns the first sequence of the entry that contains the given one, or else the given one. */
+    long entryStart(long sequence) {
+        Map.Entry<Long, BufferEntry> entry = runs.floorEntry(sequence);
+        return entry != null && sequence < entry.getKey() + entry.getValue().count() ? entry.getKey() : sequence;
+    }
+
     /** Discards all entries before a sequence. */
     void drop(long before) {
         while (!runs.isEmpty() && runs.firstKey() < before) {

@@ -59,6 +59,10 @@ public final class LocalStream extends KnownStream {
         usedAt = now;
     }
 
+    long usedAt() {
+        return usedAt;
+    }
+
     boolean isUnused(long now) {
         return now - usedAt >= Limits.UNUSED_NANOS;
     }

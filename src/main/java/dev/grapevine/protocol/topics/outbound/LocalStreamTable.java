@@ -29,6 +29,9 @@ final class LocalStreamTable {
     private final BitSet indexes = new BitSet();
     private long begun;
 
+    /** The latest use of any evicted stream, or null. */
+    private @Nullable Long evictedUsedAt;
+
     /**
      * Creates an empty table.
      *
@@ -60,6 +63,15 @@ final class LocalStreamTable {
     long last(String topic) {
         LocalStream stream = active.get(topic);
         return stream != null ? stream.last() : idle.last(topic);
+    }
+
+    /** Returns the first sequence that was published at or after a time, or the next one, or 0 if it is evicted. */
+    long firstSince(String topic, long time) {
+        LocalStream stream = active.get(topic);
+        long first = Math.min(
+                last(topic) + 1, stream == null ? Long.MAX_VALUE : stream.runs().firstSince(time));
+        boolean mayBeEarlier = stream == null || (first > 1 && first == stream.begin());
+        return mayBeEarlier && evictedUsedAt != null && evictedUsedAt - time >= 0 ? 0 : first;
     }
 
     /** Returns whether a stream was evicted at or beyond a sequence, so that nothing of it is retained. */
@@ -99,11 +111,11 @@ final class LocalStreamTable {
         return begun > Limits.ACTIVE_STREAMS && stream.isUnused(now);
     }
 
-    /** Evicts idle streams in excess of {@link Limits#ACTIVE_STREAMS}. All readers must know their positions. */
-    void evictIdle(long now) {
+    /** Evicts and returns idle streams in excess of {@link Limits#ACTIVE_STREAMS}. All readers must know their positions. */
+    List<LocalStream> evictIdle(long now) {
         int excess = active.size() - Limits.ACTIVE_STREAMS;
         if (excess <= 0) {
-            return;
+            return List.of();
         }
         List<LocalStream> unused = active.values().stream()
                 .filter(stream -> stream.isEvictable(now))
@@ -113,7 +125,11 @@ final class LocalStreamTable {
             active.remove(stream.topic());
             indexes.clear(stream.index());
             idle.add(stream.topic(), stream.last());
+            if (evictedUsedAt == null || stream.usedAt() - evictedUsedAt > 0) {
+                evictedUsedAt = stream.usedAt();
+            }
         }
         window.forget(unused);
+        return unused;
     }
 }

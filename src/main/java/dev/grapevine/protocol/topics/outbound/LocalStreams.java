@@ -43,6 +43,7 @@ public final class LocalStreams {
     private final ZoneRelays zones;
     private final LocalStreamTable streams;
     private final Readers readers;
+    private final InterestRouter interest;
     private final StartOrderResolver startOrder;
     private long bytesSinceTick;
     private boolean isCheckingLag;
@@ -71,6 +72,7 @@ public final class LocalStreams {
                 Math.min(Limits.UNFETCHED_BYTES, Math.max(0, settings.retainedBytes() - settings.longestMessage()));
         this.schedule = new DigestSchedule(pacer);
         this.readers = new Readers(topology, streams, window, repairs);
+        this.interest = new InterestRouter(topology, streams, readers, settings.retainedBytes());
         this.tree = tree;
         this.startOrder = startOrder;
         this.digests = digests;
@@ -132,6 +134,7 @@ public final class LocalStreams {
                 bytesSinceTick += run.size();
                 send(stream, run, now, out);
             }
+            interest.published(stream, run, now, out);
             from = to;
         }
         if (topology.isPartial()) {
@@ -180,7 +183,7 @@ public final class LocalStreams {
         Bytes headers = HeaderedBytes.headersOf(run.payloads().get(0));
         send(stream, new Announcement(self, stream.topic(), run.first(), length, PathMetrics.NONE, headers), now, out);
         for (RemoteReader peer : readers.linked()) {
-            if (!topology.isPartial() || tree.isPushed(stream, peer.origin())) {
+            if (topology.isPartial() ? tree.isPushed(stream, peer.origin()) : !peer.mutes(stream)) {
                 peer.unfetched().announced(stream, run.first(), length, now);
             }
         }
@@ -224,13 +227,27 @@ public final class LocalStreams {
         }
         boolean isRelayed = !zones.isEmpty() && !stream.isCritical() && run instanceof Publications;
         if (isRelayed) {
-            zones.send((Publications) run, stream.lane(), now, out);
+            zones.send(
+                    (Publications) run,
+                    stream.lane(),
+                    interest.isUsed() ? peer -> wants(peer, stream) : null,
+                    now,
+                    out);
         }
         for (RemoteReader peer : readers.linked()) {
-            if (!isRelayed || !zones.reaches(peer.origin(), now)) {
+            if (!peer.mutes(stream) && !(isRelayed && zones.reaches(peer.origin(), now))) {
                 out.add(new Effect.Send(peer.origin(), stream.lane(), run));
             }
         }
+    }
+
+    private boolean wants(Origin peer, LocalStream stream) {
+        RemoteReader reader = readers.linked(peer);
+        return reader == null || !reader.mutes(stream);
+    }
+
+    public InterestRouter interest() {
+        return interest;
     }
 
     /** Returns the relays for other zones. */
@@ -241,7 +258,21 @@ public final class LocalStreams {
     public void linkUp(Origin peer, boolean wasRunningFirst, @Nullable Long presentSince, Effects out) {
         isIdle = false;
         RemoteReader reader = readers.linkUp(peer, wasRunningFirst, presentSince);
+        reader.interest().reset(); // the peer may have forgotten its mutes, and otherwise repeats them
         sendDigest(reader, streams.all(), out);
+    }
+
+    /** Sends the final positions to a peer that has a link, whether or not it is a neighbour. */
+    public void leave(Origin peer, @Nullable Long presentSince, Effects out) {
+        isIdle = false;
+        RemoteReader reader = readers.linkUp(peer, false, presentSince);
+        sendDigest(reader, unmuted(reader, streams.all()), out);
+    }
+
+    private Collection<LocalStream> unmuted(RemoteReader reader, Collection<LocalStream> all) {
+        return interest.isUsed() && !topology.isPartial()
+                ? all.stream().filter(stream -> !reader.mutes(stream)).toList()
+                : all;
     }
 
     /** Returns the reader for a peer that sent a request, or null if it is not linked. */
@@ -274,7 +305,9 @@ public final class LocalStreams {
 
     public void pull(Origin from, Pull pull, long now, Effects out) {
         asked();
-        zones.missed(from, now);
+        if (!recordRequest(from, pull.topic(), now)) {
+            zones.missed(from, now);
+        }
         if (readers.linked(from) != null
                 && pull.origin().equals(self)
                 && streams.hasIdleUpTo(pull.topic(), pull.to())) {
@@ -312,6 +345,7 @@ public final class LocalStreams {
 
     public void chunkRequest(Origin from, ChunkRequest request, long now, Effects out) {
         asked();
+        recordRequest(from, request.topic(), now);
         LocalStream stream = own(from, request.origin(), request.topic(), now, out);
         RemoteReader reader = readers.linked(from);
         if (stream == null || reader == null) {
@@ -324,6 +358,12 @@ public final class LocalStreams {
         } else {
             reader.chunk(stream, request, now, out);
         }
+    }
+
+    /** Records a request, and returns whether it is for messages that were skipped while the stream was muted. */
+    private boolean recordRequest(Origin peer, String stream, long now) {
+        RemoteReader reader = readers.linked(peer);
+        return reader != null && reader.interest().progressed(stream, now);
     }
 
     /** Returns the local stream that a request is for, or else rejects the request and returns null. */
@@ -375,9 +415,9 @@ public final class LocalStreams {
     }
 
     /** Evicts idle streams, unless a peer is unlinked: it would not learn their positions when it reconnects. */
-    public void evictIdle(long now) {
+    public void evictIdle(long now, Effects out) {
         if (readers.areAllLinked()) {
-            streams.evictIdle(now);
+            streams.evictIdle(now).forEach(stream -> interest.evicted(stream, now, out));
         }
     }
 
@@ -396,7 +436,7 @@ public final class LocalStreams {
         repairs.tick(now, out);
         long told = 0;
         for (RemoteReader peer : readers.linked()) {
-            told += due.isEmpty() ? 0 : sendDigest(peer, due, out);
+            told += due.isEmpty() ? 0 : sendDigest(peer, unmuted(peer, due), out);
             peer.tick(repairBytes, now, out);
             isIdle &= !peer.isWaiting();
         }

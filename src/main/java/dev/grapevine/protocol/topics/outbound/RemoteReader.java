@@ -28,6 +28,7 @@ public final class RemoteReader {
     private final ArrayDeque<Repair> pending = new ArrayDeque<>();
     private final FetchBacklog unfetched = new FetchBacklog();
     private final PendingChunks chunks;
+    private final ReaderInterest interest;
     private final RepairBudget repairs;
     private long allowance = Limits.REPAIR_BYTES_PER_TICK;
 
@@ -43,6 +44,7 @@ public final class RemoteReader {
         this.starts = starts;
         this.repairs = repairs;
         this.chunks = new PendingChunks(origin, unfetched);
+        this.interest = new ReaderInterest(origin);
     }
 
     Origin origin() {
@@ -51,6 +53,14 @@ public final class RemoteReader {
 
     public long start(LocalStream stream) {
         return starts.of(stream);
+    }
+
+    ReaderInterest interest() {
+        return interest;
+    }
+
+    boolean mutes(LocalStream stream) {
+        return interest.mutes(stream);
     }
 
     StreamStarts starts() {
@@ -150,6 +160,7 @@ public final class RemoteReader {
     }
 
     void linkDown() {
+        interest.reset();
         pending.clear();
         chunks.clear();
         unfetched.clear();

@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,11 +61,16 @@ public final class ZoneRelays {
         }
     }
 
-    /** Sends a run to the relay of each zone. The caller sends it directly to peers that no relay reaches. */
-    void send(Publications run, Lane lane, long now, Effects out) {
+    /** Sends a run to the relay of each zone, which is one of the members that want it (all if null). The caller sends it directly to peers that no relay reaches. */
+    void send(Publications run, Lane lane, @Nullable Predicate<Origin> wants, long now, Effects out) {
         for (Zone zone : zones.values()) {
-            if (zone.isRelayed(now)) {
-                out.add(new Effect.Send(zone.relay(), lane, new Relayed(self, zone.members, lane, run)));
+            List<Origin> receivers = wants == null
+                    ? zone.members
+                    : zone.members.stream().filter(wants).toList();
+            if (zone.isRelayed(now) && !receivers.isEmpty()) {
+                Origin relay = receivers.get(zone.turn % receivers.size());
+                out.add(new Effect.Send(
+                        relay, lane, receivers.size() == 1 ? run : new Relayed(self, receivers, lane, run)));
             }
         }
     }
@@ -96,10 +102,6 @@ public final class ZoneRelays {
             return members.size() > 1
                     && members.size() <= Relayed.MAX_RECEIVERS
                     && (directUntil == Long.MIN_VALUE || now - directUntil >= 0);
-        }
-
-        Origin relay() {
-            return members.get(turn % members.size());
         }
 
         void missed(long now) {

@@ -35,7 +35,7 @@ final class LiveTail {
         }
         if (cost <= Limits.REPLAY_TAIL_BYTES && budget.reserve(cost)) {
             bytes += cost;
-            runs.append(run);
+            runs.append(run, 0);
         }
     }
 

@@ -6,6 +6,7 @@ import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
 import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
+import dev.grapevine.protocol.frame.PatternIndex;
 import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
@@ -32,6 +33,7 @@ public final class ReplayManager {
     private final ReplaySources sources;
     private final Map<Long, ReplaySession> replays = new LinkedHashMap<>();
     private final Map<String, List<ReplaySession>> byTopic = new LinkedHashMap<>();
+    private final PatternIndex patterns = new PatternIndex();
 
     public ReplayManager(ReplaySources sources) {
         this.sources = sources;
@@ -41,11 +43,15 @@ public final class ReplayManager {
         ReplaySession replay = new ReplaySession(subscription, topic, sources);
         replays.put(subscription, replay);
         byTopic.computeIfAbsent(topic, key -> new ArrayList<>()).add(replay);
-        for (String name : List.of(StreamName.critical(topic), topic)) {
-            for (KnownStream stream : sources.begun(name)) {
-                replay.begin(stream.origin(), name, stream.last() + 1);
-            }
+        patterns.add(topic);
+        for (KnownStream stream : sources.begun(topic)) {
+            replay.begin(stream.origin(), stream.topic(), stream.last() + 1);
         }
+    }
+
+    /** Replays a stream that was muted when the sessions began. */
+    public void discovered(KnownStream stream) {
+        of(StreamName.topic(stream.topic())).forEach(replay -> replay.discovered(stream.origin(), stream.topic()));
     }
 
     public void demand(long subscription, int messages) {
@@ -59,16 +65,27 @@ public final class ReplayManager {
         ReplaySession replay = replays.remove(subscription);
         if (replay != null) {
             replay.end();
-            List<ReplaySession> others = of(replay.topic());
+            List<ReplaySession> others = sessions(replay.topic());
             others.remove(replay);
             if (others.isEmpty()) {
                 byTopic.remove(replay.topic());
+                patterns.remove(replay.topic());
             }
         }
     }
 
+    private List<ReplaySession> sessions(String name) {
+        return byTopic.getOrDefault(name, List.of());
+    }
+
+    /** Returns the sessions of a topic, and of the patterns that match it. */
     private List<ReplaySession> of(String topic) {
-        return byTopic.getOrDefault(topic, List.of());
+        if (patterns.isEmpty()) {
+            return sessions(topic);
+        }
+        List<ReplaySession> all = new ArrayList<>(sessions(topic));
+        patterns.matching(topic).forEach(pattern -> all.addAll(sessions(pattern)));
+        return all;
     }
 
     /** Wraps a sink so that the sessions observe live deliveries and gaps. */
@@ -148,12 +165,8 @@ public final class ReplayManager {
     /** Passes a publisher's possible tail loss to the sessions. */
     private void unheard(Effect.TailLoss unheard, Effects out) {
         for (ReplaySession replay : replays.values()) {
-            for (String name : List.of(StreamName.critical(replay.topic()), replay.topic())) {
-                Long next = unheard.nextOf(name);
-                if (next != null) {
-                    replay.unheard(unheard.publisher(), name, next, out);
-                }
-            }
+            unheard.select(replay.topic())
+                    .forEach((name, next) -> replay.unheard(unheard.publisher(), name, next, out));
         }
     }
 

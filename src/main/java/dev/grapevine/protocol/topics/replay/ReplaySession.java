@@ -6,6 +6,7 @@ import dev.grapevine.protocol.frame.DisseminationFrame.Announcement;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
 import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
+import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.topics.inbound.Transfer;
@@ -118,7 +119,7 @@ final class ReplaySession {
         if (behind.containsKey(stream)) {
             return false;
         }
-        if (isFull()) {
+        if (isFull() || StreamName.isCausal(stream.name)) {
             return true;
         }
         if (first == 1) {
@@ -246,10 +247,18 @@ final class ReplaySession {
         if (cursor != null) {
             cursor.onDigest(by, state, now);
             sources.ready(this);
-        } else if (!live.containsKey(stream) && !isFull()) {
-            KnownStream known = sources.find(stream.origin, stream.name);
+        } else {
+            discovered(stream.origin, stream.name);
+        }
+    }
+
+    /** Queues a stream for replay if it is new to this session and has earlier messages. */
+    void discovered(Origin origin, String name) {
+        Stream stream = new Stream(origin, name);
+        if (!live.containsKey(stream) && !behind.containsKey(stream) && !isFull() && !StreamName.isCausal(name)) {
+            KnownStream known = sources.find(origin, name);
             if (known != null && known.last() > 0) {
-                begin(stream.origin, stream.name, known.last() + 1);
+                begin(origin, name, known.last() + 1);
             }
         }
     }

@@ -1,10 +1,10 @@
 package dev.grapevine.protocol.topics.replay;
 
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.topics.inbound.InboundSource;
 import dev.grapevine.protocol.topics.inbound.InboundStream;
 import dev.grapevine.protocol.topics.inbound.InboundStreams;
-import dev.grapevine.protocol.topics.outbound.LocalStream;
 import dev.grapevine.protocol.topics.outbound.LocalStreams;
 import dev.grapevine.protocol.topics.stream.ByteBudget;
 import dev.grapevine.protocol.topics.stream.KnownStream;
@@ -14,9 +14,11 @@ import dev.grapevine.protocol.topics.stream.Pacer;
 import dev.grapevine.protocol.topics.stream.Topology;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -67,28 +69,35 @@ public final class ReplaySources {
         return pacer.failoverNanos();
     }
 
-    /** Returns a local stream or an open remote one, or else null. */
+    /** Returns a local stream or a remote one that is open and not muted, or else null. */
     @Nullable KnownStream find(Origin origin, String name) {
         if (origin.equals(self)) {
             return local.find(name);
         }
         InboundStream stream = inbound.table().find(origin, name);
-        return stream != null && stream.isOpen() ? stream : null;
+        return stream != null && stream.isOpen() && !stream.isMuted() ? stream : null;
     }
 
-    /** Returns the streams of a name that have published or delivered anything. */
+    /** Returns the replayable streams of a topic or pattern that have published or delivered anything, critical ones first. */
     List<KnownStream> begun(String name) {
         List<KnownStream> begun = new ArrayList<>();
-        LocalStream own = local.find(name);
-        if (own != null) {
-            begun.add(own);
+        if (StreamName.isPattern(name)) {
+            local.streams().stream()
+                    .filter(own -> StreamName.matches(name, own.topic()))
+                    .forEach(begun::add);
+        } else {
+            StreamName.priorities(name).stream()
+                    .map(local::find)
+                    .filter(Objects::nonNull)
+                    .forEach(begun::add);
         }
         for (InboundSource source : inbound.table().sources()) {
-            InboundStream stream = source.find(name);
-            if (stream != null && stream.last() > 0) {
-                begun.add(stream);
-            }
+            source.select(name).stream()
+                    .filter(stream -> stream.last() > 0 && !stream.isMuted())
+                    .forEach(begun::add);
         }
+        begun.removeIf(stream -> StreamName.isCausal(stream.topic()));
+        begun.sort(Comparator.comparing(stream -> !stream.isCritical()));
         return begun;
     }
 

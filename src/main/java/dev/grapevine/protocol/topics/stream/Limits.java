@@ -6,6 +6,7 @@ import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.DisseminationFrame.ChunkRequest;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
+import dev.grapevine.protocol.frame.PatternSyntax;
 import dev.grapevine.protocol.frame.StreamName;
 import java.util.List;
 
@@ -261,7 +262,11 @@ public final class Limits {
     }
 
     public static boolean isName(String topic) {
-        return StreamName.isTopic(StreamName.topic(topic));
+        return !StreamName.isPattern(topic) && StreamName.isTopic(StreamName.topic(topic));
+    }
+
+    public static boolean isNameOrPattern(String stream) {
+        return StreamName.isPattern(stream) ? PatternSyntax.problem(StreamName.topic(stream)) == null : isName(stream);
     }
 
     public static boolean isRange(long from, long to) {

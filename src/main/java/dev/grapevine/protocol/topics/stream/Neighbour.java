@@ -80,6 +80,11 @@ public final class Neighbour {
         return (int) Math.min(shortest / 2000, PathMetrics.MAX_MICROS);
     }
 
+    /** Returns the shortest recent round-trip time in nanoseconds, or 0 until it is measured. */
+    public long roundTripNanos() {
+        return measured == 0 ? 0 : 2_000L * micros();
+    }
+
     /** Records the current positions of the forwarded streams, which is where they start for a new peer. */
     public void setStarts(long[] lastByIndex, long before) {
         starts = lastByIndex;

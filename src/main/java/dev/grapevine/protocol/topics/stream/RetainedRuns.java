@@ -18,6 +18,14 @@ public final class RetainedRuns {
     private static final @Nullable Publications[] NONE = {};
 
     private @Nullable Publications[] ring = NONE;
+
+    /** When each run of the ring was added. */
+    private long[] addedAt = {};
+
+    /** When the newest evicted message was added, if any was evicted. */
+    private long evictedAddedAt;
+
+    private boolean hasEvicted;
     private int head;
     private int size;
     private long first;
@@ -48,8 +56,26 @@ public final class RetainedRuns {
         return runs >= size ? first : run(size - runs).first();
     }
 
+    /** Returns the first sequence that was added at or after a time: 0 if it is evicted, and {@link Long#MAX_VALUE} if there is none. */
+    public long firstSince(long time) {
+        if (hasEvicted && evictedAddedAt - time >= 0) {
+            return 0;
+        }
+        int low = 0;
+        int high = size;
+        while (low < high) {
+            int middle = (low + high) >>> 1;
+            if (addedAt(middle) - time < 0) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        return low == size ? Long.MAX_VALUE : run(low).first();
+    }
+
     /** Appends a run, which must follow all retained ones. */
-    public void append(Publications run) {
+    public void append(Publications run, long now) {
         if (size == ring.length) {
             grow();
         }
@@ -57,6 +83,7 @@ public final class RetainedRuns {
             first = run.first();
         }
         ring[(head + size) & (ring.length - 1)] = run;
+        addedAt[(head + size) & (ring.length - 1)] = now;
         size++;
     }
 
@@ -76,6 +103,8 @@ public final class RetainedRuns {
 
     /** Evicts the oldest message, and returns whether it was the last of its run. */
     public boolean evictOldest() {
+        hasEvicted = true;
+        evictedAddedAt = addedAt[head];
         first++;
         if (first <= run(0).last()) {
             return false;
@@ -96,6 +125,7 @@ public final class RetainedRuns {
         }
         ring = NONE;
         head = 0;
+        addedAt = new long[0];
         return cost;
     }
 
@@ -163,11 +193,18 @@ public final class RetainedRuns {
         return Objects.requireNonNull(ring[(head + position) & (ring.length - 1)]);
     }
 
+    private long addedAt(int position) {
+        return addedAt[(head + position) & (ring.length - 1)];
+    }
+
     private void grow() {
         Publications[] larger = new Publications[Math.max(8, ring.length * 2)];
+        long[] times = new long[larger.length];
         for (int i = 0; i < size; i++) {
             larger[i] = run(i);
+            times[i] = addedAt(i);
         }
+        addedAt = times;
         ring = larger;
         head = 0;
     }

@@ -24,7 +24,7 @@ public final class RetainedWindow {
     }
 
     public void add(RetainedRuns runs, Publications run, long now) {
-        runs.append(run);
+        runs.append(run, now);
         order.addLast(new Entry(runs, now));
         for (Bytes payload : run.payloads()) {
             bytes += Limits.cost(payload);

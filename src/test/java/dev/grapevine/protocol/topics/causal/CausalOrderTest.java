@@ -19,6 +19,7 @@ import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
 import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
+import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.topics.Fixture;
@@ -454,7 +455,8 @@ class CausalOrderTest {
                 new Topology(new Neighbours()),
                 null,
                 null,
-                origin -> true);
+                origin -> true,
+                new PeerCapabilities());
     }
 
     @Test
