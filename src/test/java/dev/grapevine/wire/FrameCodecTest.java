@@ -151,6 +151,20 @@ class FrameCodecTest {
     }
 
     @Test
+    void theFramesOfMutingWithTheLargestFieldsTakeNoMoreBytesThanTheirSizesSay() {
+        long most = Long.MAX_VALUE;
+        String name = "漢".repeat(DisseminationFrame.MAX_NAME_LENGTH);
+
+        for (Frame frame : List.of(
+                new DisseminationFrame.Interest(name, DisseminationFrame.Interest.Kind.RESUME, most, Long.MIN_VALUE),
+                new DisseminationFrame.StreamClock(name, Long.MIN_VALUE),
+                new DisseminationFrame.Resumed(name, most, most, most))) {
+            assertThat(encodedSize(frame) - 1).isLessThanOrEqualTo(frame.size());
+            assertThat(throughTheWire(frame)).containsExactly(frame);
+        }
+    }
+
+    @Test
     void noFramesAreABatchToo() {
         ByteBuf wire = codec.encode(List.of(), ByteBufAllocator.DEFAULT);
         assertThat(codec.decode(wire).frames()).isEmpty();

@@ -44,9 +44,12 @@ import dev.grapevine.protocol.frame.DisseminationFrame.ChunkRequest;
 import dev.grapevine.protocol.frame.DisseminationFrame.Credit;
 import dev.grapevine.protocol.frame.DisseminationFrame.CreditRequest;
 import dev.grapevine.protocol.frame.DisseminationFrame.Graft;
+import dev.grapevine.protocol.frame.DisseminationFrame.Interest;
 import dev.grapevine.protocol.frame.DisseminationFrame.Prune;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.frame.DisseminationFrame.Pull;
+import dev.grapevine.protocol.frame.DisseminationFrame.Resumed;
+import dev.grapevine.protocol.frame.DisseminationFrame.StreamClock;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamQuery;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
@@ -231,6 +234,8 @@ class GoldenFramesTest {
                 new Prune(B),
                 new Credit("chat", 130, new Demand(65_536, 30_000, true)),
                 new CreditRequest("chat"),
+                new StreamClock("chat", -2),
+                new Resumed("chat", 3, 129, 300),
                 new Announcement(A, "chat", 7, 4 << 20, new PathMetrics(2, 900)),
                 new ChunkRequest(A, "chat", 7, 49_152, 49_152),
                 new Chunk(A, "chat", 7, 98_304, Bytes.utf8("the end")),
@@ -288,6 +293,7 @@ class GoldenFramesTest {
                 "state-chunk-that-has-forgotten",
                 List.of(new StateChunk("flags", 77, null, null, List.of(), forgetful)));
         frames.put("call-segment-with-every-status", List.of(everyStatus()));
+        frames.put("interest", everyInterest());
         frames.putAll(framesWithHeaders());
         frames.put("batch", List.of(new Ack(1, List.of()), new StateOffer("flags"), new Pull(A, "chat", 2, 3)));
         return frames;
@@ -303,6 +309,15 @@ class GoldenFramesTest {
                 "announcement-with-headers",
                         List.of(new Announcement(A, "chat", 7, 4 << 20, PathMetrics.NONE, headers)),
                 "call-segment-with-headers", List.of(new CallSegment(1, 2, 3, 4, List.of(call))));
+    }
+
+    /** Names the kinds, so that a change of their order changes the bytes. */
+    private static List<Frame> everyInterest() {
+        return List.of(
+                new Interest("chat", Interest.Kind.MUTE, 2, 0),
+                new Interest("chat", Interest.Kind.QUERY, 300, 0),
+                new Interest("chat", Interest.Kind.RESUME, 300, -2),
+                new Interest("chat", Interest.Kind.CAUGHT_UP, 300, 0));
     }
 
     /** Names the statuses, so that a change of their order changes the bytes. */

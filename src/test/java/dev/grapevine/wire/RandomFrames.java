@@ -21,6 +21,7 @@ import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.DisseminationFrame.Credit;
 import dev.grapevine.protocol.frame.DisseminationFrame.CreditRequest;
+import dev.grapevine.protocol.frame.DisseminationFrame.Interest;
 import dev.grapevine.protocol.frame.EpidemicFrame;
 import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.Lane;
@@ -86,6 +87,13 @@ final class RandomFrames {
                 () -> new DisseminationFrame.Prune(origin()),
                 () -> new Credit(name(), number(), new Demand(number(), number(), random.nextBoolean())),
                 () -> new CreditRequest(name()),
+                () -> new Interest(
+                        name(),
+                        Interest.Kind.values()[random.nextInt(Interest.Kind.values().length)],
+                        number(),
+                        random.nextLong()),
+                () -> new DisseminationFrame.StreamClock(name(), random.nextLong()),
+                () -> new DisseminationFrame.Resumed(name(), number(), number(), number()),
                 () -> new DisseminationFrame.Announcement(
                         origin(), name(), number(), random.nextInt(1 << 30), way(), headers()),
                 () -> new DisseminationFrame.ChunkRequest(
