@@ -159,6 +159,11 @@
       <optional>true</optional>
     </dependency>
     <dependency>
+      <groupId>io.micrometer</groupId>
+      <artifactId>micrometer-tracing</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
       <groupId>tools.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
       <optional>true</optional>
@@ -337,6 +342,27 @@
     <dependency>
       <groupId>io.r2dbc</groupId>
       <artifactId>r2dbc-h2</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <!-- Two real tracers, which only the execution "tracing" has. -->
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-micrometer-tracing-brave</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.micrometer</groupId>
+      <artifactId>micrometer-tracing-bridge-brave</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-micrometer-tracing-opentelemetry</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.micrometer</groupId>
+      <artifactId>micrometer-tracing-bridge-otel</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -608,12 +634,17 @@
             <exclude>**/*BareClasspathTest.java</exclude>
             <exclude>**/*NoActuatorTest.java</exclude>
             <exclude>**/*SpringCloudTest.java</exclude>
+            <exclude>**/*TracerTest.java</exclude>
             <exclude>**/*NativeTlsTest.java</exclude>
             <exclude>**/*OldVersionsTest.java</exclude>
           </excludes>
           <classpathDependencyExcludes>
             <classpathDependencyExclude>org.springframework.cloud:*</classpathDependencyExclude>
             <classpathDependencyExclude>org.springframework.integration:*</classpathDependencyExclude>
+            <classpathDependencyExclude>org.springframework.boot:spring-boot-micrometer-tracing*</classpathDependencyExclude>
+            <classpathDependencyExclude>org.springframework.boot:spring-boot-opentelemetry</classpathDependencyExclude>
+            <classpathDependencyExclude>io.micrometer:micrometer-tracing*</classpathDependencyExclude>
+            <classpathDependencyExclude>io.micrometer:context-propagation</classpathDependencyExclude>
           </classpathDependencyExcludes>
         </configuration>
         <executions>
@@ -717,7 +748,31 @@
                 <exclude>none</exclude>
               </excludes>
               <classpathDependencyExcludes>
-                <classpathDependencyExclude>none:none</classpathDependencyExclude>
+                <classpathDependencyExclude>org.springframework.boot:spring-boot-micrometer-tracing*</classpathDependencyExclude>
+                <classpathDependencyExclude>org.springframework.boot:spring-boot-opentelemetry</classpathDependencyExclude>
+                <classpathDependencyExclude>io.micrometer:micrometer-tracing*</classpathDependencyExclude>
+                <classpathDependencyExclude>io.micrometer:context-propagation</classpathDependencyExclude>
+              </classpathDependencyExcludes>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- So does a tracer. -->
+            <id>tracing</id>
+            <phase>process-test-classes</phase>
+            <goals>
+              <goal>test</goal>
+            </goals>
+            <configuration>
+              <skipTests>${grapevine.special-tests.skip}</skipTests>
+              <includes>
+                <include>**/*TracerTest.java</include>
+              </includes>
+              <excludes>
+                <exclude>none</exclude>
+              </excludes>
+              <classpathDependencyExcludes>
+                <classpathDependencyExclude>org.springframework.cloud:*</classpathDependencyExclude>
+                <classpathDependencyExclude>org.springframework.integration:*</classpathDependencyExclude>
               </classpathDependencyExcludes>
             </configuration>
           </execution>
@@ -781,6 +836,10 @@
                 <classpathDependencyExclude>org.springframework.boot:spring-boot-micrometer-metrics</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework.boot:spring-boot-jackson</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework.boot:spring-boot-cache</classpathDependencyExclude>
+                <classpathDependencyExclude>org.springframework.boot:spring-boot-micrometer-tracing*</classpathDependencyExclude>
+                <classpathDependencyExclude>org.springframework.boot:spring-boot-opentelemetry</classpathDependencyExclude>
+                <classpathDependencyExclude>io.micrometer:micrometer-tracing*</classpathDependencyExclude>
+                <classpathDependencyExclude>io.micrometer:context-propagation</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework:spring-tx</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework:spring-context-support</classpathDependencyExclude>
                 <classpathDependencyExclude>com.github.ben-manes.caffeine:caffeine</classpathDependencyExclude>

@@ -7,6 +7,7 @@ import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.NodeHealth;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.membership.Quorum;
+import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.observe.NodeState;
 import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
@@ -56,6 +57,7 @@ import reactor.core.scheduler.Scheduler;
 final class DefaultGrapevine implements Grapevine {
 
     private final NodeConfig config;
+    private final GrapevineTracing tracing;
     private final Scheduler delivery;
     private final NodeViews views;
     private final NodeStatus status;
@@ -68,9 +70,10 @@ final class DefaultGrapevine implements Grapevine {
     private final NodeShutdown shutdown;
     private final NodeBinder binder;
 
-    DefaultGrapevine(NodeConfig config) {
+    DefaultGrapevine(NodeConfig config, GrapevineTracing tracing) {
         NodeComponents node = NodeComponents.of(config);
         this.config = config;
+        this.tracing = tracing;
         this.delivery = config.environment().delivery();
         this.views = node.views();
         this.status = node.status();
@@ -219,24 +222,24 @@ final class DefaultGrapevine implements Grapevine {
     @Override
     @Deprecated
     public <T> Topic<T> topic(String name, Codec<T> codec, Order order) {
-        return handles.topic(name, codec, order == Order.CAUSAL);
+        return TracedTopic.of(handles.topic(name, codec, order == Order.CAUSAL), tracing);
     }
 
     @Override
     public <T> TopicPattern<T> matching(String pattern, Codec<T> codec) {
-        return new PatternView<>(handles.pattern(pattern, codec));
+        return new PatternView<>(TracedTopic.of(handles.pattern(pattern, codec), tracing));
     }
 
     @Override
     public <Q, R> Service<Q, R> service(String name, Codec<Q> requests, Codec<R> replies) {
         HandleRegistry.checkName("service", name);
-        return calls.service(name, requests, replies);
+        return calls.service(name, requests, replies, tracing);
     }
 
     @Override
     public <T> WorkQueue<T> queue(String name, Codec<T> codec, QueueOptions<T> options) {
         HandleRegistry.checkName("queue", name);
-        return calls.queue(name, codec, options);
+        return calls.queue(name, codec, options, tracing);
     }
 
     @Override

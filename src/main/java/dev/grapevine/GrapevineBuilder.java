@@ -6,6 +6,7 @@ import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.observe.GrapevineObserver;
+import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.runtime.Environment;
@@ -69,6 +70,7 @@ public final class GrapevineBuilder {
     private @Nullable Tls tls;
     private LinkLimits links = LinkLimits.DEFAULT;
     private GrapevineObserver observer = GrapevineObserver.NONE;
+    private GrapevineTracing tracing = GrapevineTracing.NONE;
     private long backlogBytes = SystemEnvironment.defaultBacklogBytes();
     private Duration drainTimeout = DEFAULT_DRAIN_TIMEOUT;
     private @Nullable Disk disk;
@@ -382,6 +384,17 @@ public final class GrapevineBuilder {
     }
 
     /**
+     * Traces messages, requests and jobs from their senders to their handlers. The default is no tracing.
+     *
+     * @param tracing the tracing, such as {@code new MicrometerTracing(observationRegistry)}
+     * @return this builder
+     */
+    public GrapevineBuilder tracing(GrapevineTracing tracing) {
+        this.tracing = Objects.requireNonNull(tracing, "tracing");
+        return this;
+    }
+
+    /**
      * Sets whether the JVM may exit while the node is running.
      *
      * <p>By default the node keeps the JVM alive after {@code main} has returned, from {@link Grapevine#bind()} until
@@ -448,7 +461,7 @@ public final class GrapevineBuilder {
         MemberId id = memberId != null
                 ? memberId
                 : new MemberId(used.random().nextLong(), used.random().nextLong());
-        return new DefaultGrapevine(new NodeConfig(
+        NodeConfig config = new NodeConfig(
                 cluster,
                 name,
                 bind,
@@ -470,6 +483,7 @@ public final class GrapevineBuilder {
                 security != null,
                 used,
                 ownEnvironment == null,
-                observer));
+                observer);
+        return new DefaultGrapevine(config, tracing);
     }
 }

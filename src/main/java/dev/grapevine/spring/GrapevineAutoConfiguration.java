@@ -3,6 +3,7 @@ package dev.grapevine.spring;
 import dev.grapevine.Grapevine;
 import dev.grapevine.discovery.SeedProvider;
 import dev.grapevine.observe.GrapevineObserver;
+import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.spring.restart.RestartableGrapevine;
 import dev.grapevine.spring.support.Mocks;
 import dev.grapevine.spring.support.OnEnabled;
@@ -54,6 +55,7 @@ public class GrapevineAutoConfiguration {
             GrapevineConnectionDetails connection,
             ObjectProvider<SeedProvider> seedProvider,
             ObjectProvider<GrapevineObserver> observers,
+            ObjectProvider<GrapevineTracing> tracing,
             ObjectProvider<GrapevineBuilderCustomizer> customizers,
             GrapevineTlsProperties tls,
             ObjectProvider<SslBundles> bundles,
@@ -66,6 +68,7 @@ public class GrapevineAutoConfiguration {
                 connection.getSeeds(),
                 seedProvider.getIfUnique(),
                 observer,
+                tracing.getIfAvailable(() -> GrapevineTracing.NONE),
                 customizers.orderedStream().toList()));
     }
 

@@ -4,6 +4,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.GrapevineBuilder;
 import dev.grapevine.discovery.SeedProvider;
 import dev.grapevine.observe.GrapevineObserver;
+import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.spring.support.PropertyText;
 import dev.grapevine.tls.Tls;
 import java.time.Duration;
@@ -39,9 +40,11 @@ final class NodeFactory {
             List<String> seeds,
             @Nullable SeedProvider seedProvider,
             GrapevineObserver observer,
+            GrapevineTracing tracing,
             Iterable<GrapevineBuilderCustomizer> customizers) {
         UnknownPropertyDetector.check(environment);
-        GrapevineBuilder builder = Grapevine.builder(cluster()).observer(observer);
+        GrapevineBuilder builder =
+                Grapevine.builder(cluster()).observer(observer).tracing(tracing);
         PropertyValidator.valid(
                 "grapevine.metadata", properties.metadata(), () -> builder.metadata(properties.metadata()));
         builder.links(properties.links().toLimits())

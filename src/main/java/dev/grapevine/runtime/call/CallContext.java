@@ -3,15 +3,21 @@ package dev.grapevine.runtime.call;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.codec.Codec;
+import dev.grapevine.header.Headers;
 import dev.grapevine.membership.Member;
+import dev.grapevine.observe.Destination;
 import dev.grapevine.observe.GrapevineObserver;
+import dev.grapevine.observe.GrapevineTracing;
+import dev.grapevine.observe.TraceSpan;
 import dev.grapevine.protocol.frame.CallName;
+import dev.grapevine.protocol.step.CallEvent;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.runtime.support.ValueEncoder;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -34,6 +40,16 @@ record CallContext(
 
     static long toNanos(Duration duration) {
         return (duration.compareTo(LONGEST) > 0 ? LONGEST : duration).toNanos();
+    }
+
+    /** Returns a function that starts the span of a handler's invocation. */
+    static Function<CallEvent.Execute, TraceSpan> spans(GrapevineTracing tracing, Destination destination) {
+        return execute -> tracing == GrapevineTracing.NONE
+                ? TraceSpan.NONE
+                : tracing.startProcess(
+                        destination,
+                        Headers.fromBytes(HeaderedBytes.headersOf(execute.call().payload())),
+                        () -> execute.sender().origin() + "/" + execute.call().id());
     }
 
     long now() {

@@ -2,6 +2,7 @@ package dev.grapevine.runtime.call;
 
 import dev.grapevine.codec.Codec;
 import dev.grapevine.observe.GrapevineObserver;
+import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.protocol.step.CallCommand;
 import dev.grapevine.protocol.step.CallEvent;
@@ -71,7 +72,8 @@ public final class CallRuntime {
         return threads;
     }
 
-    public <Q, R> Service<Q, R> service(String name, Codec<Q> requestCodec, Codec<R> replyCodec) {
+    public <Q, R> Service<Q, R> service(
+            String name, Codec<Q> requestCodec, Codec<R> replyCodec, GrapevineTracing tracing) {
         activate();
         return new ServiceView<>(
                 context,
@@ -80,11 +82,12 @@ public final class CallRuntime {
                 new CallName(false, name),
                 Objects.requireNonNull(requestCodec, "requests"),
                 Objects.requireNonNull(replyCodec, "replies"),
-                CallOptions.defaults());
+                CallOptions.defaults(),
+                tracing);
     }
 
     @SuppressWarnings("unchecked") // codecs with the same name are interchangeable
-    public <T> WorkQueue<T> queue(String name, Codec<T> codec, QueueOptions<T> options) {
+    public <T> WorkQueue<T> queue(String name, Codec<T> codec, QueueOptions<T> options, GrapevineTracing tracing) {
         activate();
         String format = codec.name();
         QueueState<?> state = queues.computeIfAbsent(name, unknown -> newQueue(name, format));
@@ -95,7 +98,7 @@ public final class CallRuntime {
         if (gateway.isClosed()) {
             state.close();
         }
-        return new QueueView<>(context, handlers, (QueueState<T>) state, codec, options);
+        return new QueueView<>(context, handlers, (QueueState<T>) state, codec, options, tracing);
     }
 
     private QueueState<?> newQueue(String name, String format) {

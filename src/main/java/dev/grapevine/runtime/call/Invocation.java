@@ -1,6 +1,7 @@
 package dev.grapevine.runtime.call;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.observe.TraceSpan;
 import dev.grapevine.protocol.frame.CallMessage.Status;
 import dev.grapevine.protocol.step.CallCommand;
 import dev.grapevine.protocol.step.CallEvent;
@@ -51,6 +52,7 @@ final class Invocation implements CoreSubscriber<Object>, Runnable {
     /** The threads that are in the handler's code: subscribing to it, or requesting from it. Guarded by this object. */
     private final List<Thread> invokers = new ArrayList<>(1);
 
+    private volatile TraceSpan span = TraceSpan.NONE;
     private volatile boolean isAborted;
     private boolean isMono;
 
@@ -78,6 +80,18 @@ final class Invocation implements CoreSubscriber<Object>, Runnable {
             return;
         }
         try {
+            span = registration.spans.apply(execute);
+            invoke();
+        } catch (Throwable error) {
+            onError(error);
+        } finally {
+            exit();
+        }
+    }
+
+    private void invoke() {
+        TraceSpan.Scope scope = span.open();
+        try {
             Publisher<?> result =
                     Objects.requireNonNull(registration.handler.apply(execute), "The handler returned null");
             isMono = result instanceof Mono;
@@ -93,7 +107,7 @@ final class Invocation implements CoreSubscriber<Object>, Runnable {
         } catch (Throwable error) { // even an Error must end the call
             onError(error);
         } finally {
-            exit();
+            scope.close();
         }
     }
 
@@ -125,7 +139,7 @@ final class Invocation implements CoreSubscriber<Object>, Runnable {
         if (!enter()) {
             return;
         }
-        try {
+        try (TraceSpan.Scope ignored = span.open()) {
             credit.addAndGet(replies);
             request(replies);
         } catch (Throwable error) {
@@ -180,7 +194,7 @@ final class Invocation implements CoreSubscriber<Object>, Runnable {
 
     @Override
     public Context currentContext() {
-        return LocalHandlers.HANDLER_CONTEXT;
+        return span.addTo(LocalHandlers.HANDLER_CONTEXT);
     }
 
     @Override
@@ -235,6 +249,7 @@ final class Invocation implements CoreSubscriber<Object>, Runnable {
             log.debug("The handler of {} failed after it was cancelled", registration.name, error);
             return;
         }
+        span.fail(error);
         Status status = error instanceof NonRetryableException ? Status.FAILED_PERMANENTLY : Status.FAILED;
         end(status, Bytes.utf8(CallErrors.describe(error)));
         long failures = registration.failures.occurred(context.now());
@@ -252,6 +267,11 @@ final class Invocation implements CoreSubscriber<Object>, Runnable {
 
     private void end(Status status, Bytes payload) {
         if (hasEnded.compareAndSet(false, true)) {
+            if (status == Status.ABANDONED) {
+                span.cancel();
+            } else {
+                span.succeed(); // unless it has failed
+            }
             registration.ended(execute.execution(), this);
             context.gateway().send(new CallCommand.Emit(execute.execution(), status, payload));
         }

@@ -1,6 +1,7 @@
 package dev.grapevine.runtime.call;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.observe.TraceSpan;
 import dev.grapevine.protocol.calls.CallCore;
 import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.protocol.step.CallCommand;
@@ -65,18 +66,20 @@ final class LocalHandlers {
      *
      * @param handler decodes a call and returns its replies
      * @param encoder encodes a reply; null for a worker, whose values are ignored
+     * @param spans starts the span of an invocation
      */
     Mono<Serving> serve(
             CallName name,
             int concurrency,
             Function<CallEvent.Execute, @Nullable Publisher<?>> handler,
-            @Nullable Function<Object, Bytes> encoder) {
+            @Nullable Function<Object, Bytes> encoder,
+            Function<CallEvent.Execute, TraceSpan> spans) {
         if (concurrency < 1 || concurrency > Serving.MAX_CONCURRENCY) {
             throw new IllegalArgumentException(
                     "concurrency must be between 1 and " + Serving.MAX_CONCURRENCY + ", but was " + concurrency);
         }
         return Mono.create(sink -> {
-            Registration registration = new Registration(name, concurrency, handler, encoder);
+            Registration registration = new Registration(name, concurrency, handler, encoder, spans);
             boolean isBound = gateway.isOpen();
             register(registration, isBound ? sink : null);
             if (isBound) {
@@ -180,6 +183,7 @@ final class LocalHandlers {
         final CallName name;
         final Function<CallEvent.Execute, @Nullable Publisher<?>> handler;
         final @Nullable Function<Object, Bytes> encoder;
+        final Function<CallEvent.Execute, TraceSpan> spans;
         final LogThrottle failures = new LogThrottle();
         final ConcurrencyLimiter limiter;
 
@@ -192,12 +196,14 @@ final class LocalHandlers {
                 CallName name,
                 int concurrency,
                 Function<CallEvent.Execute, @Nullable Publisher<?>> handler,
-                @Nullable Function<Object, Bytes> encoder) {
+                @Nullable Function<Object, Bytes> encoder,
+                Function<CallEvent.Execute, TraceSpan> spans) {
             this.name = name;
             this.concurrency = concurrency;
             this.limiter = new ConcurrencyLimiter(concurrency);
             this.handler = handler;
             this.encoder = encoder;
+            this.spans = spans;
         }
 
         /** Runs a task on a thread of this handler, after the current step. */

@@ -5,6 +5,9 @@ import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.header.Headers;
 import dev.grapevine.membership.Member;
+import dev.grapevine.observe.Destination;
+import dev.grapevine.observe.GrapevineTracing;
+import dev.grapevine.observe.TraceSpan;
 import dev.grapevine.protocol.frame.CallMessage;
 import dev.grapevine.protocol.step.CallCommand;
 import dev.grapevine.protocol.step.CallEvent;
@@ -24,6 +27,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.publisher.MonoSink;
 import reactor.core.scheduler.Schedulers;
 import reactor.util.context.Context;
+import reactor.util.context.ContextView;
 
 /** A work queue with its codec and options. */
 final class QueueView<T> implements WorkQueue<T> {
@@ -37,14 +41,23 @@ final class QueueView<T> implements WorkQueue<T> {
 
     private final Codec<T> codec;
     private final CallCommand.JobPolicy policy;
+    private final GrapevineTracing tracing;
+    private final Destination destination;
 
     QueueView(
-            CallContext context, LocalHandlers handlers, QueueState<T> state, Codec<T> codec, QueueOptions<T> options) {
+            CallContext context,
+            LocalHandlers handlers,
+            QueueState<T> state,
+            Codec<T> codec,
+            QueueOptions<T> options,
+            GrapevineTracing tracing) {
         this.context = context;
         this.handlers = handlers;
         this.state = state;
         this.codec = codec;
         this.options = options;
+        this.tracing = tracing;
+        this.destination = new Destination(Destination.Kind.QUEUE, state.name.name());
         this.policy = new CallCommand.JobPolicy(
                 options.maxAttempts(),
                 CallContext.toNanos(options.minBackoff()),
@@ -60,7 +73,12 @@ final class QueueView<T> implements WorkQueue<T> {
     @Override
     public Mono<Serving> work(int concurrency, Function<? super Job<T>, ? extends Publisher<?>> handler) {
         Objects.requireNonNull(handler, "handler");
-        return handlers.serve(state.name, concurrency, execute -> handler.apply(jobOf(execute)), null);
+        return handlers.serve(
+                state.name,
+                concurrency,
+                execute -> handler.apply(jobOf(execute)),
+                null,
+                CallContext.spans(tracing, destination));
     }
 
     private Job<T> jobOf(CallEvent.Execute execute) {
@@ -85,6 +103,16 @@ final class QueueView<T> implements WorkQueue<T> {
     @Override
     public Mono<Void> send(T job, Headers headers) {
         Objects.requireNonNull(headers, "headers");
+        if (tracing == GrapevineTracing.NONE) {
+            return submit(job, headers);
+        }
+        return Mono.deferContextual(subscriber -> {
+            TraceSpan span = tracing.startSend(destination, subscriber);
+            return span.endWith(submit(job, span.inject(headers)));
+        });
+    }
+
+    private Mono<Void> submit(T job, Headers headers) {
         return Mono.create(sink -> {
             handlers.checkAccepting(sink.contextView());
             JobCall<T> call =
@@ -152,7 +180,9 @@ final class QueueView<T> implements WorkQueue<T> {
         Objects.requireNonNull(jobs, "jobs");
         return Flux.deferContextual(subscriber -> {
             handlers.checkAccepting(subscriber);
-            JobSource<T> source = new JobSource<>(this, headers, Context.of(subscriber));
+            ContextView parent = tracing.capture(subscriber);
+            JobSource<T> source = new JobSource<>(
+                    this, job -> tracing.create(destination, headers.apply(job), parent), Context.of(subscriber));
             return onSignalThread(source.deadLetters())
                     .doOnNext(letter -> source.consumed())
                     .doOnCancel(source::withdraw)

@@ -6,6 +6,9 @@ import dev.grapevine.codec.Codec;
 import dev.grapevine.header.Headers;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
+import dev.grapevine.observe.Destination;
+import dev.grapevine.observe.GrapevineTracing;
+import dev.grapevine.observe.TraceSpan;
 import dev.grapevine.protocol.calls.Rendezvous;
 import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.protocol.step.CallCommand;
@@ -40,7 +43,8 @@ record ServiceView<Q, R>(
         CallName callName,
         Codec<Q> requests,
         Codec<R> replies,
-        CallOptions options)
+        CallOptions options,
+        GrapevineTracing tracing)
         implements Service<Q, R> {
 
     @Override
@@ -58,7 +62,12 @@ record ServiceView<Q, R>(
                 concurrency,
                 execute -> handler.apply(new ReceivedRequest<>(
                         context.decode(requests, execute.call().payload(), callName), execute, context.nanos())),
-                reply -> context.encode(replies, (R) reply, callName));
+                reply -> context.encode(replies, (R) reply, callName),
+                CallContext.spans(tracing, destination()));
+    }
+
+    private Destination destination() {
+        return new Destination(Destination.Kind.SERVICE, name());
     }
 
     private record ReceivedRequest<Q>(Q value, CallEvent.Execute execute, LongSupplier nanos) implements Request<Q> {
@@ -87,9 +96,19 @@ record ServiceView<Q, R>(
 
     @Override
     public Mono<R> request(Q value) {
+        if (tracing == GrapevineTracing.NONE) {
+            return request(value, TraceSpan.NONE);
+        }
+        return Mono.deferContextual(subscriber -> {
+            TraceSpan span = tracing.startSend(destination(), subscriber);
+            return span.endWith(request(value, span));
+        });
+    }
+
+    private Mono<R> request(Q value, TraceSpan span) {
         return Mono.create(sink -> {
             handlers.checkAccepting(sink.contextView());
-            Bytes payload = encode(value);
+            Bytes payload = encode(value, span);
             inFlight.acquire(HeaderedBytes.size(payload));
             new SingleCall<>(this, command(timeout(), 0, payload), sink, true).start();
         });
@@ -97,26 +116,45 @@ record ServiceView<Q, R>(
 
     @Override
     public Flux<R> stream(Q value) {
+        return traced(span -> stream(value, span));
+    }
+
+    private <T> Flux<T> traced(Function<TraceSpan, Flux<T>> call) {
+        if (tracing == GrapevineTracing.NONE) {
+            return call.apply(TraceSpan.NONE);
+        }
+        return Flux.deferContextual(subscriber -> {
+            TraceSpan span = tracing.startSend(destination(), subscriber);
+            return span.endWith(call.apply(span));
+        });
+    }
+
+    private Flux<R> stream(Q value, TraceSpan span) {
         return Flux.create(sink -> {
             handlers.checkAccepting(sink.contextView());
-            Bytes payload = encode(value);
+            Bytes payload = encode(value, span);
             new StreamCall<>(this, options.timeout() == null ? 0 : timeout(), payload, sink).start();
         });
     }
 
     @Override
     public Flux<Answer<R>> requestAll(Q value) {
+        return traced(span -> requestAll(value, span));
+    }
+
+    private Flux<Answer<R>> requestAll(Q value, TraceSpan span) {
         return Flux.deferContextual(subscriber -> {
             handlers.checkAccepting(subscriber);
-            Bytes payload = encode(value);
+            Bytes payload = encode(value, span);
             return Flux.using(
                     () -> inFlight.acquire(HeaderedBytes.size(payload)), size -> gather(payload), inFlight::release);
         });
     }
 
-    private Bytes encode(Q value) {
+    private Bytes encode(Q value, TraceSpan span) {
         return HeaderedBytes.of(
-                context.encode(requests, value, callName), options.headers().toBytes());
+                context.encode(requests, value, callName),
+                span.inject(options.headers()).toBytes());
     }
 
     private Flux<Answer<R>> gather(Bytes payload) {
@@ -183,7 +221,8 @@ record ServiceView<Q, R>(
 
     @Override
     public Service<Q, R> with(CallOptions overrides) {
-        return new ServiceView<>(context, handlers, inFlight, callName, requests, replies, overrides.orElse(options));
+        return new ServiceView<>(
+                context, handlers, inFlight, callName, requests, replies, overrides.orElse(options), tracing);
     }
 
     @Override

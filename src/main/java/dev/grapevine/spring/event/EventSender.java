@@ -8,6 +8,7 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
+import reactor.util.context.ContextView;
 
 /**
  * Publishes events in order. {@code publishEvent} cannot apply backpressure, so events queue here until the node is
@@ -24,8 +25,11 @@ final class EventSender {
     /** The approximate heap size of an event beyond its payload. */
     private static final int EVENT_OVERHEAD = 128;
 
+    /** An event with the trace in which it was published, since any thread may send it. */
+    private record Queued(EventFrame event, ContextView trace) {}
+
     private final EventCounts counts;
-    private final Queue<EventFrame> queue = new ArrayDeque<>();
+    private final Queue<Queued> queue = new ArrayDeque<>();
     private @Nullable Topic<Bytes> topic;
     private long bytes;
     private int inFlight;
@@ -42,13 +46,13 @@ final class EventSender {
         drain();
     }
 
-    synchronized void send(EventFrame event) {
+    synchronized void send(EventFrame event, ContextView trace) {
         if (bytes + size(event) > MAX_BYTES) {
             counts.problem(Outcome.NOT_SENT, 1, "An event was not sent: 64 MiB of events are already waiting", null);
             return;
         }
         bytes += size(event);
-        queue.add(event);
+        queue.add(new Queued(event, trace));
         drain();
     }
 
@@ -77,11 +81,13 @@ final class EventSender {
         }
     }
 
-    private void publish(Topic<Bytes> target, EventFrame event) {
+    private void publish(Topic<Bytes> target, Queued queued) {
+        EventFrame event = queued.event();
         String name = event.name();
         long size = size(event);
         inFlight++;
-        target.publish(event.encode())
+        Mono<Void> call = target.publish(event.encode());
+        (queued.trace().isEmpty() ? call : call.contextWrite(queued.trace()))
                 .doFinally(end -> completed(size))
                 .subscribe(
                         nothing -> {},

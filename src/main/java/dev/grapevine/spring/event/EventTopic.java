@@ -4,11 +4,14 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.observe.GrapevineTracing;
+import dev.grapevine.observe.TraceSpan;
 import dev.grapevine.spring.GrapevineLifecycle;
 import dev.grapevine.spring.event.EventCounts.Outcome;
 import dev.grapevine.spring.support.Mocks;
 import dev.grapevine.topic.AcknowledgeOptions;
 import dev.grapevine.topic.Acknowledgeable;
+import dev.grapevine.topic.Envelope;
 import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.SubscriberOptions;
@@ -26,6 +29,8 @@ import reactor.core.Disposable;
 import reactor.core.Disposables;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
+import reactor.util.context.Context;
+import reactor.util.context.ContextView;
 
 /**
  * A topic that carries Spring events between instances. Listeners are called for one event at a time, on dedicated
@@ -70,6 +75,7 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
     private final Scheduler threads;
     private final boolean echo;
     private final Reader reader;
+    private final GrapevineTracing tracing;
     private final EventCounts counts = new EventCounts();
     private final EventSender sender = new EventSender(counts);
 
@@ -88,17 +94,33 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
      * @param threads the scheduler on which listeners are called
      * @param echo whether this instance receives its own events
      */
-    EventTopic(Grapevine grapevine, String name, Scheduler threads, boolean echo, Reader reader) {
+    EventTopic(
+            Grapevine grapevine,
+            String name,
+            Scheduler threads,
+            boolean echo,
+            Reader reader,
+            GrapevineTracing tracing) {
         this.grapevine = grapevine;
         this.name = name;
         this.threads = threads;
         this.echo = echo;
         this.reader = reader;
+        this.tracing = tracing;
     }
 
     /** Sends an event without blocking. Events sent during startup are queued until the node is ready. */
     void send(EventFrame event) {
-        sender.send(event);
+        send(event, currentTrace());
+    }
+
+    /** Sends an event within a trace that was captured earlier. */
+    void send(EventFrame event, ContextView trace) {
+        sender.send(event, trace);
+    }
+
+    ContextView currentTrace() {
+        return tracing.capture(Context.empty());
     }
 
     /** Completes when the node has accepted all queued events, so that a stop right after a burst loses none. */
@@ -147,7 +169,8 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
                 .subscribe();
         subscription.update(Disposables.disposed());
         running = true;
-        subscription.update(opened.with(SubscriberOptions.DEFAULT.withOwnMessages(echo))
+        subscription.update(opened.envelopes()
+                .with(SubscriberOptions.DEFAULT.withOwnMessages(echo))
                 .acknowledgeable(ONE_BY_ONE)
                 .doFinally(end -> reportAbandoned())
                 .subscribe(this::next));
@@ -178,13 +201,13 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
         }
     }
 
-    private void next(Acknowledgeable<Bytes> item) {
-        if (item.delivery() instanceof Gap<Bytes> gap) {
+    private void next(Acknowledgeable<Envelope<Bytes>> item) {
+        if (item.delivery() instanceof Gap<?> gap) {
             missed(gap);
         } else if (!running) {
             abandoned.incrementAndGet();
             item.acknowledge();
-        } else if (item.delivery() instanceof Message<Bytes> message) {
+        } else if (item.delivery() instanceof Message<Envelope<Bytes>> message) {
 
             try {
                 threads.schedule(() -> call(item, message));
@@ -194,7 +217,7 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
         }
     }
 
-    private void missed(Gap<Bytes> gap) {
+    private void missed(Gap<?> gap) {
         if (gap.reason() == Gap.Reason.GIVEN_UP) {
             counts.problem(
                     Outcome.LISTENER_STUCK,
@@ -213,13 +236,14 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
         }
     }
 
-    private void call(Acknowledgeable<Bytes> item, Message<Bytes> message) {
+    private void call(Acknowledgeable<?> item, Message<Envelope<Bytes>> message) {
         Call call = new Call(Thread.currentThread(), new CountDownLatch(1));
         latest = call;
         Mono<Void> listeners = Mono.empty();
         try {
             if (isRunning()) {
-                listeners = receive(message);
+                TraceSpan span = tracing.startProcess(message);
+                listeners = span.endWith(receive(message, span));
             } else {
                 abandoned.incrementAndGet();
             }
@@ -234,14 +258,15 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
     }
 
     /** Calls the listeners. The result completes when the publishers that they returned have terminated. */
-    private Mono<Void> receive(Message<Bytes> message) {
+    private Mono<Void> receive(Message<Envelope<Bytes>> message, TraceSpan span) {
         String name = "?";
         Runnable listeners;
         try {
-            EventFrame event = EventFrame.decode(message.value());
+            EventFrame event = EventFrame.decode(message.value().value());
             name = event.name();
             listeners = reader.read(event, message.publisher());
         } catch (Throwable thrown) {
+            span.fail(thrown);
             return failed(Outcome.UNREADABLE, "An event '" + name + "' cannot be read", thrown);
         }
         if (listeners == null) {
@@ -249,7 +274,8 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
             return Mono.empty();
         }
         String event = name;
-        return ListenerResults.await(listeners)
+        return ListenerResults.await(listeners, span)
+                .doOnError(span::fail)
                 .doOnSuccess(done -> counts.add(Outcome.RECEIVED))
                 .onErrorResume(thrown ->
                         failed(Outcome.LISTENER_FAILED, "A listener failed on event '" + event + "'", thrown));

@@ -2,6 +2,7 @@ package dev.grapevine.spring.event;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.spring.GrapevineAutoConfiguration;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
@@ -53,13 +54,15 @@ public class GrapevineBusAutoConfiguration {
                 BusProperties properties,
                 ObjectProvider<BusConsumer> bus,
                 @Qualifier("busJsonConverter") ObjectProvider<MessageConverter> converter,
-                @Qualifier(EventSupport.SCHEDULER) Scheduler threads) {
+                @Qualifier(EventSupport.SCHEDULER) Scheduler threads,
+                ObjectProvider<GrapevineTracing> tracing) {
             return new EventTopic(
                     grapevine,
                     properties.getDestination(),
                     threads,
                     true,
-                    (event, origin) -> read(event, converter.getObject(), bus.getObject()));
+                    (event, origin) -> read(event, converter.getObject(), bus.getObject()),
+                    tracing.getIfAvailable(() -> GrapevineTracing.NONE));
         }
 
         private static @Nullable Runnable read(EventFrame event, MessageConverter converter, BusConsumer bus) {

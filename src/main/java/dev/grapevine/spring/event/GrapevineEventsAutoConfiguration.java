@@ -1,6 +1,7 @@
 package dev.grapevine.spring.event;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.spring.GrapevineAutoConfiguration;
 import dev.grapevine.spring.GrapevineJson;
 import dev.grapevine.spring.GrapevineJsonAutoConfiguration;
@@ -49,8 +50,15 @@ public class GrapevineEventsAutoConfiguration {
             Grapevine grapevine,
             SharedTypes types,
             ApplicationContext context,
-            @Qualifier(EventSupport.SCHEDULER) Scheduler threads) {
-        return new EventTopic(grapevine, TOPIC, threads, false, SharedEvents.reader(types, context));
+            @Qualifier(EventSupport.SCHEDULER) Scheduler threads,
+            ObjectProvider<GrapevineTracing> tracing) {
+        return new EventTopic(
+                grapevine,
+                TOPIC,
+                threads,
+                false,
+                SharedEvents.reader(types, context),
+                tracing.getIfAvailable(() -> GrapevineTracing.NONE));
     }
 
     /** Sends the events that are published locally. */

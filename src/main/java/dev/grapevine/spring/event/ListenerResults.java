@@ -1,5 +1,6 @@
 package dev.grapevine.spring.event;
 
+import dev.grapevine.observe.TraceSpan;
 import java.util.ArrayList;
 import java.util.List;
 import org.springframework.core.ReactiveAdapter;
@@ -14,16 +15,18 @@ import reactor.core.publisher.Sinks;
  */
 final class ListenerResults {
 
-    private static final ThreadLocal<List<Mono<Void>>> CURRENT = new ThreadLocal<>();
+    private record Pending(List<Mono<Void>> results, TraceSpan span) {}
+
+    private static final ThreadLocal<Pending> CURRENT = new ThreadLocal<>();
 
     private ListenerResults() {}
 
-    /** Calls the listeners now. The result terminates when all of them have, and fails if one did. */
-    static Mono<Void> await(Runnable listeners) {
+    /** Calls the listeners now, within a span. The result terminates when all of them have, and fails if one did. */
+    static Mono<Void> await(Runnable listeners, TraceSpan span) {
         List<Mono<Void>> results = new ArrayList<>();
-        List<Mono<Void>> outer = CURRENT.get();
-        CURRENT.set(results);
-        try {
+        Pending outer = CURRENT.get();
+        CURRENT.set(new Pending(results, span));
+        try (TraceSpan.Scope ignored = span.open()) {
             listeners.run();
         } catch (Throwable thrown) {
             results.add(Mono.error(thrown));
@@ -38,16 +41,18 @@ final class ListenerResults {
      * itself.
      */
     static Object track(Object result) {
-        List<Mono<Void>> results = CURRENT.get();
-        ReactiveAdapter adapter = results == null
+        Pending pending = CURRENT.get();
+        ReactiveAdapter adapter = pending == null
                 ? null
                 : ReactiveAdapterRegistry.getSharedInstance().getAdapter(result.getClass());
         if (adapter == null) {
             return result;
         }
         Sinks.Empty<Void> done = Sinks.empty();
-        results.add(done.asMono());
-        return Flux.from(adapter.toPublisher(result))
+        pending.results().add(done.asMono());
+        Flux<Object> work = Flux.from(adapter.toPublisher(result));
+        TraceSpan span = pending.span();
+        return (span == TraceSpan.NONE ? work : work.contextWrite(span::addTo))
                 .doOnError(done::tryEmitError)
                 .onErrorComplete() // it is counted and logged once, whereas Spring would log each
                 .doFinally(end -> done.tryEmitEmpty());

@@ -8,6 +8,7 @@ import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.PayloadApplicationEvent;
 import org.springframework.core.Ordered;
+import reactor.util.context.ContextView;
 
 /** Forwards local events to the other instances, and publishes their events locally. */
 final class SharedEvents implements ApplicationListener<PayloadApplicationEvent<?>>, Ordered {
@@ -43,14 +44,15 @@ final class SharedEvents implements ApplicationListener<PayloadApplicationEvent<
         SharedType type = event instanceof RemoteEvent ? null : types.of(event);
         if (type != null) {
             EventFrame frame = type.write(event.getPayload());
+            ContextView trace = topic.currentTrace();
             boolean deferred = Transactions.atEnd(event.getSource(), end -> {
                 if (end == Transactions.End.COMMITTED) {
-                    topic.send(frame);
+                    topic.send(frame, trace);
                 }
             });
             if (!deferred) {
                 // Not "while one is open": listeners must not be called or skipped depending on the load.
-                topic.send(new EventFrame(frame.name(), frame.payload(), !transactions.hasSeenReactive()));
+                topic.send(new EventFrame(frame.name(), frame.payload(), !transactions.hasSeenReactive()), trace);
             }
         }
     }

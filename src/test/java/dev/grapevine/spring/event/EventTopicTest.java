@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.Grapevine;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.simulation.SimulatedCluster;
 import dev.grapevine.spring.event.EventCounts.Outcome;
 import java.time.Duration;
@@ -40,15 +41,22 @@ class EventTopicTest {
     }
 
     private EventTopic started(int node, Scheduler threads, boolean echo) {
-        EventTopic topic = new EventTopic(cluster.node(node), "events", threads, echo, (event, origin) -> {
-            if (event.name().startsWith("unknown")) {
-                return null;
-            }
-            if (event.name().equals("broken")) {
-                throw new IllegalArgumentException("Not\nreadable");
-            }
-            return () -> received.add(node + " " + event.payload().utf8().trim());
-        });
+        EventTopic topic = new EventTopic(
+                cluster.node(node),
+                "events",
+                threads,
+                echo,
+                (event, origin) -> {
+                    if (event.name().startsWith("unknown")) {
+                        return null;
+                    }
+                    if (event.name().equals("broken")) {
+                        throw new IllegalArgumentException("Not\nreadable");
+                    }
+                    return () ->
+                            received.add(node + " " + event.payload().utf8().trim());
+                },
+                GrapevineTracing.NONE);
         topic.start();
         return topic;
     }
@@ -265,12 +273,18 @@ class EventTopicTest {
         CountDownLatch working = new CountDownLatch(1);
         CountDownLatch goOn = new CountDownLatch(1);
         EventTopic[] self = new EventTopic[1];
-        self[0] = new EventTopic(alone, "events", Schedulers.boundedElastic(), true, (event, origin) -> () -> {
-            working.countDown();
-            await(goOn);
-            self[0].stop(); // would wait for itself
-            received.add("done");
-        });
+        self[0] = new EventTopic(
+                alone,
+                "events",
+                Schedulers.boundedElastic(),
+                true,
+                (event, origin) -> () -> {
+                    working.countDown();
+                    await(goOn);
+                    self[0].stop(); // would wait for itself
+                    received.add("done");
+                },
+                GrapevineTracing.NONE);
         try {
             self[0].start();
             self[0].send(new EventFrame("a", Bytes.EMPTY));

@@ -1,0 +1,236 @@
+package dev.grapevine.micrometer;
+
+import dev.grapevine.header.Headers;
+import dev.grapevine.observe.Destination;
+import dev.grapevine.observe.GrapevineTracing;
+import dev.grapevine.observe.TraceSpan;
+import io.micrometer.observation.Observation;
+import io.micrometer.observation.ObservationConvention;
+import io.micrometer.observation.ObservationRegistry;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import reactor.util.context.Context;
+import reactor.util.context.ContextView;
+
+/**
+ * Traces messages, requests and jobs as the Micrometer observations {@code grapevine.publish} and
+ * {@code grapevine.process}.
+ *
+ * <pre>{@code
+ * Grapevine.builder("shop").tracing(new MicrometerTracing(observationRegistry)).build();
+ * }</pre>
+ *
+ * <p>The registry needs the propagating sender and receiver handlers of Micrometer Tracing. A failure of an observation
+ * handler is logged and does not affect the message. This class is thread-safe. See {@code docs/tracing.md}.
+ */
+public final class MicrometerTracing implements GrapevineTracing {
+
+    /** {@code ObservationThreadLocalAccessor.KEY}, whose class needs the context-propagation library. */
+    private static final String KEY = "micrometer.observation";
+
+    private static final String INTERNAL_TOPICS = "grapevine.cache.";
+    private static final PublishConvention PUBLISH = new PublishConvention();
+    private static final ProcessConvention PROCESS = new ProcessConvention();
+    private static final Logger log = LoggerFactory.getLogger(MicrometerTracing.class);
+
+    private final ObservationRegistry registry;
+    private final DestinationTags tags;
+    private final @Nullable ObservationConvention<PublishContext> publish;
+    private final @Nullable ObservationConvention<ProcessContext> process;
+    private final AtomicBoolean hasWarned = new AtomicBoolean();
+
+    /**
+     * Creates an instance with the default conventions, which tags up to
+     * {@value MicrometerObserver#DEFAULT_MAX_TOPICS} destinations of each kind by name.
+     *
+     * @param registry the registry
+     */
+    public MicrometerTracing(ObservationRegistry registry) {
+        this(registry, MicrometerObserver.DEFAULT_MAX_TOPICS, null, null);
+    }
+
+    /**
+     * Creates an instance.
+     *
+     * @param registry the registry
+     * @param maxNames the number of topics, of services and of queues that are tagged with their own name
+     * @param publish the convention for sending, or null for a global one of the registry, or else the default
+     * @param process the convention for handling, or null likewise
+     * @throws IllegalArgumentException if {@code maxNames} is negative
+     */
+    public MicrometerTracing(
+            ObservationRegistry registry,
+            int maxNames,
+            @Nullable ObservationConvention<PublishContext> publish,
+            @Nullable ObservationConvention<ProcessContext> process) {
+        if (maxNames < 0) {
+            throw new IllegalArgumentException("maxNames must not be negative, but was " + maxNames);
+        }
+        this.registry = Objects.requireNonNull(registry, "registry");
+        this.tags = new DestinationTags(maxNames);
+        this.publish = publish;
+        this.process = process;
+    }
+
+    @Override
+    public ContextView capture(ContextView subscriber) {
+        Observation parent = parent(subscriber);
+        return parent == null ? Context.empty() : Context.of(KEY, parent);
+    }
+
+    private @Nullable Observation parent(ContextView subscriber) {
+        Object own = subscriber.getOrDefault(KEY, null);
+        return own instanceof Observation observation && !observation.isNoop()
+                ? observation
+                : registry.getCurrentObservation();
+    }
+
+    @Override
+    public TraceSpan startSend(Destination destination, ContextView subscriber) {
+        String operation =
+                switch (destination.kind()) {
+                    case TOPIC -> "publish";
+                    case SERVICE -> "request";
+                    case QUEUE -> "send";
+                };
+        return start(destination, operation, subscriber);
+    }
+
+    @Override
+    public Headers create(Destination destination, Headers headers, ContextView subscriber) {
+        TraceSpan span = start(destination, "create", subscriber);
+        span.succeed();
+        return span.inject(headers);
+    }
+
+    private TraceSpan start(Destination destination, String operation, ContextView subscriber) {
+        if (isInternal(destination)) {
+            return TraceSpan.NONE;
+        }
+        try {
+            Observation parent = parent(subscriber);
+            PublishContext context = new PublishContext(destination, tags, operation);
+            context.setParentObservation(parent);
+            Observation observation = Observation.createNotStarted(publish, PUBLISH, () -> context, registry);
+            if (observation.isNoop()) {
+                return TraceSpan.NONE;
+            }
+            if (parent == null || parent.equals(registry.getCurrentObservation())) {
+                return new Span(observation.start());
+            }
+            // Micrometer Tracing prefers the thread's span to the parent's, and OpenTelemetry reads the thread's
+            // baggage.
+            try (Observation.Scope ignored = parent.openScope()) {
+                return new Span(observation.start());
+            }
+        } catch (RuntimeException error) {
+            failed(error);
+            return TraceSpan.NONE;
+        }
+    }
+
+    @Override
+    public TraceSpan startProcess(Destination destination, Headers headers, Supplier<String> id) {
+        if (isInternal(destination)) {
+            return TraceSpan.NONE;
+        }
+        try {
+            Observation observation = Observation.createNotStarted(
+                    process, PROCESS, () -> new ProcessContext(destination, tags, headers, id), registry);
+            return observation.isNoop() ? TraceSpan.NONE : new Span(observation.start());
+        } catch (RuntimeException error) { // some propagators throw on malformed headers
+            failed(error);
+            return headers.isEmpty() ? TraceSpan.NONE : startProcess(destination, Headers.EMPTY, id);
+        }
+    }
+
+    private static boolean isInternal(Destination destination) {
+        return destination.kind() == Destination.Kind.TOPIC
+                && destination.name().startsWith(INTERNAL_TOPICS);
+    }
+
+    /** The warning names only the class, because the message may quote a received header. */
+    private void failed(RuntimeException error) {
+        if (hasWarned.compareAndSet(false, true)) {
+            log.warn(
+                    "An observation failed with {}, so a trace is incomplete. Enable DEBUG to see each failure",
+                    error.getClass().getName());
+        }
+        log.debug("An observation failed", error);
+    }
+
+    private final class Span implements TraceSpan {
+
+        private final Observation observation;
+        private final AtomicBoolean hasEnded = new AtomicBoolean();
+
+        Span(Observation observation) {
+            this.observation = observation;
+        }
+
+        @Override
+        public Headers inject(Headers headers) {
+            return observation.getContext() instanceof PublishContext context
+                    ? TraceHeaders.merge(headers, context.traceHeaders())
+                    : headers;
+        }
+
+        @Override
+        public Context addTo(Context context) {
+            return context.put(KEY, observation);
+        }
+
+        @Override
+        public Scope open() {
+            try {
+                Observation.Scope scope = observation.openScope();
+                return () -> guarded(scope::close);
+            } catch (RuntimeException error) {
+                failed(error);
+                return Scope.NONE;
+            }
+        }
+
+        @Override
+        public void succeed() {
+            end("success", null);
+        }
+
+        @Override
+        public void fail(Throwable error) {
+            end("error", error);
+        }
+
+        @Override
+        public void cancel() {
+            end("cancelled", null);
+        }
+
+        private void end(String outcome, @Nullable Throwable error) {
+            if (!hasEnded.compareAndSet(false, true)) {
+                return;
+            }
+            if (observation.getContext() instanceof PublishContext context) {
+                context.outcome = outcome;
+            } else if (observation.getContext() instanceof ProcessContext context) {
+                context.outcome = outcome;
+            }
+            if (error != null) {
+                guarded(() -> observation.error(error));
+            }
+            guarded(observation::stop);
+        }
+
+        private void guarded(Runnable action) {
+            try {
+                action.run();
+            } catch (RuntimeException error) {
+                failed(error);
+            }
+        }
+    }
+}

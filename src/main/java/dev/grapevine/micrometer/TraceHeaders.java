@@ -1,0 +1,52 @@
+package dev.grapevine.micrometer;
+
+import dev.grapevine.header.Headers;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+
+/** Combines the headers that a tracer has written with those of the application. */
+final class TraceHeaders {
+
+    /** What identifies a span in the W3C and B3 formats. A receiver may prefer any of them to the one we send. */
+    private static final Set<String> IDENTITY = Set.of(
+            "traceparent",
+            "tracestate",
+            "b3",
+            "X-B3-TraceId",
+            "X-B3-SpanId",
+            "X-B3-ParentSpanId",
+            "X-B3-Sampled",
+            "X-B3-Flags");
+
+    private TraceHeaders() {}
+
+    /** Replaces forwarded trace headers. If the new ones do not fit, leaves out the baggage, and then all of them. */
+    static Headers merge(Headers own, Map<String, String> trace) {
+        if (trace.isEmpty()) {
+            return own;
+        }
+        Headers fresh = own;
+        if (!own.isEmpty()) {
+            for (String name : IDENTITY) {
+                fresh = fresh.without(name);
+            }
+        }
+        try {
+            return fresh.with(Headers.of(trace));
+        } catch (IllegalArgumentException tooLarge) {
+            return withIdentity(fresh, trace);
+        }
+    }
+
+    private static Headers withIdentity(Headers own, Map<String, String> trace) {
+        Map<String, String> identity = new HashMap<>(trace);
+        identity.keySet().retainAll(IDENTITY);
+        identity.remove("tracestate"); // optional, and the only one without a fixed size
+        try {
+            return own.with(Headers.of(identity));
+        } catch (IllegalArgumentException tooLarge) {
+            return own;
+        }
+    }
+}

@@ -1,0 +1,8 @@
+package dev.grapevine.spring.tracing;
+
+class OpenTelemetryTracerTest extends TracesCrossInstances {
+
+    OpenTelemetryTracerTest() {
+        super(TracedShop.BRAVE);
+    }
+}
