@@ -277,8 +277,8 @@ public final class NodeCore {
         if (frame instanceof CallSegment segment) {
             calls.receive(peer, segment);
         } else if (frame instanceof DisseminationFrame publication) {
-            topics.receive(peer, publication, now, out);
             tailLoss.heard(peer, publication, now.nanos());
+            topics.receive(peer, publication, now, out);
         } else if (frame instanceof MembershipFrame membership) {
             swim.receive(peer, membership, now, fromSwim(now));
         } else if (frame instanceof AntiEntropyFrame.Applied answer) {

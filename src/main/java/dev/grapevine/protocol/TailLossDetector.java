@@ -78,13 +78,14 @@ final class TailLossDetector {
         lost.putIfAbsent(peer, new Loss(now));
     }
 
-    /** Tracks a peer's final digest. Publishing after it requires another final digest. */
+    /** Tracks a peer's final digest. Publishing after it requires another final digest. Precedes the processing of the frame. */
     void heard(Origin peer, DisseminationFrame frame, long now) {
         if (frame.equals(StreamDigest.LAST)) {
             finished.put(peer, now);
         } else if (!finished.isEmpty()
                 && frame instanceof Pushed pushed
-                && pushed.origin().equals(peer)) {
+                && pushed.origin().equals(peer)
+                && !topics.isRetransmission(pushed)) {
             finished.remove(peer);
         }
     }

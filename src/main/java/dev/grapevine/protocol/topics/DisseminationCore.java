@@ -14,6 +14,7 @@ import dev.grapevine.protocol.frame.DisseminationFrame.Interest;
 import dev.grapevine.protocol.frame.DisseminationFrame.Prune;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.frame.DisseminationFrame.Pull;
+import dev.grapevine.protocol.frame.DisseminationFrame.Pushed;
 import dev.grapevine.protocol.frame.DisseminationFrame.Resumed;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamClock;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
@@ -397,6 +398,12 @@ public final class DisseminationCore implements PublishCapacity {
     public void unheard(Origin member, boolean wasAway, Effects out) {
         departed.unheard(member);
         observed(out).add(new Effect.TailLoss(member, order.unheard(member, inbound.next(member)), wasAway));
+    }
+
+    /** Returns whether pushed messages are within the position that their stream is known to have. */
+    public boolean isRetransmission(Pushed run) {
+        InboundStream stream = inbound.table().find(run.origin(), run.topic());
+        return stream != null && run.last() <= stream.knownLast();
     }
 
     /** Reports possible tail loss for the streams that could not be resumed before their publisher stopped. */

@@ -57,7 +57,8 @@ class NodeLoopTest {
     /** A value for each component type of an input or effect that is not an enum or a plain record. */
     private static final Map<Class<?>, Object> SAMPLES = Map.ofEntries(
             Map.entry(int.class, 1),
-            Map.entry(long.class, 1L), Map.entry(Long.class, 1L),
+            Map.entry(long.class, 1L),
+            Map.entry(Long.class, 1L),
             Map.entry(boolean.class, false),
             Map.entry(String.class, "name"),
             Map.entry(List.class, List.of()),

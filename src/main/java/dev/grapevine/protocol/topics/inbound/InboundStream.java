@@ -132,7 +132,7 @@ public final class InboundStream extends KnownStream {
         }
     }
 
-    long knownLast() {
+    public long knownLast() {
         return knownLast;
     }
 

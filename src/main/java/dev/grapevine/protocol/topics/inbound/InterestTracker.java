@@ -19,11 +19,13 @@ import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.topics.stream.Limits;
 import dev.grapevine.protocol.topics.stream.Topology;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -51,6 +53,9 @@ public final class InterestTracker {
 
     /** How long to wait for the publisher in partial-view mode, where it may have no link. */
     static final long PARTIAL_NANOS = 2_000_000_000L;
+
+    /** The interval at which a publisher is told that a catch-up continues, since one request can take long to serve. */
+    static final long KEEP_ALIVE_NANOS = 250_000_000L;
 
     private static final long ABANDON_NANOS = 60_000_000_000L;
 
@@ -250,6 +255,7 @@ public final class InterestTracker {
             resumes.remove(stream);
         } else {
             resume.last = answer.last();
+            resume.due = now + KEEP_ALIVE_NANOS;
         }
         return stream;
     }
@@ -274,6 +280,7 @@ public final class InterestTracker {
     /** Repeats overdue requests, and reports the streams that have caught up. */
     void tick(long now, Effects out) {
         int budget = REQUESTS_PER_ROUND;
+        Set<Origin> keptAlive = new HashSet<>();
         for (Iterator<Map.Entry<InboundStream, Resume>> all = resumes.entrySet().iterator(); all.hasNext(); ) {
             Map.Entry<InboundStream, Resume> entry = all.next();
             InboundStream stream = entry.getKey();
@@ -288,6 +295,11 @@ public final class InterestTracker {
                 all.remove();
             } else if (resume.last == 0 && now - resume.due >= 0 && budget-- > 0) {
                 request(stream, resume, now, out);
+            } else if (resume.last > 0 && now - resume.due >= 0) {
+                resume.due = now + KEEP_ALIVE_NANOS;
+                if (keptAlive.add(stream.origin())) {
+                    send(stream, Interest.Kind.QUERY, resume.number, 0, out);
+                }
             }
         }
     }

@@ -94,6 +94,8 @@ public final class InterestRouter {
         } else if (retainedBytes >= MIN_RETAINED_BYTES) {
             isUsed = true;
             interest.mute(stream, frame.number());
+        } else {
+            interest.hasIgnoredMutes = true;
         }
     }
 
@@ -136,7 +138,7 @@ public final class InterestRouter {
     /** Makes the peers resume a stream that is evicted as idle, so that they can evict it too. */
     void evicted(LocalStream stream, long now, Effects out) {
         for (RemoteReader reader : readers.linked()) {
-            if (reader.mutes(stream)) {
+            if (reader.mutes(stream) || reader.interest().hasIgnoredMutes) {
                 reader.interest().unmute(stream);
                 sendClock(reader.origin(), stream.topic(), now, out);
             }
@@ -172,7 +174,7 @@ public final class InterestRouter {
         behind.clear();
         for (RemoteReader reader : readers.linked()) {
             ReaderInterest interest = reader.interest();
-            long limit = position - retainedBytes / 4 * 3;
+            long limit = position - retainedBytes / 2;
             if (interest.oldestNeeded(Long.MAX_VALUE, now) < limit
                     && interest.oldestNeeded(PROBE_NANOS + 2 * roundTrip(reader), now) < limit) {
                 behind.add(interest);

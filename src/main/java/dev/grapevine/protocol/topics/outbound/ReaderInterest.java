@@ -24,12 +24,18 @@ final class ReaderInterest {
     /** How long a peer may be silent before it is probed again, or stops counting as catching up. */
     static final long SILENCE_NANOS = 1_000_000_000L;
 
-    private static final long MAX_CATCH_UP_NANOS = 10_000_000_000L;
+    private static final long MAX_CATCH_UP_NANOS = 30_000_000_000L;
 
     private final Origin peer;
     private final BitSet muted = new BitSet();
     private final Map<String, CatchUp> catchUps = new LinkedHashMap<>();
     private long latestResume;
+
+    /** The time of the last request that belongs to a catch-up. */
+    private long heardAt;
+
+    /** Whether the peer regards streams as muted that are not. */
+    boolean hasIgnoredMutes;
 
     /** The position of the first message that was skipped since the last probe. */
     private long unprobed = NONE;
@@ -102,17 +108,20 @@ final class ReaderInterest {
     }
 
     void beginCatchUp(String stream, long position, long now) {
+        if (now - heardAt >= SILENCE_NANOS) {
+            catchUps.clear(); // they have expired
+        }
         catchUps.putIfAbsent(stream, new CatchUp(Math.min(position, Math.min(probed, unprobed)), now));
         progressed(stream, now);
     }
 
     /** Records a request for a stream, and returns whether the peer is catching up with it. */
     boolean progressed(String stream, long now) {
-        CatchUp catchUp = catchUps.get(stream);
-        if (catchUp != null) {
-            catchUp.heardAt = now;
+        boolean isCatchingUp = catchUps.containsKey(stream);
+        if (isCatchingUp) {
+            heardAt = now;
         }
-        return catchUp != null;
+        return isCatchingUp;
     }
 
     void endCatchUp(String stream) {
@@ -128,7 +137,7 @@ final class ReaderInterest {
         long oldest = probed != NONE && now - probedAt >= timeout ? NONE : Math.min(probed, unprobed);
         for (Iterator<CatchUp> all = catchUps.values().iterator(); all.hasNext(); ) {
             CatchUp first = all.next();
-            if (now - first.heardAt < SILENCE_NANOS && now - first.startedAt < MAX_CATCH_UP_NANOS) {
+            if (now - heardAt < SILENCE_NANOS && now - first.startedAt < MAX_CATCH_UP_NANOS) {
                 return Math.min(oldest, first.position);
             }
             all.remove();
@@ -136,15 +145,5 @@ final class ReaderInterest {
         return oldest;
     }
 
-    private static final class CatchUp {
-
-        private final long position;
-        private final long startedAt;
-        private long heardAt;
-
-        CatchUp(long position, long now) {
-            this.position = position;
-            this.startedAt = now;
-        }
-    }
+    private record CatchUp(long position, long startedAt) {}
 }
