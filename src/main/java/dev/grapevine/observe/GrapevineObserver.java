@@ -136,7 +136,10 @@ public interface GrapevineObserver {
     default void published(String topic, int count) {}
 
     /**
-     * Called when messages arrive in order, including this node's own, whether or not the topic has subscribers.
+     * Called when messages arrive in order, including this node's own.
+     *
+     * <p>A topic without local subscribers is reported too, until this node mutes it: in a full mesh, other members soon
+     * stop sending it a busy topic that is not causal. The messages that it is not sent are neither delivered nor lost.
      *
      * @param topic the topic name
      * @param count the number of messages
@@ -152,10 +155,10 @@ public interface GrapevineObserver {
     default void lost(String topic, long count) {}
 
     /**
-     * Called when a subscriber misses messages because its buffer overflowed, its codec failed, or it rejected every
-     * delivery attempt.
+     * Called when a subscriber misses messages because its buffer or the backlog overflowed, or because it rejected
+     * every delivery attempt. A message that its codec cannot decode is reported to {@link #rejected} instead.
      *
-     * @param topic the topic name
+     * @param topic the topic name, or the pattern of a pattern subscription
      * @param count the number of messages
      */
     default void subscriberMissed(String topic, long count) {}
