@@ -49,7 +49,7 @@ public record Demand(long window, long leaseMillis, boolean strict) {
 
     /** The approximate heap size of one message. */
     public static long cost(Bytes payload) {
-        int objects = payload instanceof HeaderedBytes ? 2 : 1;
+        long objects = payload instanceof HeaderedBytes ? 2 : 1;
         return (long) HeaderedBytes.size(payload) + objects * DisseminationFrame.MESSAGE_OVERHEAD;
     }
 

@@ -156,6 +156,10 @@ public final class Outbox extends Flux<List<Frame>> implements Subscription {
         lagging = false;
     }
 
+    boolean isClosed() {
+        return closed;
+    }
+
     /** Returns the number of queued bytes. */
     long bytes() {
         return bytes;

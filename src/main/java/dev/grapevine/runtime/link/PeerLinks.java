@@ -226,7 +226,7 @@ public final class PeerLinks implements AdmissionController.Room {
     /** Adds a frame to a peer's outbox; {@link #flush()} sends it. */
     public void send(Origin to, Lane lane, Frame frame) {
         PeerLink peer = links.get(to);
-        if (peer == null) {
+        if (peer == null || peer.outbox(lane).isClosed()) {
             observer.framesDropped(DropReason.NO_LINK, lane, 1);
             return;
         }

@@ -239,6 +239,9 @@ public final class InterestTracker {
         }
         InboundStream stream = table.find(from, answer.topic());
         Resume resume = stream == null ? null : resumes.get(stream);
+        if (stream != null && resume == null && answer.start() <= answer.last()) {
+            send(stream, Interest.Kind.CAUGHT_UP, answer.number(), 0, out); // the publisher served a repeated request
+        }
         if (stream == null || resume == null || resume.number != answer.number() || resume.last > 0) {
             return null;
         }

@@ -9,6 +9,7 @@ import java.util.BitSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The streams that one linked peer has muted, and the skipped messages that it may still need.
@@ -31,8 +32,8 @@ final class ReaderInterest {
     private final Map<String, CatchUp> catchUps = new LinkedHashMap<>();
     private long latestResume;
 
-    /** The time of the last request that belongs to a catch-up. */
-    private long heardAt;
+    /** The time of the last request that belongs to a lasting catch-up. */
+    private @Nullable Long heardAt;
 
     /** Whether the peer regards streams as muted that are not. */
     boolean hasIgnoredMutes;
@@ -108,20 +109,19 @@ final class ReaderInterest {
     }
 
     void beginCatchUp(String stream, long position, long now) {
-        if (now - heardAt >= SILENCE_NANOS) {
-            catchUps.clear(); // they have expired
+        if (!progressed(stream, now)) {
+            catchUps.put(stream, new CatchUp(Math.min(position, Math.min(probed, unprobed)), now));
         }
-        catchUps.putIfAbsent(stream, new CatchUp(Math.min(position, Math.min(probed, unprobed)), now));
-        progressed(stream, now);
     }
 
     /** Records a request for a stream, and returns whether the peer is catching up with it. */
     boolean progressed(String stream, long now) {
-        boolean isCatchingUp = catchUps.containsKey(stream);
-        if (isCatchingUp) {
+        CatchUp catchUp = catchUps.get(stream);
+        // Brief catch-ups must not keep alive one whose end was lost.
+        if (catchUp != null && now - catchUp.startedAt >= SILENCE_NANOS / 2) {
             heardAt = now;
         }
-        return isCatchingUp;
+        return catchUp != null;
     }
 
     void endCatchUp(String stream) {
@@ -137,7 +137,9 @@ final class ReaderInterest {
         long oldest = probed != NONE && now - probedAt >= timeout ? NONE : Math.min(probed, unprobed);
         for (Iterator<CatchUp> all = catchUps.values().iterator(); all.hasNext(); ) {
             CatchUp first = all.next();
-            if (now - heardAt < SILENCE_NANOS && now - first.startedAt < MAX_CATCH_UP_NANOS) {
+            long age = now - first.startedAt;
+            boolean isHeard = heardAt != null && now - heardAt < SILENCE_NANOS;
+            if (age < (isHeard ? MAX_CATCH_UP_NANOS : SILENCE_NANOS)) {
                 return Math.min(oldest, first.position);
             }
             all.remove();
