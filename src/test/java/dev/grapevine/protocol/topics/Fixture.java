@@ -9,7 +9,9 @@ import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
 import dev.grapevine.protocol.frame.Lane;
+import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.PublishFlow;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.ProtocolEvent;
@@ -36,6 +38,7 @@ public final class Fixture {
     private final DisseminationCore core;
     private final List<Effect> effects = new ArrayList<>();
     private final Set<Origin> present = new HashSet<>();
+    private final PeerCapabilities capabilities = new PeerCapabilities();
     private long nanos = -5_000_000_000L; // the beginning of the clock means nothing, so it may be negative
 
     public Fixture() {
@@ -44,7 +47,7 @@ public final class Fixture {
 
     public Fixture(DisseminationSettings settings) {
         core = new DisseminationCore(
-                SELF, settings, new SplittableRandom(1), present::contains, new PeerCapabilities(), () -> 0);
+                SELF, settings, new SplittableRandom(1), present::contains, capabilities, () -> 0);
     }
 
     /** A member with links to a few of many, who all are present; the links have no length. */
@@ -194,8 +197,61 @@ public final class Fixture {
     }
 
     /** Streams that are not used may rest. */
-    public void rest(boolean isCalm) {
-        core.rest(isCalm, now(), effect -> {});
+    public List<Effect> rest(boolean isCalm) {
+        effects.clear();
+        core.rest(isCalm, now(), effects::add);
+        return List.copyOf(effects);
+    }
+
+    /** A link to a peer that speaks the given protocol version. */
+    public List<Effect> linkUp(Origin peer, int version) {
+        capabilities.negotiate(peer, version);
+        return linkUp(peer);
+    }
+
+    public void demandKnown() {
+        core.demandKnown();
+    }
+
+    /** A topic, or the stream name of a pattern, gains its first subscriber now. */
+    public List<Effect> subscribe(String name) {
+        effects.clear();
+        core.demandChanged(new Input.DemandChanged(name, Demand.UNLIMITED, nanos), now(), effects::add);
+        return List.copyOf(effects);
+    }
+
+    public void unsubscribe(String name) {
+        core.demandChanged(new Input.DemandChanged(name, Demand.UNLIMITED, null), now(), effects::add);
+    }
+
+    /** Ends a step. */
+    public List<Effect> settle() {
+        effects.clear();
+        core.settle(() -> false, now(), effects::add);
+        return List.copyOf(effects);
+    }
+
+    /** Returns whether publishers of a stream have to wait. */
+    public boolean isParked(String stream) {
+        return core.credit(new PublishFlow(stream, false, false)) <= 0;
+    }
+
+    public List<Effect> endPublishing() {
+        effects.clear();
+        core.endPublishing(now(), effects::add);
+        return List.copyOf(effects);
+    }
+
+    public boolean isCaughtUp() {
+        return core.isCaughtUp(nanos);
+    }
+
+    public void otherZone(Origin peer, String zone) {
+        core.otherZone(peer, zone);
+    }
+
+    public long nanos() {
+        return nanos;
     }
 
     public boolean mayPublish(String topic) {
@@ -237,6 +293,10 @@ public final class Fixture {
 
     public static Effect control(Origin to, DisseminationFrame frame) {
         return new Effect.Send(to, Lane.CONTROL, frame);
+    }
+
+    public static Effect critical(Origin to, DisseminationFrame frame) {
+        return new Effect.Send(to, Lane.CRITICAL, frame);
     }
 
     public static Effect bulk(Origin to, DisseminationFrame frame) {

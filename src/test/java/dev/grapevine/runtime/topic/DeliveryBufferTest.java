@@ -1,12 +1,14 @@
 package dev.grapevine.runtime.topic;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Overflow;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -40,6 +42,48 @@ class DeliveryBufferTest {
     private static String tell(MessageBatch run) {
         String range = (run.origin().equals(A) ? "A" : "B") + run.first() + ".." + run.last();
         return run.gap() == null ? range : range + " " + run.gap();
+    }
+
+    @Test
+    void theGapsOfTooManyTopicsCollapseIntoOneOpenEndedGapPerPublisher() {
+        DeliveryBuffer buffer = new DeliveryBuffer(1, Overflow.DROP_NEWEST);
+        for (int topic = 0; topic <= DeliveryBuffer.MAX_PATTERN_GAPS + 2; topic++) {
+            buffer.offer(messages(topic % 2 == 0 ? A : B, 1, 1).on("t" + topic));
+        }
+
+        assertThat(buffer.poll(1, Long.MAX_VALUE)).isEqualTo(MessageBatch.gap(A, 1, 0, Gap.Reason.OVERFLOW));
+        assertThat(drain(buffer, 1)).containsExactly("B1..0 OVERFLOW", "A1..1", "A1..1 OVERFLOW");
+    }
+
+    @Test
+    void theGapsOfEverNewTopicsDoNotStarveTheMessages() {
+        DeliveryBuffer buffer = new DeliveryBuffer(4, Overflow.DROP_OLDEST);
+        int messages = 0;
+        for (int round = 0; round < 100; round++) {
+            buffer.offer(messages(A, 1, 1).on("a" + round));
+            buffer.offer(messages(A, 1, 1).on("b" + round));
+            messages += buffer.poll(1, Long.MAX_VALUE).messages();
+        }
+
+        assertThat(messages).isGreaterThanOrEqualTo(12);
+    }
+
+    /** A scan of the buffer for each gap would take minutes. */
+    @Test
+    void theGapsOfManyTopicsAreTakenInLinearTime() {
+        int capacity = 60_000;
+        DeliveryBuffer buffer = new DeliveryBuffer(capacity, Overflow.DROP_NEWEST);
+        for (int topic = 0; topic < 2 * capacity; topic++) {
+            buffer.offer(messages(A, 1, 1).on("t" + topic));
+        }
+        for (int topic = 0; topic < capacity; topic++) {
+            buffer.poll(1, Long.MAX_VALUE);
+            buffer.offer(messages(A, 1, 1).on("later" + topic));
+        }
+
+        List<String> told = assertTimeoutPreemptively(Duration.ofSeconds(20), () -> drain(buffer, 1));
+
+        assertThat(Collections.frequency(told, "A1..1 OVERFLOW")).isEqualTo(capacity);
     }
 
     @Test

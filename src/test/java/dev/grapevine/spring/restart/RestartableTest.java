@@ -13,6 +13,12 @@ import dev.grapevine.replicated.ReplicatedRegister;
 import dev.grapevine.replicated.ReplicatedSet;
 import dev.grapevine.request.Service;
 import dev.grapevine.topic.Topic;
+import dev.grapevine.topic.TopicPattern;
+import dev.grapevine.topic.SubscriberOptions;
+import dev.grapevine.topic.Start;
+import dev.grapevine.codec.Codecs;
+import java.time.Duration;
+import reactor.test.StepVerifier;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.List;
@@ -31,6 +37,7 @@ class RestartableTest {
     private static final Map<Class<?>, Class<?>> WRAPPERS = Map.ofEntries(
             Map.entry(Grapevine.class, RestartableGrapevine.class),
             Map.entry(Topic.class, RestartableTopic.class),
+            Map.entry(TopicPattern.class, RestartablePattern.class),
             Map.entry(Service.class, RestartableService.class),
             Map.entry(WorkQueue.class, RestartableQueue.class),
             Map.entry(ReplicatedMap.class, RestartableMap.class),
@@ -60,6 +67,28 @@ class RestartableTest {
                 .toList();
 
         assertThat(handles).isNotEmpty().isSubsetOf(WRAPPERS.keySet());
+    }
+
+    @Test
+    void aPatternKeepsItsOptionsOnTheNextNode() {
+        Duration patience = Duration.ofSeconds(30);
+        RestartableGrapevine bean = new RestartableGrapevine(
+                () -> Grapevine.builder("restartable").bind("127.0.0.1:0").build());
+        TopicPattern<String> pattern =
+                bean.matching("a.*", Codecs.utf8()).with(SubscriberOptions.DEFAULT.withStart(Start.RETAINED));
+        bean.start().then(bean.stop()).block(patience);
+        bean.renew();
+        try {
+            bean.start().then(bean.topic("a.b", Codecs.utf8()).publish("x")).block(patience);
+
+            StepVerifier.create(pattern.envelopes().messages().map(message -> message.topic() + "=" + message.value().value()))
+                    .expectNext("a.b=x")
+                    .thenCancel()
+                    .verify(patience);
+            assertThat(pattern.pattern()).isEqualTo("a.*");
+        } finally {
+            bean.stop().block(patience);
+        }
     }
 
     @ParameterizedTest
