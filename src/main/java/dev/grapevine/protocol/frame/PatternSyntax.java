@@ -32,18 +32,21 @@ public final class PatternSyntax {
         return null;
     }
 
-    /** Returns whether a valid pattern matches a topic. */
+    /** Returns whether a valid pattern matches a topic. Allocates nothing, since a new pattern is tried on all streams. */
     public static boolean matches(String pattern, String topic) {
-        String[] wanted = tokens(pattern);
-        String[] actual = tokens(topic);
-        for (int i = 0; i < Math.min(wanted.length, actual.length); i++) {
-            if (wanted[i].equals(REST)) {
-                return !isInternal(topic);
-            } else if (!wanted[i].equals(ONE) && !wanted[i].equals(actual[i])) {
+        int at = 0;
+        for (int i = 0; i < pattern.length(); i++) {
+            char wanted = pattern.charAt(i);
+            if (wanted == REST.charAt(0)) {
+                at = topic.length();
+            } else if (wanted == ONE.charAt(0)) {
+                int dot = topic.indexOf('.', at);
+                at = dot < 0 ? topic.length() : dot;
+            } else if (at == topic.length() || topic.charAt(at++) != wanted) {
                 return false;
             }
         }
-        return wanted.length == actual.length && !isInternal(topic);
+        return at == topic.length() && !isInternal(topic);
     }
 
     /** The topics of shared caches and Spring events have formats of their own, so no pattern matches them. */

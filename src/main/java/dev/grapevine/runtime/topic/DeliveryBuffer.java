@@ -4,6 +4,8 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Overflow;
 import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.TreeSet;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
@@ -38,6 +40,9 @@ final class DeliveryBuffer implements DeliveryQueue {
     /** Gaps of publishers that may have published more than is known. Emitted after all their known messages. */
     private final Map<MessageBatch.Source, MessageBatch> openEndedGaps = new TreeMap<>();
 
+    /** Gaps that have waited for too many messages of other publishers. Emitted before anything else. */
+    private final ArrayDeque<MessageBatch> overdueGaps = new ArrayDeque<>();
+
     private int messages;
     private long largeBytes;
     private long takenSinceGaps;
@@ -58,8 +63,7 @@ final class DeliveryBuffer implements DeliveryQueue {
         if (overflowed) {
             return 0;
         }
-        if (batch.topic() != null
-                && leadingGaps.size() + trailingGaps.size() + openEndedGaps.size() > MAX_PATTERN_GAPS) {
+        if (batch.topic() != null && gaps() > MAX_PATTERN_GAPS) {
             collapseGaps();
         }
         if (batch.isOpenEnded()) {
@@ -97,18 +101,19 @@ final class DeliveryBuffer implements DeliveryQueue {
         return (long) batch.messages() - fitting;
     }
 
+    private int gaps() {
+        return overdueGaps.size() + leadingGaps.size() + trailingGaps.size() + openEndedGaps.size();
+    }
+
     /** Replaces the gaps of all topics by one open-ended gap per publisher. */
     private void collapseGaps() {
-        Set<Origin> publishers = new HashSet<>();
-        for (Map<MessageBatch.Source, MessageBatch> gaps : List.of(leadingGaps, trailingGaps, openEndedGaps)) {
-            gaps.keySet().forEach(source -> publishers.add(source.origin()));
+        Set<Origin> publishers = new TreeSet<>();
+        for (Collection<MessageBatch> gaps :
+                List.of(overdueGaps, leadingGaps.values(), trailingGaps.values(), openEndedGaps.values())) {
+            gaps.forEach(gap -> publishers.add(gap.origin()));
             gaps.clear();
         }
-        for (Origin publisher : publishers) {
-            MessageBatch gap = MessageBatch.gap(publisher, 1, 0, Gap.Reason.OVERFLOW);
-            leadingGaps.put(gap.source(), gap);
-        }
-        takenSinceGaps = capacity; // emits them first
+        publishers.forEach(publisher -> overdueGaps.add(MessageBatch.gap(publisher, 1, 0, Gap.Reason.OVERFLOW)));
     }
 
     /** Returns how many leading messages of a batch fit into the buffer. */
@@ -212,13 +217,19 @@ final class DeliveryBuffer implements DeliveryQueue {
      */
     @Override
     public synchronized @Nullable MessageBatch poll(int max, long maxLargeBytes) {
+        if (takenSinceGaps >= capacity && !batches.isEmpty()) {
+            collectOverdueGaps();
+        }
+        if (!overdueGaps.isEmpty()) {
+            return overdueGaps.remove();
+        }
         MessageBatch next = batches.peek();
         if (next == null) {
             MessageBatch before = takeAny(leadingGaps);
             MessageBatch trailing = before != null ? before : takeAny(trailingGaps);
             return trailing != null ? trailing : takeAny(openEndedGaps);
         }
-        MessageBatch before = takenSinceGaps >= capacity ? pollOverdueGap() : leadingGaps.remove(next.source());
+        MessageBatch before = leadingGaps.remove(next.source());
         if (before != null) {
             return before;
         }
@@ -240,34 +251,22 @@ final class DeliveryBuffer implements DeliveryQueue {
     }
 
     /**
-     * Returns a leading gap, or a gap of a publisher without buffered messages, or null if there is none. Called once
-     * per {@code capacity} messages, so that other publishers' traffic cannot delay such a gap indefinitely.
+     * Collects the leading gaps, and those of publishers without buffered messages. Called once per {@code capacity}
+     * messages, so that other publishers' traffic cannot delay such a gap indefinitely.
      */
-    private @Nullable MessageBatch pollOverdueGap() {
-        MessageBatch before = takeAny(leadingGaps);
-        if (before != null) {
-            return before;
+    private void collectOverdueGaps() {
+        takenSinceGaps = 0;
+        overdueGaps.addAll(leadingGaps.values());
+        leadingGaps.clear();
+        if (trailingGaps.isEmpty() && openEndedGaps.isEmpty()) {
+            return;
         }
         Set<MessageBatch.Source> waiting = new HashSet<>();
         batches.forEach(batch -> waiting.add(batch.source()));
-        MessageBatch trailing = takeExcept(waiting, trailingGaps);
-        if (trailing == null) {
-            trailing = takeExcept(waiting, openEndedGaps);
+        for (Map<MessageBatch.Source, MessageBatch> gaps : List.of(trailingGaps, openEndedGaps)) {
+            gaps.values().stream().filter(gap -> !waiting.contains(gap.source())).forEach(overdueGaps::add);
+            gaps.keySet().retainAll(waiting);
         }
-        if (trailing == null) {
-            takenSinceGaps = 0;
-        }
-        return trailing;
-    }
-
-    private static @Nullable MessageBatch takeExcept(
-            Set<MessageBatch.Source> waiting, Map<MessageBatch.Source, MessageBatch> gaps) {
-        for (MessageBatch.Source source : gaps.keySet()) {
-            if (!waiting.contains(source)) {
-                return gaps.remove(source);
-            }
-        }
-        return null;
     }
 
     private static @Nullable MessageBatch takeAny(Map<MessageBatch.Source, MessageBatch> dropped) {
@@ -291,7 +290,7 @@ final class DeliveryBuffer implements DeliveryQueue {
 
     @Override
     public synchronized boolean isEmpty() {
-        return batches.isEmpty() && leadingGaps.isEmpty() && trailingGaps.isEmpty() && openEndedGaps.isEmpty();
+        return batches.isEmpty() && gaps() == 0;
     }
 
     /**
@@ -306,6 +305,7 @@ final class DeliveryBuffer implements DeliveryQueue {
     @Override
     public synchronized void clear() {
         batches.clear();
+        overdueGaps.clear();
         leadingGaps.clear();
         trailingGaps.clear();
         openEndedGaps.clear();

@@ -95,7 +95,7 @@ final class ReplaySession {
         if (cursor != null) {
             cursor.unheard();
         } else {
-            long from = live.containsKey(stream) || isFull() ? Math.max(next, deliveredBefore(stream)) : 1;
+            long from = live.containsKey(stream) || !mayReplay(name) ? Math.max(next, deliveredBefore(stream)) : 1;
             giveUp(new Effect.Gap(name, publisher, from, from - 1), out);
         }
     }
@@ -119,7 +119,7 @@ final class ReplaySession {
         if (behind.containsKey(stream)) {
             return false;
         }
-        if (isFull() || StreamName.isCausal(stream.name)) {
+        if (!mayReplay(stream.name)) {
             return true;
         }
         if (first == 1) {
@@ -130,8 +130,9 @@ final class ReplaySession {
         return false;
     }
 
-    private boolean isFull() {
-        return live.size() + behind.size() >= Limits.REPLAY_STREAMS;
+    /** A causal stream that matches a pattern is delivered live only, and so is any stream beyond the limit. */
+    private boolean mayReplay(String name) {
+        return live.size() + behind.size() < Limits.REPLAY_STREAMS && !StreamName.isCausal(name);
     }
 
     private @Nullable ReplayCursor first() {
@@ -255,7 +256,7 @@ final class ReplaySession {
     /** Queues a stream for replay if it is new to this session and has earlier messages. */
     void discovered(Origin origin, String name) {
         Stream stream = new Stream(origin, name);
-        if (!live.containsKey(stream) && !behind.containsKey(stream) && !isFull() && !StreamName.isCausal(name)) {
+        if (!live.containsKey(stream) && !behind.containsKey(stream) && mayReplay(name)) {
             KnownStream known = sources.find(origin, name);
             if (known != null && known.last() > 0) {
                 begin(origin, name, known.last() + 1);

@@ -13,6 +13,7 @@ import static dev.grapevine.protocol.topics.Fixture.payloadsOfLength;
 import static dev.grapevine.protocol.topics.Fixture.run;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.DisseminationFrame.Credit;
@@ -40,6 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class InterestRouterTest {
 
     private static final Duration SECOND = Duration.ofSeconds(1);
+    private static final List<Bytes> MEBIBYTE = payloadsOfLength(1, 1 << 20);
     private static final Effect PROBE = critical(ANN, new CreditRequest(NEWS));
 
     private Fixture node = muted(new Fixture());
@@ -288,6 +290,8 @@ class InterestRouterTest {
     private static Fixture muted(Fixture node) {
         node.linkUp(ANN, Capability.LATEST_VERSION);
         node.linkUp(BEN, Capability.LATEST_VERSION);
+        node.after(Duration.ofSeconds(10)); // a joining member parks its publishers for other reasons
+        node.settle();
         node.publish(1, 1);
         assertThat(node.receive(ANN, new Interest(NEWS, Kind.MUTE, 1, 0))).isEmpty();
         return node;
@@ -313,7 +317,7 @@ class InterestRouterTest {
     private List<Effect> publishMebibytes(String stream, int count) {
         List<Effect> effects = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            effects.addAll(node.publish(stream, payloadsOfLength(1, 1 << 20)));
+            effects.addAll(node.publish(stream, MEBIBYTE));
         }
         return effects;
     }
