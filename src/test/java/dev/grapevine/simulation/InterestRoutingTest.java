@@ -7,6 +7,7 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.protocol.step.RejectReason;
+import dev.grapevine.protocol.topics.stream.Limits;
 import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Message;
@@ -135,6 +136,26 @@ class InterestRoutingTest {
         assertReceives(others, 1, 10_000);
     }
 
+    /** The round trip exceeds the first timeout, so that each request is sent twice. */
+    @Test
+    void aRepeatedResumeDoesNotParkThePublisherWhileOtherSubscriptionsComeAndGo() {
+        start(builder(2).latency(Duration.ofMillis(100), Duration.ZERO));
+        mute("t", Priority.NORMAL);
+        cluster.await(toEachRoom(100, 1).then(toEachRoom(100, 4_000)), PATIENCE);
+        cluster.advance(Duration.ofSeconds(1));
+        Flux.interval(Duration.ofMillis(500), cluster.scheduler())
+                .take(100)
+                .subscribe(room -> collect(topic(1, "room." + room)));
+
+        List<Object> received = collect(topic(1, "t"));
+        cluster.advance(Duration.ofMillis(350));
+        cluster.await(topic(0, "t").publishAll(messages(1, 1)), PATIENCE);
+        cluster.advance(Duration.ofSeconds(1));
+
+        assertThat(timeOf(topic(0, "t").publishAll(messages(1_000, 40_000)))).isLessThan(Duration.ofSeconds(10));
+        assertReceives(received, EARLIER + 1, EARLIER + 1_001);
+    }
+
     @Test
     void aSlowSubscriberWithBackpressureLosesNothingOfAMutedTopic() {
         start(builder(2).backlogBytes(4 << 20));
@@ -171,9 +192,8 @@ class InterestRoutingTest {
         int rooms = 3_000;
         cluster.await(toEachRoom(rooms, 1).then(toEachRoom(rooms, 4_000)), PATIENCE);
         cluster.advance(Duration.ofSeconds(1));
-        List<Object> received = new ArrayList<>();
 
-        cluster.node(1).matching("room.*", Codecs.bytes()).deliveries().subscribe(each -> received.add(summary(each)));
+        List<Object> received = collectRooms();
         cluster.await(toEachRoom(rooms, 10), PATIENCE);
         cluster.stop(0);
         cluster.advance(Duration.ofSeconds(30));
@@ -183,15 +203,42 @@ class InterestRoutingTest {
     }
 
     @Test
-    void aGracefulStopIsNoGapForASubscriberThatComesAfterIt() {
-        start(builder(3));
-        mute("t", Priority.NORMAL);
-        cluster.await(topic(0, "t").publishAll(messages(5, 10)), PATIENCE);
-        cluster.stop(0);
-        cluster.advance(Duration.ofMillis(200));
-
-        List<Object> received = collect(topic(1, "t"));
+    void mutedTopicsAreEvictedOnBothSidesAndContinueForALaterSubscriber() {
+        start(builder(2));
+        int rooms = Limits.ACTIVE_STREAMS + 100;
+        cluster.await(toEachRoom(rooms, 1).then(toEachRoom(rooms, 4_000)), PATIENCE);
+        cluster.advance(Duration.ofSeconds(1));
+        cluster.await(toEachRoom(rooms, 1), PATIENCE);
         cluster.advance(Duration.ofSeconds(30));
+        assertThat(ObjectGraph.sizes(cluster.node(1)))
+                .containsEntry("InboundSource.streams", (long) Limits.ACTIVE_STREAMS);
+
+        List<Object> received = collectRooms();
+        cluster.await(toEachRoom(rooms, 1), PATIENCE);
+        cluster.advance(Duration.ofSeconds(5));
+
+        assertThat(received).hasSize(rooms).containsOnly(4L);
+    }
+
+    /** Each member stops in turn, shortly before the next one subscribes to its muted topic. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2, 5, 11, 21, 31, 60})
+    void aRollingRestartCausesNoGapWhenSubscriptionsRaceWithTheStops(int delayMillis) {
+        start(builder(3));
+        List<Delivery<Bytes>> received = new ArrayList<>();
+        for (int member = 0; member < 3; member++) {
+            Topic<Bytes> own = topic(member, "of" + member);
+            cluster.await(messages(10, 5_000).delayElements(Duration.ofMillis(10), cluster.scheduler()).concatMap(own::publish).then(), PATIENCE);
+            cluster.advance(Duration.ofMillis(100));
+
+            cluster.stop(member);
+            cluster.advance(Duration.ofMillis(delayMillis));
+            topic((member + 1) % 3, own.name()).deliveries().subscribe(received::add);
+            cluster.advance(Duration.ofSeconds(5));
+            cluster.restart(member);
+            cluster.awaitMembership(PATIENCE);
+            cluster.advance(Duration.ofSeconds(5));
+        }
 
         assertThat(received).isEmpty();
     }
@@ -266,6 +313,12 @@ class InterestRoutingTest {
         return Flux.range(0, rooms)
                 .flatMap(room -> topic(0, "room." + room).publish(payload))
                 .then();
+    }
+
+    private List<Object> collectRooms() {
+        List<Object> received = new ArrayList<>();
+        cluster.node(1).matching("room.*", Codecs.bytes()).deliveries().subscribe(each -> received.add(summary(each)));
+        return received;
     }
 
     private Duration timeOf(Mono<Void> action) {

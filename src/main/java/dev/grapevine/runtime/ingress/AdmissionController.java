@@ -321,11 +321,24 @@ public final class AdmissionController {
         if (queue.owner == null && (credit <= 0 || isThrottled(flow))) {
             throttle(queue, flow);
         } else if (credit <= 0) {
-            active.remove(queue);
-            parked.computeIfAbsent(flow.stream(), stream -> new ArrayList<>()).add(queue);
+            parkAllWithoutCredit();
         } else {
             publishBatch(queue, flow.stream(), credit);
             dropIfEmpty(queue);
+        }
+    }
+
+    /** Takes one pass, because the credit of a pattern runs out for any number of flows at once. */
+    private void parkAllWithoutCredit() {
+        List<WaitQueue> all = List.copyOf(active);
+        active.clear();
+        for (WaitQueue queue : all) {
+            PublishFlow flow = queue.owner == null || queue.isEmpty() ? null : queue.first().flow();
+            if (flow != null && room.credit(flow) <= 0) {
+                parked.computeIfAbsent(flow.stream(), stream -> new ArrayList<>()).add(queue);
+            } else {
+                active.add(queue);
+            }
         }
     }
 

@@ -209,6 +209,10 @@ public final class Fixture {
         return linkUp(peer);
     }
 
+    public void join() {
+        core.join(now());
+    }
+
     public void demandKnown() {
         core.demandKnown();
     }

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.PublishFlow;
+import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.support.CommandQueue;
 import dev.grapevine.runtime.support.InFlightCalls;
@@ -14,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.Queue;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
@@ -47,6 +50,36 @@ class IngressTest {
 
     private static Environment on(Scheduler threads) {
         return new Environment(threads, threads, threads, () -> 0, () -> 0, new SplittableRandom(1));
+    }
+
+    @Test
+    void theFlowsOfAPatternThatRunsOutOfCreditAgainAreParkedInLinearTime() {
+        int flows = 500;
+        AtomicInteger checks = new AtomicInteger();
+        AdmissionController.Room exhausted = new AdmissionController.Room() {
+            @Override
+            public boolean isThere(Priority priority, boolean isLarge) {
+                return checks.incrementAndGet() > 0;
+            }
+
+            @Override
+            public long credit(PublishFlow flow) {
+                checks.incrementAndGet();
+                return 0;
+            }
+        };
+        Turns turns = new Turns();
+        Ingress ingress = new Ingress(flows, 1 << 20, commands, NodeSettings.DEFAULT, on(turns));
+        AdmissionController controller = new AdmissionController(exhausted, turns);
+        ingress.open(controller);
+        IntStream.range(0, flows)
+                .forEach(i -> ingress.publish("a." + i, Priority.NORMAL, PAYLOAD, false).subscribe());
+        checks.set(0);
+
+        controller.creditAvailable(StreamName.pattern("a.*", false));
+        controller.resume();
+
+        assertThat(checks).hasValueBetween(flows, 2 * flows);
     }
 
     @Test

@@ -135,10 +135,10 @@ class InterestRouterTest {
     }
 
     @Test
-    void aSkippedReaderIsProbedAfterAnEighthOfTheWindowAndAwaitedAfterThreeQuarters() {
+    void aSkippedReaderIsProbedAfterAnEighthOfTheWindowAndAwaitedAfterHalf() {
         assertThat(publishMebibytes(NEWS, 1)).doesNotContain(PROBE);
         assertThat(publishMebibytes(NEWS, 1)).containsOnlyOnce(PROBE);
-        assertThat(publishMebibytes(NEWS, 9)).doesNotContain(PROBE);
+        assertThat(publishMebibytes(NEWS, 5)).doesNotContain(PROBE);
         assertThat(node.isParked(NEWS)).isFalse();
         publishMebibytes(NEWS, 1);
         assertThat(node.isParked(NEWS)).isTrue();
@@ -153,7 +153,7 @@ class InterestRouterTest {
     @Test
     void otherTopicsWaitTooBecauseTheyShareTheWindowButCriticalOnesDoNot() {
         node.publish(2, 2);
-        publishMebibytes("other", 12);
+        publishMebibytes("other", 8);
 
         assertThat(node.isParked("other")).isTrue();
         assertThat(node.isParked(StreamName.critical("other"))).isFalse();
@@ -288,6 +288,7 @@ class InterestRouterTest {
     }
 
     private static Fixture muted(Fixture node) {
+        node.join();
         node.linkUp(ANN, Capability.LATEST_VERSION);
         node.linkUp(BEN, Capability.LATEST_VERSION);
         node.after(Duration.ofSeconds(10)); // a joining member parks its publishers for other reasons
@@ -310,7 +311,7 @@ class InterestRouterTest {
     }
 
     private void park() {
-        publishMebibytes(NEWS, 12);
+        publishMebibytes(NEWS, 8);
         assertThat(node.isParked(NEWS)).isTrue();
     }
 
@@ -319,6 +320,7 @@ class InterestRouterTest {
         for (int i = 0; i < count; i++) {
             effects.addAll(node.publish(stream, MEBIBYTE));
         }
+        effects.removeIf(Effect.Deliver.class::isInstance);
         return effects;
     }
 
