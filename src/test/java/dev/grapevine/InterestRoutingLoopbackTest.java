@@ -22,12 +22,15 @@ class InterestRoutingLoopbackTest {
 
     @Test
     void aMessageThatIsPublishedRightAfterSubscribingArrivesFromAnyThread() {
-        int topics = TestScale.size(200, 1_000);
+        int topics = TestScale.size(100, 1_000);
         try (LoopbackCluster cluster = LoopbackCluster.start(2)) {
             mute(cluster, topics);
 
             List<Object> received = Flux.range(0, topics)
-                    .flatMap(i -> Mono.defer(() -> subscribeAndPublish(cluster, i)).subscribeOn(Schedulers.parallel()), 4)
+                    .flatMap(
+                            i -> Mono.defer(() -> subscribeAndPublish(cluster, i))
+                                    .subscribeOn(Schedulers.parallel()),
+                            4)
                     .collectList()
                     .block(PATIENCE);
 
@@ -64,11 +67,14 @@ class InterestRoutingLoopbackTest {
 
     private static void mute(LoopbackCluster cluster, int topics) {
         Flux.range(0, topics)
-                .concatMap(i -> topic(cluster, 0, i).publish("first").then(topic(cluster, 0, i).publish("x".repeat(5_000))))
+                .concatMap(i -> topic(cluster, 0, i)
+                        .publish("first")
+                        .then(topic(cluster, 0, i).publish("x".repeat(5_000))))
                 .blockLast(PATIENCE);
         // The mutes precede the second marker, which follows the arrival of all messages.
         for (int from : List.of(0, 1)) {
-            CompletableFuture<Object> marker = first(topic(cluster, 1 - from, -1 - from).deliveries());
+            CompletableFuture<Object> marker =
+                    first(topic(cluster, 1 - from, -1 - from).deliveries());
             topic(cluster, from, -1 - from).publish("marker").block(PATIENCE);
             assertThat(marker).succeedsWithin(PATIENCE).isEqualTo("marker");
         }

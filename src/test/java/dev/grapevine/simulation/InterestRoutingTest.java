@@ -228,7 +228,12 @@ class InterestRoutingTest {
         List<Delivery<Bytes>> received = new ArrayList<>();
         for (int member = 0; member < 3; member++) {
             Topic<Bytes> own = topic(member, "of" + member);
-            cluster.await(messages(10, 5_000).delayElements(Duration.ofMillis(10), cluster.scheduler()).concatMap(own::publish).then(), PATIENCE);
+            cluster.await(
+                    messages(10, 5_000)
+                            .delayElements(Duration.ofMillis(10), cluster.scheduler())
+                            .concatMap(own::publish)
+                            .then(),
+                    PATIENCE);
             cluster.advance(Duration.ofMillis(100));
 
             cluster.stop(member);
@@ -355,7 +360,8 @@ class InterestRoutingTest {
     }
 
     private void assertReceives(List<Object> received, long first, long last) {
-        cluster.runUntil(() -> !received.isEmpty() && received.get(received.size() - 1).equals(last), PATIENCE);
+        cluster.runUntil(
+                () -> !received.isEmpty() && received.get(received.size() - 1).equals(last), PATIENCE);
         assertThat(received.stream().filter(Gap.class::isInstance).limit(3)).isEmpty();
         assertThat(received).first().isEqualTo(first);
         assertThat(received.equals(LongStream.rangeClosed(first, last).boxed().toList()))

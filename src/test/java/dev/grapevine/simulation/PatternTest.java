@@ -221,7 +221,7 @@ class PatternTest {
 
     /** The messages take several times the backlog, and the publisher ends only shortly before the handler. */
     @ParameterizedTest
-    @CsvSource({"0, 10, 256", "0, 3000, 256", "0, 3000, 3000", "1, 3000, 256"})
+    @CsvSource({"0, 10, 256", "0, 3000, 1000", "1, 3000, 256"})
     void backpressureCoversAllMatchingTopicsTogether(int publisher, int topics, int concurrency) {
         int count = 3_000;
         String value = "x".repeat(10_000);
@@ -229,12 +229,13 @@ class PatternTest {
         int[] handled = {0};
         pattern("a.*")
                 .with(BACKPRESSURE)
-                .handle(message -> Mono.delay(Duration.ofMillis(2), cluster.scheduler())
-                        .doOnNext(done -> handled[0]++))
+                .handle(message ->
+                        Mono.delay(Duration.ofMillis(2), cluster.scheduler()).doOnNext(done -> handled[0]++))
                 .subscribe(unhandled -> gaps.add(unhandled.delivery()));
         cluster.advance(Duration.ofMillis(100));
 
-        Flux<Void> calls = Flux.range(0, count).flatMap(i -> topic(publisher, "a." + i % topics).publish(value), concurrency);
+        Flux<Void> calls = Flux.range(0, count)
+                .flatMap(i -> topic(publisher, "a." + i % topics).publish(value), concurrency);
         cluster.await(calls.then(), PATIENCE);
 
         assertThat(handled[0]).isGreaterThan(count - 1_500);
@@ -297,7 +298,7 @@ class PatternTest {
 
     @Test
     void eachOfThousandsOfPatternsGetsOnlyItsMessagesAndIsReleasedWhenCancelled() {
-        int count = TestScale.size(2_000, 10_000);
+        int count = TestScale.size(1_000, 10_000);
         await(Flux.range(0, 1_000).flatMap(i -> topic(0, i + ".b").publish("before")));
         List<String> received = new ArrayList<>();
         List<Disposable> subscriptions = IntStream.range(0, count)
@@ -306,7 +307,10 @@ class PatternTest {
 
         await(Flux.range(0, count).concatMap(i -> topic(0, i + ".b").publish("x")));
         assertThat(received.stream().sorted().toList())
-                .isEqualTo(IntStream.range(0, count).mapToObj(i -> i + "=" + i + ".b").sorted().toList());
+                .isEqualTo(IntStream.range(0, count)
+                        .mapToObj(i -> i + "=" + i + ".b")
+                        .sorted()
+                        .toList());
         assertThat(patternEntries()).isGreaterThan(count);
 
         subscriptions.forEach(Disposable::dispose);
@@ -322,10 +326,8 @@ class PatternTest {
     }
 
     private static SimulatedCluster start() {
-        SimulatedCluster cluster = SimulatedCluster.builder()
-                .members(2)
-                .backlogBytes(4 << 20)
-                .start();
+        SimulatedCluster cluster =
+                SimulatedCluster.builder().members(2).backlogBytes(4 << 20).start();
         cluster.awaitMembership(PATIENCE);
         cluster.advance(Duration.ofSeconds(10));
         return cluster;

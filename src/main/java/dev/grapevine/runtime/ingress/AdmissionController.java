@@ -333,9 +333,11 @@ public final class AdmissionController {
         List<WaitQueue> all = List.copyOf(active);
         active.clear();
         for (WaitQueue queue : all) {
-            PublishFlow flow = queue.owner == null || queue.isEmpty() ? null : queue.first().flow();
-            if (flow != null && room.credit(flow) <= 0) {
-                parked.computeIfAbsent(flow.stream(), stream -> new ArrayList<>()).add(queue);
+            if (queue.owner != null
+                    && !queue.isEmpty()
+                    && room.credit(queue.first().flow()) <= 0) {
+                parked.computeIfAbsent(queue.owner.stream(), stream -> new ArrayList<>())
+                        .add(queue);
             } else {
                 active.add(queue);
             }

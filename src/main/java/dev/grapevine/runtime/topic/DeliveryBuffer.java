@@ -5,13 +5,13 @@ import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Overflow;
 import java.util.ArrayDeque;
 import java.util.Collection;
-import java.util.TreeSet;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -264,7 +264,9 @@ final class DeliveryBuffer implements DeliveryQueue {
         Set<MessageBatch.Source> waiting = new HashSet<>();
         batches.forEach(batch -> waiting.add(batch.source()));
         for (Map<MessageBatch.Source, MessageBatch> gaps : List.of(trailingGaps, openEndedGaps)) {
-            gaps.values().stream().filter(gap -> !waiting.contains(gap.source())).forEach(overdueGaps::add);
+            gaps.values().stream()
+                    .filter(gap -> !waiting.contains(gap.source()))
+                    .forEach(overdueGaps::add);
             gaps.keySet().retainAll(waiting);
         }
     }

@@ -4,17 +4,17 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.dissemination.DisseminationSettings;
+import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
 import dev.grapevine.protocol.frame.Lane;
-import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.step.Effect;
-import dev.grapevine.protocol.step.PublishFlow;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.ProtocolEvent;
+import dev.grapevine.protocol.step.PublishFlow;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.step.TopicPace;
 import java.time.Duration;
@@ -46,8 +46,7 @@ public final class Fixture {
     }
 
     public Fixture(DisseminationSettings settings) {
-        core = new DisseminationCore(
-                SELF, settings, new SplittableRandom(1), present::contains, capabilities, () -> 0);
+        core = new DisseminationCore(SELF, settings, new SplittableRandom(1), present::contains, capabilities, () -> 0);
     }
 
     /** A member with links to a few of many, who all are present; the links have no length. */

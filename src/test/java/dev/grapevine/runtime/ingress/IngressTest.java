@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.protocol.NodeSettings;
+import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.PublishFlow;
-import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.support.CommandQueue;
 import dev.grapevine.runtime.support.InFlightCalls;
@@ -16,7 +16,6 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.Queue;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
@@ -72,8 +71,8 @@ class IngressTest {
         Ingress ingress = new Ingress(flows, 1 << 20, commands, NodeSettings.DEFAULT, on(turns));
         AdmissionController controller = new AdmissionController(exhausted, turns);
         ingress.open(controller);
-        IntStream.range(0, flows)
-                .forEach(i -> ingress.publish("a." + i, Priority.NORMAL, PAYLOAD, false).subscribe());
+        IntStream.range(0, flows).forEach(i -> ingress.publish("a." + i, Priority.NORMAL, PAYLOAD, false)
+                .subscribe());
         checks.set(0);
 
         controller.creditAvailable(StreamName.pattern("a.*", false));

@@ -3,6 +3,7 @@ package dev.grapevine.spring.restart;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.codec.Codecs;
 import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.replicated.KeyedCounters;
 import dev.grapevine.replicated.Presence;
@@ -12,15 +13,13 @@ import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.replicated.ReplicatedRegister;
 import dev.grapevine.replicated.ReplicatedSet;
 import dev.grapevine.request.Service;
+import dev.grapevine.topic.Start;
+import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
 import dev.grapevine.topic.TopicPattern;
-import dev.grapevine.topic.SubscriberOptions;
-import dev.grapevine.topic.Start;
-import dev.grapevine.codec.Codecs;
-import java.time.Duration;
-import reactor.test.StepVerifier;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -29,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import reactor.test.StepVerifier;
 
 /** Behind a bean stands a node that can be exchanged: whatever the interface can do has to reach it. */
 @NullMarked
@@ -81,7 +81,10 @@ class RestartableTest {
         try {
             bean.start().then(bean.topic("a.b", Codecs.utf8()).publish("x")).block(patience);
 
-            StepVerifier.create(pattern.envelopes().messages().map(message -> message.topic() + "=" + message.value().value()))
+            StepVerifier.create(pattern.envelopes()
+                            .messages()
+                            .map(message ->
+                                    message.topic() + "=" + message.value().value()))
                     .expectNext("a.b=x")
                     .thenCancel()
                     .verify(patience);

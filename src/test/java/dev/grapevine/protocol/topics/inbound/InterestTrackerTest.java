@@ -133,6 +133,24 @@ class InterestTrackerTest {
     }
 
     @Test
+    void aRepeatedAnswerWithMessagesEndsTheCatchUpThatItBeganAtThePublisher() {
+        beginResume();
+        resumed(2, 53, 52);
+
+        assertThat(resumed(2, 53, 53)).containsExactly(interest(Kind.CAUGHT_UP, 2));
+    }
+
+    @Test
+    void aCatchUpThatLastsIsKeptAlive() {
+        beginResume();
+        resumed(2, 50, 52);
+
+        assertThat(node.after(Duration.ofMillis(249))).doesNotContain(interest(Kind.QUERY, 2));
+        assertThat(node.after(Duration.ofMillis(1))).containsOnlyOnce(interest(Kind.QUERY, 2));
+        assertThat(clock()).isEmpty();
+    }
+
+    @Test
     void lostRequestsAreRepeatedWithBackoffAndTheSameTime() {
         mute();
         node.subscribe(NEWS);
@@ -270,7 +288,7 @@ class InterestTrackerTest {
 
         for (String name : List.of(NEWS, "unknown", "", StreamName.pattern(">", false))) {
             assertThat(node.receive(ANN, new StreamClock(name, Long.MIN_VALUE))).isEmpty();
-            assertThat(node.receive(ANN, new Resumed(name, 0, 50, 52))).isEmpty();
+            assertThat(node.receive(ANN, new Resumed(name, 0, 53, 52))).isEmpty();
         }
         assertThat(node.receive(2, 2)).containsExactly(deliver(ANN, 2, 2));
     }

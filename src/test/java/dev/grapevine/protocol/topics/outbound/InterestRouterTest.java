@@ -210,6 +210,18 @@ class InterestRouterTest {
     }
 
     @Test
+    void aReaderThatNeverCatchesUpParksThePublishersForThirtySecondsAtMost() {
+        park();
+        for (int i = 0; i < 60; i++) {
+            assertThat(node.settle()).isEmpty();
+            send(Kind.QUERY, 2);
+            node.after(Duration.ofMillis(500));
+        }
+
+        assertThat(node.settle()).containsExactly(new Effect.CreditAvailable(NEWS));
+    }
+
+    @Test
     void aStopWaitsForNobodyIfNothingWasSkipped() {
         assertThat(node.endPublishing()).isEmpty();
         assertThat(node.isCaughtUp()).isTrue();
