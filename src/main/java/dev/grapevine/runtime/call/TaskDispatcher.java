@@ -8,7 +8,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import reactor.core.publisher.BaseSubscriber;
+import reactor.core.publisher.Hooks;
+import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
+import reactor.util.context.Context;
 
 /**
  * Runs tasks that may block, on as few threads as they need. One thread works through a batch of short tasks. Before
@@ -53,12 +57,24 @@ final class TaskDispatcher implements Executor {
     private boolean callStandby() {
         if (!isRejected && !hasStandby.get() && draining.get() < maxThreads && hasStandby.compareAndSet(false, true)) {
             try {
-                threads.schedule(this::takeOver);
+                threads.schedule(this::takeOverDetached);
             } catch (RejectedExecutionException stopped) {
                 isRejected = true;
             }
         }
         return !isRejected;
+    }
+
+    /**
+     * With automatic context propagation, a scheduled task inherits the thread locals of whoever scheduled it, but this
+     * one serves other callers too. An empty context clears them.
+     */
+    private void takeOverDetached() {
+        if (Hooks.isAutomaticContextPropagationEnabled()) {
+            Mono.fromRunnable(this::takeOver).contextWrite(Context.empty()).subscribe(new BaseSubscriber<>() {});
+        } else {
+            takeOver();
+        }
     }
 
     private void takeOver() {

@@ -6,7 +6,9 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import dev.grapevine.Grapevine;
+import dev.grapevine.codec.Codecs;
 import dev.grapevine.header.Headers;
+import dev.grapevine.request.Service;
 import dev.grapevine.spring.tracing.TracedShop.Back;
 import dev.grapevine.spring.tracing.TracedShop.Changed;
 import dev.grapevine.spring.tracing.TracedShop.Front;
@@ -236,6 +238,23 @@ abstract class TracesCrossInstances {
 
         assertThat(List.of("own-message", "own-element", "own-event"))
                 .allSatisfy(value -> assertThat(line("tenant " + value).text()).endsWith(" own"));
+    }
+
+    /** OpenTelemetry would add the baggage of an inherited scope to that of another caller's request. */
+    @Test
+    void aHandlersThreadInheritsNothingFromWhoeverWokeIt() {
+        Hooks.enableAutomaticContextPropagation();
+        ObservationRegistry registry = front.getBean(ObservationRegistry.class);
+        Service<String, String> local = front.getBean(Grapevine.class).service("local", Codecs.utf8(), Codecs.utf8());
+        local.serve(request -> Mono.justOrEmpty(
+                                registry.getCurrentObservation().getContext().getParentObservation())
+                        .mapNotNull(parent -> parent.getContextView().getName()))
+                .block(TIMEOUT);
+
+        List<String> inherited = observation("caller")
+                .observe(() -> local.request("any").repeat(19).collectList().block(TIMEOUT));
+
+        assertThat(inherited).doesNotContain("caller");
     }
 
     @Test
