@@ -41,11 +41,13 @@ final class Contender implements AutoCloseable {
     /** A burst that takes about as long as wanted, by how long those before took. */
     void burst(int bytes, double wantedNanos) {
         int count = counts.getOrDefault(bytes, FIRST_BURST);
+        double allocated = trouble.isEmpty() ? cluster.allocatedBytes() : 0;
         long processor = cluster.processorNanos();
         double[] took = ask("burst " + count + " " + bytes);
         if (took.length > 0) {
             note(burstKey(bytes), count * 1e9 / took[0]);
             note(processorKey(bytes), (double) (cluster.processorNanos() - processor) / count);
+            note(allocatedKey(bytes), (cluster.allocatedBytes() - allocated) / count);
             double fitting = count * Math.min(FASTEST_GROWTH, wantedNanos / took[0]);
             counts.put(bytes, (int) Math.max(SHORTEST_BURST, Math.min(LONGEST_BURST, fitting)));
         }
@@ -98,6 +100,11 @@ final class Contender implements AutoCloseable {
         return quantile(processorKey(bytes), 0.5);
     }
 
+    /** Heap that all members together allocate for a message of a burst. */
+    double allocatedBytes(int bytes) {
+        return quantile(allocatedKey(bytes), 0.5);
+    }
+
     double latencyNanos(int rate, double quantile) {
         return quantile(pacedKey(rate), quantile);
     }
@@ -108,6 +115,10 @@ final class Contender implements AutoCloseable {
 
     private static String processorKey(int bytes) {
         return "processor " + bytes;
+    }
+
+    private static String allocatedKey(int bytes) {
+        return "allocated " + bytes;
     }
 
     private static String pacedKey(int rate) {

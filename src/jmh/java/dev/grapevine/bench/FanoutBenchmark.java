@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Run: {@code mvn -Pbench}; {@code -Dbench.args="--arrangements 3,8,3p --bytes 100,1024 --rates 200,5000 --rounds 5"} to
  * change; {@code 3p} are three members in processes of their own. {@code --minutes} bounds the whole run: rounds for which there
- * is no time are left out.
+ * is no time are left out. {@code --baseline} names the jar or classes of another build, which then takes turns with this one.
  */
 public final class FanoutBenchmark {
 
@@ -34,12 +34,16 @@ public final class FanoutBenchmark {
             "--add-opens=java.management/sun.management=ALL-UNNAMED",
             "--add-opens=jdk.management/com.sun.management.internal=ALL-UNNAMED");
 
+    /** The kinds that also run on the baseline. */
+    private static final Set<String> COMPARED = Set.of("Grapevine", "Grapevine (single calls)");
+
     private static final double BURST_NANOS = 0.4e9;
     private static final double WARM_UP_SECONDS = 0.8;
     private static final double PACED_SECONDS = 1.6;
 
     private final Map<String, String> kinds;
     private final Arguments arguments;
+    private final String baseline;
     private final int[] sizes;
     private final int[] rates;
     private final List<String> failures = new ArrayList<>();
@@ -47,6 +51,7 @@ public final class FanoutBenchmark {
     FanoutBenchmark(Map<String, String> kinds, Arguments arguments) {
         this.kinds = kinds;
         this.arguments = arguments;
+        this.baseline = arguments.text("baseline", "");
         this.sizes = arguments.numbers("bytes", "100,1024");
         this.rates = arguments.numbers("rates", "200,5000");
     }
@@ -100,9 +105,14 @@ public final class FanoutBenchmark {
         List<Contender> contenders = new ArrayList<>();
         try {
             for (Map.Entry<String, String> kind : kinds.entrySet()) {
-                FanoutCluster cluster = new FanoutCluster(kind.getValue(), members, apart, options());
-                contenders.add(new Contender(kind.getKey(), cluster));
-                contenders.get(contenders.size() - 1).awaitReady();
+                if (!baseline.isEmpty() && COMPARED.contains(kind.getKey())) {
+                    List<String> options = Host.withBaseline(options(), baseline);
+                    start(
+                            kind.getKey() + ", baseline",
+                            new FanoutCluster(kind.getValue(), members, apart, options),
+                            contenders);
+                }
+                start(kind.getKey(), new FanoutCluster(kind.getValue(), members, apart, options()), contenders);
             }
             int rounds = rounds(contenders, end);
             System.out.printf(
@@ -120,6 +130,12 @@ public final class FanoutBenchmark {
         } finally {
             contenders.forEach(Contender::close);
         }
+    }
+
+    private static void start(String name, FanoutCluster cluster, List<Contender> contenders) {
+        Contender contender = new Contender(name, cluster);
+        contenders.add(contender);
+        contender.awaitReady();
     }
 
     private List<String> options() {

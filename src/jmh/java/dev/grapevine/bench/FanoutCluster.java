@@ -54,6 +54,19 @@ final class FanoutCluster implements AutoCloseable {
         return hosts.stream().mapToLong(Host::processorNanos).sum();
     }
 
+    /** Heap that the live threads of all members have allocated, in bytes, or NaN if a process has ended. */
+    double allocatedBytes() {
+        try {
+            double bytes = 0;
+            for (Host host : hosts) {
+                bytes += Long.parseLong(host.ask("allocated"));
+            }
+            return bytes;
+        } catch (IOException ended) {
+            return Double.NaN; // the next burst reports it
+        }
+    }
+
     @Override
     public void close() {
         hosts.forEach(Host::close);

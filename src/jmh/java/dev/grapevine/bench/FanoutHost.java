@@ -1,5 +1,7 @@
 package dev.grapevine.bench;
 
+import com.sun.management.ThreadMXBean;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
@@ -58,6 +60,12 @@ public final class FanoutHost {
     }
 
     private String run(String[] command) throws Exception {
+        if (command[0].equals("allocated")) {
+            ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+            return ""
+                    + Arrays.stream(threads.getThreadAllocatedBytes(threads.getAllThreadIds()))
+                            .sum();
+        }
         int count = Integer.parseInt(command[1]);
         int bytes = Integer.parseInt(command[2]);
         return switch (command[0]) {

@@ -18,13 +18,13 @@ record FanoutTable(int[] sizes, int[] rates) {
                 .orElse(contenders.get(0));
         StringBuilder table = new StringBuilder("| |");
         for (int bytes : sizes) {
-            table.append(" 1,000 msg/s of %d B | processor ns a message |".formatted(bytes));
+            table.append(" 1,000 msg/s of %d B | processor ns a message | allocated B a message |".formatted(bytes));
         }
         for (int rate : rates) {
             table.append(" µs at %d msg/s: p50 | p99 |".formatted(rate));
         }
         table.append("\n|")
-                .append("---|".repeat(1 + 2 * sizes.length + 2 * rates.length))
+                .append("---|".repeat(1 + 3 * sizes.length + 2 * rates.length))
                 .append('\n');
         contenders.forEach(contender -> table.append(row(contender, reference)));
         return table.toString();
@@ -35,6 +35,7 @@ record FanoutTable(int[] sizes, int[] rates) {
         for (int bytes : sizes) {
             row.append(cell(contender.burstRate(bytes) / 1e3, reference.burstRate(bytes) / 1e3));
             row.append(cell(contender.processorNanos(bytes), reference.processorNanos(bytes)));
+            row.append(cell(contender.allocatedBytes(bytes), reference.allocatedBytes(bytes)));
         }
         for (int rate : rates) {
             for (double quantile : QUANTILES) {

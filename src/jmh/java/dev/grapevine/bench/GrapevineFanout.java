@@ -7,6 +7,7 @@ import dev.grapevine.tls.Tls;
 import dev.grapevine.topic.Topic;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
@@ -34,7 +35,7 @@ class GrapevineFanout implements Fanout {
                 .blockLast(PATIENCE));
     }
 
-    private static Grapevine node(
+    private Grapevine node(
             Placement placement, Board board, UnaryOperator<Topic<Bytes>> seen, @Nullable Tls tls, int member) {
         Grapevine node = Grapevine.builder("bench")
                 .bind(placement.address(member))
@@ -42,13 +43,17 @@ class GrapevineFanout implements Fanout {
                 .tls(tls)
                 .build();
         if (member > 0) {
-            seen.apply(node.topic("load", Codecs.bytes()))
-                    .messages()
-                    .subscribe(
-                            message -> board.arrived(member - 1, Numbered.number(message.value())),
-                            Throwable::printStackTrace);
+            subscribe(
+                    node,
+                    seen.apply(node.topic("load", Codecs.bytes())),
+                    value -> board.arrived(member - 1, Numbered.number(value)));
         }
         return node.start().block(PATIENCE);
+    }
+
+    /** Subscribes on a receiving member. It runs within the constructor, so an override cannot use its own fields. */
+    void subscribe(Grapevine node, Topic<Bytes> topic, Consumer<Bytes> receiver) {
+        topic.messages().subscribe(message -> receiver.accept(message.value()), Throwable::printStackTrace);
     }
 
     Topic<Bytes> topic() {

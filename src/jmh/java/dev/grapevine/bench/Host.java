@@ -24,8 +24,9 @@ final class Host implements AutoCloseable {
     Host(List<String> options, Class<?> main, String... args) throws IOException {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.addAll(options);
-        command.addAll(List.of("-cp", System.getProperty("java.class.path"), main.getName()));
+        command.addAll(List.of("-cp", System.getProperty("java.class.path")));
+        command.addAll(options); // a class path among them wins
+        command.add(main.getName());
         command.addAll(List.of(args));
         process = new ProcessBuilder(command)
                 .redirectError(
@@ -33,6 +34,15 @@ final class Host implements AutoCloseable {
                                 ? ProcessBuilder.Redirect.DISCARD
                                 : ProcessBuilder.Redirect.appendTo(new File(System.getProperty("fanout.errors"))))
                 .start();
+    }
+
+    /** Adds the options that run another build of Grapevine, given as its jar or class directory. */
+    static List<String> withBaseline(List<String> options, String classes) {
+        if (!new File(classes).exists()) {
+            throw new IllegalArgumentException("The baseline does not exist: " + classes);
+        }
+        String path = classes + File.pathSeparator + System.getProperty("java.class.path");
+        return Stream.concat(options.stream(), Stream.of("-cp", path)).toList();
     }
 
     /** Gives a command and waits for the answer. */

@@ -49,6 +49,11 @@ record ProcessUse(
         return uses;
     }
 
+    /** Returns {@link #sent} for the calling process. */
+    static long sentByThisProcess() throws IOException {
+        return counters().getOrDefault(ProcessHandle.current().pid(), Map.of()).getOrDefault("bytes_sent", 0L);
+    }
+
     private static ProcessUse of(long pid, Map<String, Long> counters) throws IOException {
         Path proc = Path.of("/proc", Long.toString(pid));
         TreeMap<String, Long> cpuOfThreads = new TreeMap<>();
