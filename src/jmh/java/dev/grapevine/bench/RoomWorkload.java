@@ -123,8 +123,15 @@ final class RoomWorkload implements GrapevineObserver {
             expected += publishers.get(turn).subscribers;
             wanted += publishers.get(turn).remoteSubscribers;
             cluster.advanceTo(start + (i + 1) * gap);
+            if (publishers.size() == 1) {
+                awaitDelivery(cluster); // or consecutive messages would share a frame
+            }
         }
-        cluster.await(() -> received.sum() == expected, "every subscriber to receive every message");
+        awaitDelivery(cluster);
         return new Traffic(cluster.bytesSent() - bytes, copies.sum() - copied, wanted, cluster.nanos() - start);
+    }
+
+    private void awaitDelivery(MeteredCluster cluster) {
+        cluster.await(() -> received.sum() == expected, "every subscriber to receive every message");
     }
 }
