@@ -1,0 +1,20 @@
+package dev.grapevine.simulation;
+
+import org.junit.jupiter.api.Test;
+
+/**
+ * Muting streams costs no guarantee of topics. {@link SubscriptionChecker} states what a subscription is owed. After a
+ * change to muting, run it with {@code -Dgrapevine.simulation.seeds=1000}.
+ */
+class SubscriptionChurnTest {
+
+    private static final String NAME = "SubscriptionChurnTest";
+
+    @Test
+    void aSubscriberGetsWhatIsPublishedAfterItSubscribedWhileSubscriptionsComeAndGoUnderFaults() {
+        Seeds.run(NAME, 100, seed -> {
+            boolean crossesModes = seed % 20 == 10; // these take several times as long
+            new SubscriptionChurn(seed, crossesModes, Seeds.replay(NAME, seed)).play();
+        });
+    }
+}
