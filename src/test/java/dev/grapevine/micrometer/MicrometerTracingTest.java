@@ -150,7 +150,8 @@ class MicrometerTracingTest {
                 orders.messages().map(Message::value).take(200).collectList().toFuture();
         List<String> values = IntStream.range(0, 200).mapToObj(i -> "v" + i).toList();
 
-        for (String value : values.subList(0, 100)) {
+        orders.publish(values.get(0)).block(TIMEOUT); // a topic's first message always waits for the node
+        for (String value : values.subList(1, 100)) {
             AtomicBoolean completed = new AtomicBoolean();
             orders.publish(value).subscribe(null, null, () -> completed.set(true));
             assertThat(completed).isTrue();

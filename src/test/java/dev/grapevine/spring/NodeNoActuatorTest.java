@@ -62,6 +62,7 @@ class NodeNoActuatorTest {
                             "grapevineScannedTypes",
                             "grapevineSharedEvents",
                             "grapevineSharedTypes",
+                            "grapevineTracing",
                             "grapevineTransportLifecycle",
                             "grapevine-dev.grapevine.spring.GrapevineProperties",
                             "grapevine.tls-dev.grapevine.spring.GrapevineTlsProperties");
