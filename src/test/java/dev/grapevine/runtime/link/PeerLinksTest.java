@@ -206,6 +206,18 @@ class PeerLinksTest {
     }
 
     @Test
+    void aFrameForAClosingLinkCountsAsHavingNoLink() {
+        TestLink link = new TestLink(true);
+        links.session(link, PEER.address()).subscribe();
+        links.close(PEER.origin());
+
+        links.send(PEER.origin(), Lane.DATA, payload(1000));
+
+        assertThat(links.size()).isOne();
+        assertThat(dropped).containsExactly("NO_LINK DATA");
+    }
+
+    @Test
     void aLinkThatThisSideReplacesStaysUntilASecondAfterThePeerHasTheNewOne() {
         TestLink old = new TestLink(true);
         TestLink renewed = new TestLink(true);
