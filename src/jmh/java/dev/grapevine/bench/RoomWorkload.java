@@ -62,6 +62,9 @@ final class RoomWorkload implements GrapevineObserver {
         long gap = interval.toNanos() / rooms;
         long rounds = mutes ? 4_096 / (message.length + 256) + 2 : 1; // a member mutes a stream after about 4 KiB
         Traffic first = publish(cluster, rounds * publishers.size(), gap);
+        if (mutes) { // digests become fewer after 30 s without loss
+            cluster.advance(Duration.ofNanos(Math.max(0, 31_000_000_000L - first.nanos)));
+        }
         Traffic steady = publish(cluster, time.toNanos() / gap, gap);
         double wanted = (double) steady.wanted * message.length;
         double payloads = steady.copies * message.length / wanted;

@@ -85,7 +85,7 @@ final class Counterexamples {
     private void upward() {
         List<String> lines = List.of(
                 "bytes",
-                "membership",
+                "membership, header",
                 "clock",
                 "crdt",
                 "protocol",

@@ -296,7 +296,7 @@ public final class DisseminationCore implements PublishCapacity {
         if (before != null) {
             inbound.replaced(before, now.nanos());
         }
-        local.linkUp(peer, startOrder.meet(peer, now.nanos()), neighbours.presentSince(peer), out);
+        local.linkUp(peer, startOrder.meet(peer, now.nanos()), neighbours.presentSince(peer), now.nanos(), out);
         inbound.linkUp(neighbour, now.nanos(), out);
         order.linkUp();
         if (neighbours.isJoining(now.nanos())) {

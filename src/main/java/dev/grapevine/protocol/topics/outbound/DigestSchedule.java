@@ -15,11 +15,17 @@ import java.util.List;
  */
 final class DigestSchedule {
 
+    /** After this long without a sign of loss, only the first and the last repeat are sent. */
+    static final long LOSSLESS_NANOS = 30_000_000_000L;
+
     private final Pacer pacer;
     private final ArrayDeque<LocalStream> active = new ArrayDeque<>();
     private boolean started;
     private long activeDue;
     private long idleDue;
+
+    /** When the last sign of loss was seen, or else the first publication. */
+    private long lossSeenAt;
 
     DigestSchedule(Pacer pacer) {
         this.pacer = pacer;
@@ -28,6 +34,7 @@ final class DigestSchedule {
     void published(LocalStream stream, long now) {
         if (!started) {
             started = true;
+            lossSeenAt = now;
             idleDue = pacer.nextIdle(now);
         }
         if (active.isEmpty()) {
@@ -49,7 +56,13 @@ final class DigestSchedule {
      * Repeats digests of recently used streams after probe loss. A peer that lost them all would never send a request.
      */
     void lossSeen(long now) {
+        suspectLoss(now);
         active.stream().filter(stream -> !stream.isUnused(now)).forEach(stream -> lost(stream, now));
+    }
+
+    /** Restores all repeats, after a retransmission request or a new link. */
+    void suspectLoss(long now) {
+        lossSeenAt = now;
     }
 
     private void enlist(LocalStream stream, int repeats) {
@@ -66,7 +79,8 @@ final class DigestSchedule {
 
     /** Returns the streams to advertise now, usually none. If there are any, the caller then calls {@link #sent}. */
     Collection<LocalStream> due(Collection<LocalStream> all, int peers, long now) {
-        if (started && idleDue - now <= 0) {
+        boolean isIdleRound = started && idleDue - now <= 0;
+        if (isIdleRound) {
             idleDue = pacer.nextIdle(now);
             activeDue = pacer.notBeforePaid(now);
             all.forEach(stream -> enlist(stream, 1));
@@ -74,7 +88,12 @@ final class DigestSchedule {
         if (active.isEmpty() || activeDue - now > 0) {
             return List.of();
         }
-        return take(pacer.digestBytes() / Math.max(1, peers));
+        List<LocalStream> taken =
+                take(pacer.digestBytes() / Math.max(1, peers), !isIdleRound && now - lossSeenAt >= LOSSLESS_NANOS);
+        if (taken.isEmpty()) {
+            sent(0, now);
+        }
+        return taken;
     }
 
     /** Records the size of the round that was sent. */
@@ -84,7 +103,7 @@ final class DigestSchedule {
     }
 
     /** Takes the streams that have waited longest, at least one, up to a digest size per peer. */
-    private List<LocalStream> take(long maxBytes) {
+    private List<LocalStream> take(long maxBytes, boolean isLossless) {
         List<LocalStream> sent = new ArrayList<>();
         long bytes = 0;
         do {
@@ -97,6 +116,9 @@ final class DigestSchedule {
             if (stream.digestsLeft() > 0) {
                 active.addLast(stream);
             }
+        }
+        if (isLossless) {
+            sent.removeIf(stream -> stream.digestsLeft() > 0 && stream.digestsLeft() < pacer.digestRepeats() - 1);
         }
         return sent;
     }

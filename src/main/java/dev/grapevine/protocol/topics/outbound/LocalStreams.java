@@ -255,7 +255,8 @@ public final class LocalStreams {
         return zones;
     }
 
-    public void linkUp(Origin peer, boolean wasRunningFirst, @Nullable Long presentSince, Effects out) {
+    public void linkUp(Origin peer, boolean wasRunningFirst, @Nullable Long presentSince, long now, Effects out) {
+        schedule.suspectLoss(now);
         isIdle = false;
         RemoteReader reader = readers.linkUp(peer, wasRunningFirst, presentSince);
         reader.interest().reset(); // the peer may have forgotten its mutes, and otherwise repeats them
@@ -307,6 +308,7 @@ public final class LocalStreams {
         asked();
         if (!recordRequest(from, pull.topic(), now)) {
             zones.missed(from, now);
+            schedule.suspectLoss(now);
         }
         if (readers.linked(from) != null
                 && pull.origin().equals(self)
