@@ -4,6 +4,7 @@ import dev.grapevine.header.Headers;
 import dev.grapevine.observe.Destination;
 import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.observe.TraceSpan;
+import io.micrometer.observation.NullObservation;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationConvention;
 import io.micrometer.observation.ObservationRegistry;
@@ -13,6 +14,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.context.annotation.Scope;
 import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
@@ -138,7 +140,10 @@ public final class MicrometerTracing implements GrapevineTracing {
         if (isInternal(destination)) {
             return TraceSpan.NONE;
         }
-        try {
+        // The thread may carry the trace of whoever subscribed the handler, which is not the parent.
+        try (Observation.Scope ignored = registry.getCurrentObservation() == null
+                ? Observation.Scope.NOOP
+                : new NullObservation(registry).start().openScope()) {
             Observation observation = Observation.createNotStarted(
                     process, PROCESS, () -> new ProcessContext(destination, tags, headers, id), registry);
             return observation.isNoop() ? TraceSpan.NONE : new Span(observation.start());

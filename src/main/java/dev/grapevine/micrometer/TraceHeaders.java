@@ -19,9 +19,11 @@ final class TraceHeaders {
             "X-B3-Sampled",
             "X-B3-Flags");
 
+    private static final String BAGGAGE = "baggage";
+
     private TraceHeaders() {}
 
-    /** Replaces forwarded trace headers. If the new ones do not fit, leaves out the baggage, and then all of them. */
+    /** Replaces forwarded trace headers, but no others: a tracer also writes baggage fields under their own names, with values that a client may have chosen. If the new ones do not fit, leaves out the baggage, and then all of them. */
     static Headers merge(Headers own, Map<String, String> trace) {
         if (trace.isEmpty()) {
             return own;
@@ -31,9 +33,10 @@ final class TraceHeaders {
             for (String name : IDENTITY) {
                 fresh = fresh.without(name);
             }
+            fresh = trace.containsKey(BAGGAGE) ? fresh.without(BAGGAGE) : fresh;
         }
         try {
-            return fresh.with(Headers.of(trace));
+            return Headers.of(trace).with(fresh);
         } catch (IllegalArgumentException tooLarge) {
             return withIdentity(fresh, trace);
         }

@@ -91,8 +91,17 @@ final class HandlerInvoker<T> {
         missed += gap.count();
         if (missed >= nextWarningAt) {
             nextWarningAt = 2 * missed;
-            log.warn("The handler of topic {} has missed {} messages so far; latest gap: {}", gap.topic(), missed, gap);
+            log.warn(
+                    "The handler of topic {} has missed {} messages so far; latest gap: {}",
+                    printable(gap.topic()),
+                    missed,
+                    printable(gap));
         }
+    }
+
+    /** With a pattern, topic names come from other members and often from their users. */
+    private static String printable(Object text) {
+        return text.toString().replaceAll("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]", "?");
     }
 
     /** Records the subscription's error, which is propagated after the running invocations finish. */
@@ -155,7 +164,7 @@ final class HandlerInvoker<T> {
             if (thrown != null) {
                 log.debug(
                         "The handler of topic {} failed on attempt {}",
-                        message.topic(),
+                        printable(message.topic()),
                         acknowledgeable.attempt(),
                         thrown);
                 acknowledgeable.reject();
@@ -177,7 +186,7 @@ final class HandlerInvoker<T> {
                     "Giving up on message {} from {} on topic {} after {} attempts",
                     message.sequence(),
                     message.publisher(),
-                    message.topic(),
+                    printable(message.topic()),
                     acknowledgeable.attempt(),
                     cause);
             return new Unhandled<>(message, cause);

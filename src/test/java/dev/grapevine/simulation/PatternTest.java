@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatNullPointerException;
 
+import dev.grapevine.LogLines;
 import dev.grapevine.TestScale;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codecs;
@@ -67,6 +68,21 @@ class PatternTest {
         assertThatNullPointerException().isThrownBy(() -> cluster.node(1).matching("a.*", null));
         assertThatIllegalArgumentException().isThrownBy(() -> pattern("\u0001a.*"));
         assertThatIllegalArgumentException().isThrownBy(() -> pattern("\u0002a.*"));
+    }
+
+    @Test
+    void aTopicNameCannotStartALogLine() {
+        pattern("orders.*")
+                .with(SubscriberOptions.DEFAULT.withRedelivery(Duration.ZERO, Duration.ZERO, 1))
+                .handle(message -> Mono.error(new IllegalStateException("down")))
+                .subscribe();
+
+        List<String> lines =
+                LogLines.of("dev.grapevine.topic.HandlerInvoker", () -> publish("orders.a\r\nFORGED", "x"));
+
+        assertThat(lines)
+                .anyMatch(line -> line.contains("on topic orders.a??FORGED after"))
+                .noneMatch(line -> line.contains("\nFORGED"));
     }
 
     @Test

@@ -8,10 +8,15 @@ import ch.qos.logback.core.AppenderBase;
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.header.Headers;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.request.Service;
 import dev.grapevine.spring.tracing.TracedShop.Back;
 import dev.grapevine.spring.tracing.TracedShop.Changed;
 import dev.grapevine.spring.tracing.TracedShop.Front;
+import dev.grapevine.topic.Envelope;
+import dev.grapevine.topic.Message;
+import dev.grapevine.topic.Priority;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
@@ -291,6 +296,25 @@ abstract class TracesCrossInstances {
         } finally {
             untraced.stop().block(TIMEOUT);
         }
+    }
+
+    @Test
+    void anUntracedMessageDoesNotJoinTheTraceThatIsCurrentOnTheThread() {
+        GrapevineTracing tracing = back.getBean(GrapevineTracing.class);
+        Origin publisher = back.getBean(Grapevine.class).self().origin();
+        var message = new Message<>("room", publisher, Priority.NORMAL, 1, new Envelope<>("hello", Headers.EMPTY));
+
+        Observation.createNotStarted("outer", back.getBean(ObservationRegistry.class))
+                .observe(() -> {
+                    TracedShop.log.info("before untraced");
+                    tracing.process(message, () -> Mono.fromRunnable(() -> TracedShop.log.info("in untraced")))
+                            .block(TIMEOUT);
+                    TracedShop.log.info("after untraced");
+                });
+
+        String outer = line("before untraced").traceId();
+        assertThat(line("in untraced").traceId()).isNotNull().isNotEqualTo(outer);
+        assertThat(line("after untraced").traceId()).isNotNull().isEqualTo(outer);
     }
 
     @Test

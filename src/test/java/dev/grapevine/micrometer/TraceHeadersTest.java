@@ -1,0 +1,20 @@
+package dev.grapevine.micrometer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.header.Headers;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class TraceHeadersTest {
+
+    @Test
+    void baggageDoesNotReplaceAHeaderOfTheApplication() {
+        Headers own = Headers.of(Map.of("tenant", "acme", "traceparent", "stale", "baggage", "stale=1"));
+        Map<String, String> trace =
+                Map.of("tenant", "other", "region", "eu", "traceparent", "new", "baggage", "tenant=other");
+
+        assertThat(TraceHeaders.merge(own, trace).asMap())
+                .isEqualTo(Map.of("tenant", "acme", "region", "eu", "traceparent", "new", "baggage", "tenant=other"));
+    }
+}
