@@ -122,6 +122,7 @@ final class HostResolver {
 
     /** Stops the threads. A thread that is blocked in a system lookup exits when the lookup returns. */
     void dispose() {
-        threads.shutdownNow();
+        // Not on the event loop, which would contend for locks with the exiting threads.
+        threads.getThreadFactory().newThread(threads::shutdownNow).start();
     }
 }
