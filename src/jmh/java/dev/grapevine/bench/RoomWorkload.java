@@ -60,7 +60,8 @@ final class RoomWorkload implements GrapevineObserver {
         double framing = framing(cluster, members, idlePerNano);
         open(cluster, members, anyMember);
         long gap = interval.toNanos() / rooms;
-        long rounds = mutes ? 4_096 / (message.length + 256) + 2 : 1; // a member mutes a stream after about 4 KiB
+        int overhead = cluster instanceof MeteredCluster.Loopback ? 64 : 256; // real members batch under load
+        long rounds = mutes ? 4_096 / (message.length + overhead) + 3 : 1; // a member mutes a stream after about 4 KiB
         Traffic first = publish(cluster, rounds * publishers.size(), gap);
         if (mutes) { // digests become fewer after 30 s without loss
             cluster.advance(Duration.ofNanos(Math.max(0, 31_000_000_000L - first.nanos)));

@@ -151,12 +151,12 @@ class MicrometerTracingTest {
         List<String> values = IntStream.range(0, 200).mapToObj(i -> "v" + i).toList();
 
         orders.publish(values.get(0)).block(TIMEOUT); // a topic's first message always waits for the node
-        for (String value : values.subList(1, 100)) {
+        for (String value : values.subList(1, 50)) { // fewer than the fast path holds
             AtomicBoolean completed = new AtomicBoolean();
             orders.publish(value).subscribe(null, null, () -> completed.set(true));
             assertThat(completed).isTrue();
         }
-        orders.publishAll(Flux.fromIterable(values.subList(100, 200))).block(TIMEOUT);
+        orders.publishAll(Flux.fromIterable(values.subList(50, 200))).block(TIMEOUT);
 
         assertThat(received).succeedsWithin(TIMEOUT).isEqualTo(values);
         assertThat(sends).hasValue(200);

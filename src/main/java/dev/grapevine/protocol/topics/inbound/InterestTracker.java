@@ -109,7 +109,7 @@ public final class InterestTracker {
         }
         stream.uncheckedBytes +=
                 run instanceof Publications small ? Demand.cost(small.payloads()) : ((Announcement) run).length();
-        if (stream.uncheckedBytes >= BUSY_BYTES) {
+        if (stream.uncheckedBytes >= BUSY_BYTES && stream.isOpen()) {
             stream.uncheckedBytes = 0;
             muteIfUnwanted(stream, now, out);
         }
@@ -132,7 +132,7 @@ public final class InterestTracker {
     }
 
     private void muteIfUnwanted(InboundStream stream, long now, Effects out) {
-        if (!isEnabled || !stream.isOpen() || StreamName.isCausal(stream.topic()) || !canMute(stream.origin())) {
+        if (!isEnabled || StreamName.isCausal(stream.topic()) || !canMute(stream.origin())) {
             return;
         }
         if (subscriptions.since(stream.topic()) != null) {
