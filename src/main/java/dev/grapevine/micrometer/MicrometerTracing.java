@@ -140,7 +140,7 @@ public final class MicrometerTracing implements GrapevineTracing {
         if (isInternal(destination)) {
             return TraceSpan.NONE;
         }
-        // The thread may carry the trace of whoever subscribed the handler, which is not the parent.
+        // The thread may carry the trace in which the handler was subscribed, which is not the parent.
         try (Observation.Scope ignored = registry.getCurrentObservation() == null
                 ? Observation.Scope.NOOP
                 : new NullObservation(registry).start().openScope()) {

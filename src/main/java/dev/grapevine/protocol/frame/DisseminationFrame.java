@@ -358,7 +358,7 @@ public sealed interface DisseminationFrame extends Frame {
      *
      * @param topic the {@linkplain StreamName name} of the sender's stream
      * @param number the number of the request
-     * @param start the first sequence that was published since the requested time, or 0 if that is no longer known
+     * @param start the first sequence that was published since the requested time, or 0 if it is evicted
      */
     record Resumed(String topic, long number, long start, long last) implements DisseminationFrame {
 

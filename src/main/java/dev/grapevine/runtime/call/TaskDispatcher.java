@@ -66,7 +66,7 @@ final class TaskDispatcher implements Executor {
     }
 
     /**
-     * With automatic context propagation, a scheduled task inherits the thread locals of whoever scheduled it, but this
+     * With automatic context propagation, a scheduled task inherits the thread locals of its submitter, but this
      * one serves other callers too. An empty context clears them.
      */
     private void takeOverDetached() {

@@ -54,7 +54,7 @@ public final class InterestTracker {
     /** How long to wait for the publisher in partial-view mode, where it may have no link. */
     static final long PARTIAL_NANOS = 2_000_000_000L;
 
-    /** The interval at which a publisher is told that a catch-up continues, since one request can take long to serve. */
+    /** The keep-alive interval of a catch-up, since one request can take long to serve. */
     static final long KEEP_ALIVE_NANOS = 250_000_000L;
 
     private static final long ABANDON_NANOS = 60_000_000_000L;
