@@ -20,6 +20,7 @@ public final class BlockingCalls implements BlockHoundIntegration {
                 .allowBlockingCallsInside("dev.grapevine.runtime.support.DrainSubscription", "yieldToProducer")
                 .allowBlockingCallsInside("java.util.concurrent.ThreadPoolExecutor", "getTask")
                 .allowBlockingCallsInside("java.util.concurrent.ThreadPoolExecutor", "processWorkerExit")
+                .allowBlockingCallsInside("java.util.concurrent.ThreadPoolExecutor", "tryTerminate")
                 .allowBlockingCallsInside("java.util.concurrent.ThreadPoolExecutor", "addWorker");
         builder.blockingMethodCallback(method -> {
             BlockingOperationError error = new BlockingOperationError(method);
