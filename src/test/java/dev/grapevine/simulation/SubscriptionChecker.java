@@ -213,7 +213,7 @@ final class SubscriptionChecker {
         /** After a switch to partial views, a new or partitioned member asks neighbours that skipped the messages. */
         private boolean isCutOffBySwitch(Gap<?> gap) {
             boolean predatesJoin = gap.to() <= stream.acceptedBefore(member.start.plus(IN_FLIGHT));
-            return world.hasPartialViews() && (predatesJoin || world.calmSince() == null);
+            return world.hasPartialViews() && (predatesJoin || (next == 0 && world.calmSince() == null));
         }
 
         /** A stop waits neither for a pending call, nor for all peers to fetch a large message that one has fetched. */
