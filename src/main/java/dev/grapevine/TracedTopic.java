@@ -1,5 +1,6 @@
 package dev.grapevine;
 
+import dev.grapevine.codec.Codec;
 import dev.grapevine.header.Headers;
 import dev.grapevine.observe.Destination;
 import dev.grapevine.observe.GrapevineTracing;
@@ -12,12 +13,14 @@ import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Overflow;
 import dev.grapevine.topic.Priority;
+import dev.grapevine.topic.ReplayStart;
 import dev.grapevine.topic.Start;
 import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
 import dev.grapevine.topic.UndecodableHandler;
 import dev.grapevine.topic.Unhandled;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
@@ -147,5 +150,15 @@ record TracedTopic<T>(Topic<T> topic, GrapevineTracing tracing, Function<T, Enve
     @Override
     public Flux<Acknowledgeable<T>> acknowledgeable(AcknowledgeOptions options) {
         return topic.acknowledgeable(options);
+    }
+
+    @Override
+    public Flux<Delivery<T>> replay(Consumer<? super ReplayStart> onStart) {
+        return topic.replay(onStart);
+    }
+
+    @Override
+    public Codec<T> codec() {
+        return topic.codec();
     }
 }

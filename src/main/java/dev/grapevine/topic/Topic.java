@@ -1,6 +1,8 @@
 package dev.grapevine.topic;
 
+import dev.grapevine.codec.Codec;
 import dev.grapevine.header.Headers;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
@@ -155,7 +157,7 @@ public interface Topic<T> {
      *
      * @param start the start position of subscriptions
      * @return a view of the same topic. Its subscriptions fail with {@link IllegalStateException} if this node already
-     *     has 1,024 subscriptions that started from retained messages
+     *     has 65,536 subscriptions that started from retained messages
      * @throws IllegalArgumentException if {@link Start#RETAINED} is requested for a causal topic
      */
     Topic<T> from(Start start);
@@ -251,4 +253,28 @@ public interface Topic<T> {
      *     redelivered and rejected messages are given up
      */
     Flux<Acknowledgeable<T>> acknowledgeable(AcknowledgeOptions options);
+
+    /**
+     * Streams like {@code from(Start.RETAINED).deliveries()}, and reports where the replay of each publisher begins and
+     * ends. A subscriber can thus tell retained messages from new ones, and learns of those that were evicted.
+     *
+     * @param onStart called like the subscriber, before it receives the messages concerned. It is not called for a
+     *     publisher whose messages are all new
+     * @return a stream as for {@link #deliveries()}
+     * @throws IllegalArgumentException if this is a causal topic
+     * @throws UnsupportedOperationException if this is a third-party implementation that does not override this method
+     */
+    default Flux<Delivery<T>> replay(Consumer<? super ReplayStart> onStart) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support replay");
+    }
+
+    /**
+     * Returns the codec of the values.
+     *
+     * @return the codec with which this topic was opened, or one that wraps it for {@link #envelopes()}
+     * @throws UnsupportedOperationException if this is a third-party implementation that does not override this method
+     */
+    default Codec<T> codec() {
+        throw new UnsupportedOperationException(getClass().getName() + " does not expose its codec");
+    }
 }

@@ -187,7 +187,7 @@ class RetainedStartTest {
         SimulatedCluster cluster = cluster(2, NodeSettings.DEFAULT);
         Flux<Message<String>> messages = news(cluster, 1).from(Start.RETAINED).messages();
         List<Disposable> subscriptions = new ArrayList<>();
-        for (int i = 0; i < 1024; i++) {
+        for (int i = 0; i < 65_536; i++) {
             subscriptions.add(messages.subscribe());
         }
 

@@ -253,6 +253,9 @@ public sealed interface Effect {
      */
     record ReplayGap(long subscription, Gap gap) implements OfTopic {}
 
+    /** A stream's replay starts at {@code first}; a live subscription would have started at {@code live}. */
+    record ReplayStarted(long subscription, String topic, Origin origin, long first, long live) implements OfTopic {}
+
     /**
      * More retained messages are available. Answered by {@link Input.ReplayDemand} when the subscription has demand.
      *

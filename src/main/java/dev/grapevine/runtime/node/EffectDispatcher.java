@@ -115,6 +115,7 @@ final class EffectDispatcher {
             views.topics().bypassed(bypass);
         } else if (effect instanceof Effect.Replayed
                 || effect instanceof Effect.ReplayGap
+                || effect instanceof Effect.ReplayStarted
                 || effect instanceof Effect.ReplayAvailable) {
             replays.apply(effect);
         } else {

@@ -8,12 +8,14 @@ import dev.grapevine.topic.Envelope;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Overflow;
 import dev.grapevine.topic.Priority;
+import dev.grapevine.topic.ReplayStart;
 import dev.grapevine.topic.Start;
 import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
 import dev.grapevine.topic.UndecodableHandler;
 import dev.grapevine.topic.Unhandled;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
@@ -30,6 +32,7 @@ public interface BaseTopic<T> extends Topic<T> {
     /** Returns the underlying topic. */
     TopicChannel<?> channel();
 
+    @Override
     Codec<T> codec();
 
     /** Returns the options for new subscriptions. */
@@ -63,6 +66,11 @@ public interface BaseTopic<T> extends Topic<T> {
     @Override
     default Flux<Delivery<T>> deliveries() {
         return channel().deliveries(codec(), options());
+    }
+
+    @Override
+    default Flux<Delivery<T>> replay(Consumer<? super ReplayStart> onStart) {
+        return channel().replay(codec(), options(), Objects.requireNonNull(onStart, "onStart"));
     }
 
     @Override

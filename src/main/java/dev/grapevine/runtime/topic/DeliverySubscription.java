@@ -3,6 +3,7 @@ package dev.grapevine.runtime.topic;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.codec.Codec;
+import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.runtime.support.DecodingErrors;
 import dev.grapevine.runtime.support.DrainSubscription;
@@ -11,12 +12,16 @@ import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Priority;
+import dev.grapevine.topic.ReplayStart;
 import dev.grapevine.topic.Start;
 import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.SubscriberOverflowException;
 import dev.grapevine.topic.UndecodableHandler;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,6 +52,8 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
     private final DeliveryQueue critical;
     private final Codec<T> codec;
     private final LargeMessageQuota quota;
+    private final @Nullable Consumer<? super ReplayStart> onReplayStart;
+    private final Queue<ReplayStart> replayStarts = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean replayPending = new AtomicBoolean();
     private volatile long replayId;
 
@@ -62,7 +69,8 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
             CoreSubscriber<? super Delivery<T>> actual,
             SubscriberOptions options,
             boolean showGaps,
-            LargeMessageQuota quota) {
+            LargeMessageQuota quota,
+            @Nullable Consumer<? super ReplayStart> onReplayStart) {
         super(actual, channel.delivery(options));
         this.channel = channel;
         this.buffer = options.acknowledge().buffer();
@@ -71,6 +79,7 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
         this.undecodable = custom != null ? custom : (message, error) -> channel.logUndecodable(codec, message, error);
         this.codec = codec;
         this.quota = quota;
+        this.onReplayStart = onReplayStart;
         this.options = options;
         // Last, because the event loop sees a cursor as soon as it is open.
         this.normal = openQueue(Priority.NORMAL);
@@ -109,6 +118,23 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
     /** Queues a replayed batch of a stream. */
     void offer(String stream, MessageBatch batch) {
         offer(TopicChannel.priority(stream), channel.labelled(stream, batch));
+    }
+
+    /** Queues the start of a stream's replay, which precedes its batches. */
+    void offer(Effect.ReplayStarted start) {
+        if (onReplayStart != null) {
+            replayStarts.add(
+                    new ReplayStart(start.origin(), TopicChannel.priority(start.topic()), start.first(), start.live()));
+            wake();
+        }
+    }
+
+    private void reportReplayStarts() {
+        if (onReplayStart != null) {
+            for (ReplayStart start = replayStarts.poll(); start != null; start = replayStarts.poll()) {
+                onReplayStart.accept(start);
+            }
+        }
     }
 
     private String topicOf(MessageBatch batch) {
@@ -178,6 +204,7 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
                 priority = Priority.NORMAL;
                 batch = normal.poll(slice, quota.remaining());
             }
+            reportReplayStarts(); // after the poll, so that no batch overtakes its start
             if (batch == null) {
                 return 0;
             }

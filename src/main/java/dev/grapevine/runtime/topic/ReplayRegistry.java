@@ -17,7 +17,7 @@ import reactor.core.scheduler.Scheduler;
 public final class ReplayRegistry {
 
     /** The maximum number of concurrent subscriptions. */
-    private static final int MAX_SUBSCRIPTIONS = 1024;
+    private static final int MAX_SUBSCRIPTIONS = 65_536;
 
     private final CommandQueue commands;
     private final Map<Long, DeliverySubscription<?>> subscriptions = new ConcurrentSkipListMap<>();
@@ -93,6 +93,11 @@ public final class ReplayRegistry {
             if (subscription != null) {
                 subscription.offer(replayed.gap().topic(), MessageBatch.lost(replayed.gap()));
                 subscription.wake();
+            }
+        } else if (effect instanceof Effect.ReplayStarted start) {
+            DeliverySubscription<?> subscription = subscriptions.get(start.subscription());
+            if (subscription != null) {
+                subscription.offer(start);
             }
         } else if (effect instanceof Effect.ReplayAvailable waits) {
             DeliverySubscription<?> subscription = subscriptions.get(waits.subscription());

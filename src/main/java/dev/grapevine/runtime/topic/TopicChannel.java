@@ -16,6 +16,7 @@ import dev.grapevine.topic.Acknowledgeable;
 import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Priority;
+import dev.grapevine.topic.ReplayStart;
 import dev.grapevine.topic.Start;
 import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
@@ -236,8 +237,23 @@ public final class TopicChannel<T> implements BaseTopic<T> {
         return open(format, options, true, LargeMessageQuota.UNLIMITED);
     }
 
+    <V> Flux<Delivery<V>> replay(Codec<V> format, SubscriberOptions options, Consumer<? super ReplayStart> onStart) {
+        SubscriberOptions retained = options.withStart(Start.RETAINED);
+        Topic<V> unused = view(format, retained); // rejects a causal topic
+        return open(format, retained, true, LargeMessageQuota.UNLIMITED, onStart);
+    }
+
     private <V> Flux<Delivery<V>> open(
             Codec<V> format, SubscriberOptions options, boolean showGaps, LargeMessageQuota quota) {
+        return open(format, options, showGaps, quota, null);
+    }
+
+    private <V> Flux<Delivery<V>> open(
+            Codec<V> format,
+            SubscriberOptions options,
+            boolean showGaps,
+            LargeMessageQuota quota,
+            @Nullable Consumer<? super ReplayStart> onStart) {
         return new Flux<>() {
             @Override
             public void subscribe(CoreSubscriber<? super Delivery<V>> actual) {
@@ -248,8 +264,8 @@ public final class TopicChannel<T> implements BaseTopic<T> {
                                     + "': a node applies backpressure to at most " + Demand.MAX_TOPICS + " topics"));
                     return;
                 }
-                DeliverySubscription<V> subscription =
-                        new DeliverySubscription<>(TopicChannel.this, format, actual, options, showGaps, quota);
+                DeliverySubscription<V> subscription = new DeliverySubscription<>(
+                        TopicChannel.this, format, actual, options, showGaps, quota, onStart);
                 // Registers before onSubscribe, in which the subscriber may already cancel.
                 register(subscription, options.start());
                 if (options.start() == Start.RETAINED && !replays.begin(subscription)) {

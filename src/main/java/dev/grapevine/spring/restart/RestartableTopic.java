@@ -1,5 +1,6 @@
 package dev.grapevine.spring.restart;
 
+import dev.grapevine.codec.Codec;
 import dev.grapevine.header.Headers;
 import dev.grapevine.topic.AcknowledgeOptions;
 import dev.grapevine.topic.Acknowledgeable;
@@ -8,11 +9,13 @@ import dev.grapevine.topic.Envelope;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Overflow;
 import dev.grapevine.topic.Priority;
+import dev.grapevine.topic.ReplayStart;
 import dev.grapevine.topic.Start;
 import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
 import dev.grapevine.topic.UndecodableHandler;
 import dev.grapevine.topic.Unhandled;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
@@ -110,5 +113,15 @@ record RestartableTopic<T>(NodeScoped<Topic<T>> topic) implements Topic<T> {
     @Override
     public Flux<Acknowledgeable<T>> acknowledgeable(AcknowledgeOptions options) {
         return topic.stream(now -> now.acknowledgeable(options));
+    }
+
+    @Override
+    public Flux<Delivery<T>> replay(Consumer<? super ReplayStart> onStart) {
+        return topic.stream(now -> now.replay(onStart));
+    }
+
+    @Override
+    public Codec<T> codec() {
+        return topic.get().codec();
     }
 }

@@ -97,6 +97,7 @@ final class ReplayCursor {
         }
         begin = Math.min(startsNow, Math.min(stream.retained(), seek.oldest()));
         next = begin;
+        replay.started(origin, name, begin, startsNow, out);
         return true;
     }
 

@@ -16,6 +16,7 @@ import dev.grapevine.protocol.topics.stream.Limits;
 import dev.grapevine.protocol.topics.stream.Neighbour;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -34,6 +35,9 @@ public final class ReplayManager {
     private final Map<Long, ReplaySession> replays = new LinkedHashMap<>();
     private final Map<String, List<ReplaySession>> byTopic = new LinkedHashMap<>();
     private final PatternIndex patterns = new PatternIndex();
+
+    /** The sessions that have not caught up, so that the others cost nothing per step. */
+    private final Set<ReplaySession> behind = new LinkedHashSet<>();
 
     public ReplayManager(ReplaySources sources) {
         this.sources = sources;
@@ -65,6 +69,7 @@ public final class ReplayManager {
         ReplaySession replay = replays.remove(subscription);
         if (replay != null) {
             replay.end();
+            behind.remove(replay);
             List<ReplaySession> others = sessions(replay.topic());
             others.remove(replay);
             if (others.isEmpty()) {
@@ -180,21 +185,22 @@ public final class ReplayManager {
 
     /** Returns whether no session is waiting for a response. */
     public boolean isIdle() {
-        return replays.isEmpty() || replays.values().stream().noneMatch(ReplaySession::isWaiting);
+        return behind.isEmpty() || behind.stream().noneMatch(ReplaySession::isWaiting);
     }
 
     public void tick() {
-        for (ReplaySession replay : replays.values()) {
-            if (!replay.hasCaughtUp()) {
-                sources.ready(replay);
-            }
-        }
+        behind.forEach(sources::ready);
     }
 
     /** Advances the scheduled sessions at the end of a step. */
     public void proceed(long now, Effects out) {
         for (ReplaySession next = sources.nextReady(); next != null; next = sources.nextReady()) {
             next.proceed(now, out);
+            if (next.hasCaughtUp()) {
+                behind.remove(next);
+            } else {
+                behind.add(next);
+            }
         }
     }
 }

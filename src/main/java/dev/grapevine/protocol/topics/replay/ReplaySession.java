@@ -172,6 +172,10 @@ final class ReplaySession {
         out.add(new Effect.Replayed(subscription, messages));
     }
 
+    void started(Origin origin, String name, long first, long startsNow, Effects out) {
+        out.add(new Effect.ReplayStarted(subscription, name, origin, first, startsNow));
+    }
+
     void giveUp(Effect.Gap gap, Effects out) {
         out.add(new Effect.ReplayGap(subscription, gap));
     }

@@ -38,4 +38,8 @@ final class ReplayEffects {
             control(whom, new Pull(ANN, NEWS, from, to)), noted(ProtocolEvent.REPAIR_REQUESTED, to - from + 1)
         };
     }
+
+    static Effect started(Origin origin, long first, long live) {
+        return new Effect.ReplayStarted(SUB, NEWS, origin, first, live);
+    }
 }

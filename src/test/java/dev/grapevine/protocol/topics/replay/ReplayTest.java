@@ -16,6 +16,7 @@ import static dev.grapevine.protocol.topics.replay.ReplayEffects.pull;
 import static dev.grapevine.protocol.topics.replay.ReplayEffects.query;
 import static dev.grapevine.protocol.topics.replay.ReplayEffects.replayGap;
 import static dev.grapevine.protocol.topics.replay.ReplayEffects.replayed;
+import static dev.grapevine.protocol.topics.replay.ReplayEffects.started;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.bytes.Bytes;
@@ -59,7 +60,7 @@ class ReplayTest {
         met();
 
         assertThat(node.replay(SUB)).containsExactly(query(ANN));
-        assertThat(node.receive(ANN, digest(ANN, NEWS, 11, 3, 10))).containsExactly(WAITS);
+        assertThat(node.receive(ANN, digest(ANN, NEWS, 11, 3, 10))).containsExactly(started(ANN, 3, 11), WAITS);
         assertThat(node.room(SUB, 5)).containsExactly(pull(ANN, 3, 7));
         assertThat(node.receive(3, 7)).containsExactly(replayed(ANN, 3, 7), WAITS);
         assertThat(node.room(SUB, 5)).containsExactly(pull(ANN, 8, 10));
@@ -120,7 +121,7 @@ class ReplayTest {
         node.replay(SUB);
 
         assertThat(node.receive(ANN, digest(ANN, NEWS, 11, 11, 10))).isEmpty();
-        assertThat(node.receive(ANN, digest(ANN, NEWS, 11, 12, 12))).containsExactly(WAITS);
+        assertThat(node.receive(ANN, digest(ANN, NEWS, 11, 12, 12))).containsExactly(started(ANN, 12, 13), WAITS);
         assertThat(node.room(SUB, 9)).containsExactly(pull(ANN, 12, 12));
     }
 
@@ -170,7 +171,7 @@ class ReplayTest {
     void whatThisMemberPublishedItselfComesFromItsOwnWindow() {
         node.publish(1, 4);
 
-        assertThat(node.replay(SUB)).containsExactly(WAITS);
+        assertThat(node.replay(SUB)).containsExactly(started(SELF, 1, 5), WAITS);
         assertThat(node.room(SUB, 3)).containsExactly(replayed(SELF, 1, 3), WAITS);
         assertThat(node.publish(5, 5)).containsExactly(deliver(SELF, 5, 5));
         assertThat(node.room(SUB, 3)).containsExactly(replayed(SELF, 4, 5));
@@ -254,7 +255,7 @@ class ReplayTest {
         node.linkDown(ANN);
         node.memberGone(ANN);
         node.unheard(ANN);
-        assertThat(node.after(Duration.ofMillis(50))).containsExactly(replayGap(ANN, 1, 0));
+        assertThat(node.after(Duration.ofMillis(50))).containsExactly(started(ANN, 11, 11), replayGap(ANN, 1, 0));
 
         node.linkUp(ANN);
 
