@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
@@ -256,6 +257,15 @@ public interface ReplicatedMap<K, V> extends Replicated {
      *     reported as removed. The stream completes when the node stops
      */
     Flux<MapChange<K, V>> changes();
+
+    /**
+     * Emits like {@link #changes()}, and marks the end of the existing entries.
+     *
+     * @return the changes, and one empty element after those that describe the existing entries
+     */
+    default Flux<Optional<MapChange<K, V>>> snapshotThenChanges() {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support snapshotThenChanges");
+    }
 
     /**
      * Emits the current value of one key, if any, and then each of its changes.

@@ -22,6 +22,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -492,17 +493,28 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
                 store.view().changes(store.delivery()).filter(change -> change.isNew() || change.siblings() == null));
     }
 
+    @Override
+    @SuppressWarnings("ReferenceEquality") // a marker
+    public Flux<Optional<MapChange<K, V>>> snapshotThenChanges() {
+        return store.view()
+                .snapshotThenChanges(options.conflicts().isTold(), store.delivery())
+                .mapNotNull(change -> change == StoreView.Change.END_OF_SNAPSHOT
+                        ? Optional.empty()
+                        : Optional.ofNullable(read(change)).map(Optional::of).orElse(null));
+    }
+
     private Flux<MapChange<K, V>> read(Flux<StoreView.Change> changes) {
-        return changes.handle((change, sink) -> {
-            K key = decoder.decode(keys, change.key());
-            Siblings siblings = change.siblings();
-            V value = siblings == null ? null : decoder.visibleValue(siblings);
-            if (key != null
-                    && (value != null
-                            || !change.isNew())) { // a known key with an undecodable value is emitted as removed
-                sink.next(new MapChange<>(key, value, change.writer(), otherSiblings(siblings)));
-            }
-        });
+        return changes.mapNotNull(this::read);
+    }
+
+    private @Nullable MapChange<K, V> read(StoreView.Change change) {
+        K key = decoder.decode(keys, change.key());
+        Siblings siblings = change.siblings();
+        V value = siblings == null ? null : decoder.visibleValue(siblings);
+        // A known key with an undecodable value is emitted as removed.
+        return key != null && (value != null || !change.isNew())
+                ? new MapChange<>(key, value, change.writer(), otherSiblings(siblings))
+                : null;
     }
 
     private List<V> otherSiblings(@Nullable Siblings siblings) {

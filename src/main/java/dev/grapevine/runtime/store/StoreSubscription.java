@@ -81,6 +81,9 @@ final class StoreSubscription extends StoreWatcher<Change> {
     private @Nullable SortedTree<Siblings> diffBase;
 
     private boolean isInitialScan = true;
+    /** Whether {@link Change#END_OF_SNAPSHOT} is still to be emitted. */
+    private boolean marksEnd;
+
     private @Nullable Scan scan;
 
     /** The last key that the current scan has visited. */
@@ -109,6 +112,12 @@ final class StoreSubscription extends StoreWatcher<Change> {
         this.includeSiblings = includeSiblings;
         this.entries = filter(entries);
         this.unregister = unregister;
+    }
+
+    /** Makes this subscription emit {@link Change#END_OF_SNAPSHOT} after the existing entries. */
+    StoreSubscription markingEnd() {
+        marksEnd = true;
+        return this;
     }
 
     /** Restricts a version to the key that the subscriber asked for, if any. */
@@ -202,6 +211,10 @@ final class StoreSubscription extends StoreWatcher<Change> {
             TreeChange<Siblings> difference = scan == null ? null : scan.next();
             synchronized (this) {
                 Bytes key = difference == null ? nextKey() : difference.key();
+                if (marksEnd && !isInitialScan) {
+                    marksEnd = false;
+                    return Change.END_OF_SNAPSHOT;
+                }
                 Change change = key == null ? null : visit(key);
                 if (change != null || (key == null && scan == null)) {
                     return change;

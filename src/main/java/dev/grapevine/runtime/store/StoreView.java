@@ -5,6 +5,7 @@ import dev.grapevine.crdt.CounterLayout;
 import dev.grapevine.crdt.DotMap;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
+import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
@@ -40,6 +41,9 @@ public final class StoreView {
      * @param isNew whether the subscriber knew no earlier value of the key
      */
     public record Change(Bytes key, @Nullable Siblings siblings, Origin writer, boolean isNew) {
+
+        /** A marker, which is compared by identity. */
+        static final Change END_OF_SNAPSHOT = new Change(Bytes.EMPTY, null, new Origin(new MemberId(0, 0), 1), true);
 
         /** Returns the winning value, or null if the key was removed. */
         public @Nullable Bytes value() {
@@ -241,6 +245,12 @@ public final class StoreView {
     Flux<Change> changes(@Nullable Bytes keyFilter, boolean includeSiblings, Scheduler delivery) {
         return watch(actual ->
                 new StoreSubscription(entries, keyFilter, includeSiblings, actual, delivery, this::unregister));
+    }
+
+    /** Emits the existing entries, {@link Change#END_OF_SNAPSHOT}, and then each change. */
+    Flux<Change> snapshotThenChanges(boolean includeSiblings, Scheduler delivery) {
+        return watch(actual ->
+                new StoreSubscription(entries, null, includeSiblings, actual, delivery, this::unregister).markingEnd());
     }
 
     /** Emits the existing entries, then each change of a winning value. */

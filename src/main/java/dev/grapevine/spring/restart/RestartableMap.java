@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
@@ -112,5 +113,10 @@ final class RestartableMap<K, V> extends RestartableType<ReplicatedMap<K, V>> im
     @Override
     public Mono<Boolean> touch(K key) {
         return type.get().touch(key);
+    }
+
+    @Override
+    public Flux<Optional<MapChange<K, V>>> snapshotThenChanges() {
+        return type.stream(ReplicatedMap::snapshotThenChanges);
     }
 }
