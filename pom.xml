@@ -961,6 +961,7 @@
               <include>dev.grapevine.spring.cache</include>
               <include>dev.grapevine.spring.event</include>
               <include>dev.grapevine.spring.handler</include>
+              <include>dev.grapevine.spring.web</include>
               <include>dev.grapevine.test</include>
               <include>dev.grapevine.tls</include>
               <include>dev.grapevine.topic</include>

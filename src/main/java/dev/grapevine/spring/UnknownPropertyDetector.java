@@ -26,12 +26,13 @@ final class UnknownPropertyDetector {
     private static final Logger log = LoggerFactory.getLogger(UnknownPropertyDetector.class);
 
     /**
-     * Prefixes that are not reported. The first three are bound elsewhere; Kubernetes sets the last two for a service
+     * Prefixes that are not reported. The first four are bound elsewhere; Kubernetes sets the last two for a service
      * named grapevine.
      */
     private static final List<String> OTHERS = List.of(
             "grapevine.tls",
             "grapevine.caches",
+            "grapevine.streams",
             GrapevineTracingAutoConfiguration.ENABLED,
             "grapevine.service",
             "grapevine.port");

@@ -1,0 +1,171 @@
+package dev.grapevine.spring.web;
+
+import dev.grapevine.spring.web.StreamEvent.Kind;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.springframework.http.HttpHeaders;
+import org.springframework.http.codec.ServerSentEvent;
+import org.springframework.http.server.reactive.ServerHttpRequest;
+import org.springframework.web.server.ServerWebExchange;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/**
+ * A topic or map as browsers receive it. Instances are immutable and cheap, so derive one per request to filter for its user. Obtain one from {@link BrowserStreams}.
+ *
+ * @param <T> the value type
+ */
+public final class BrowserStream<T> {
+
+    /** Opens a client's stream. It applies {@code select} itself, so that no cursor is encoded for a dropped value. */
+    interface Source<T> {
+        <R> Flux<StreamEvent<R>> open(@Nullable String cursor, Function<T, @Nullable R> select);
+    }
+
+    private static final Pattern NAME = Pattern.compile("[^\\s\\p{Cntrl}]{1,128}");
+    private static final Pattern LEADING_SPACE = Pattern.compile("(?<![^\\r\\n]) ");
+    private static final int REFUSAL_BACKOFF = 5;
+
+    private final Source<T> source;
+    private final Supplier<Duration> retry;
+    private final @Nullable String name;
+
+    BrowserStream(Source<T> source, Supplier<Duration> retry, @Nullable String name) {
+        this.source = source;
+        this.retry = retry;
+        this.name = name;
+    }
+
+    /**
+     * Returns a stream of the values that match a predicate. It also applies to the messages that are replayed.
+     *
+     * @param predicate a function that does not block. If it throws, the client gets a reset in place of the value
+     * @return the filtered stream
+     */
+    public BrowserStream<T> filter(Predicate<? super T> predicate) {
+        Objects.requireNonNull(predicate, "predicate");
+        return select(value -> predicate.test(value) ? value : null);
+    }
+
+    /**
+     * Returns a stream of converted values.
+     *
+     * @param mapper a function like that of {@link #filter}; it must not return null
+     * @param <R> the type of its results
+     * @return the converted stream
+     */
+    public <R> BrowserStream<R> map(Function<? super T, ? extends R> mapper) {
+        Objects.requireNonNull(mapper, "mapper");
+        return select(value -> Objects.requireNonNull(mapper.apply(value), "The mapper returned null"));
+    }
+
+    private <U> BrowserStream<U> select(Function<T, @Nullable U> first) {
+        return new BrowserStream<>(
+                new Source<>() {
+                    @Override
+                    public <R> Flux<StreamEvent<R>> open(@Nullable String cursor, Function<U, @Nullable R> second) {
+                        Function<T, @Nullable R> both = value -> {
+                            U selected = first.apply(value);
+                            return selected == null ? null : second.apply(selected);
+                        };
+                        return source.open(cursor, both);
+                    }
+                },
+                retry,
+                name);
+    }
+
+    /**
+     * Returns a stream whose server-sent events are named, so that it can share a connection with others.
+     *
+     * @param event the name of the messages. It prefixes the other events except heartbeats, as in {@code chat-reset}
+     * @return the named stream
+     * @throws IllegalArgumentException unless the name has 1 to 128 characters and no white space
+     */
+    public BrowserStream<T> named(String event) {
+        if (!NAME.matcher(event).matches()) {
+            throw new IllegalArgumentException("An event name must have 1 to 128 characters and no white space");
+        }
+        return new BrowserStream<>(source, retry, event);
+    }
+
+    /**
+     * Streams server-sent events for a WebFlux request. It resumes from the {@code Last-Event-ID} header, or else from the {@code lastEventId} query parameter, and tells proxies not to buffer the response.
+     *
+     * @param exchange the request
+     * @return the events, as for {@link #events(String)}
+     */
+    public Flux<ServerSentEvent<T>> events(ServerWebExchange exchange) {
+        HttpHeaders response = exchange.getResponse().getHeaders();
+        response.set("X-Accel-Buffering", "no");
+        response.setCacheControl("no-store, no-transform");
+        ServerHttpRequest request = exchange.getRequest();
+        String header = request.getHeaders().getFirst("Last-Event-ID");
+        return events(header != null ? header : request.getQueryParams().getFirst("lastEventId"));
+    }
+
+    /**
+     * Streams server-sent events. The first carries a random {@code retry}.
+     *
+     * <p>Only messages have a value. A browser ignores events without data, so the data of all others is the empty string, whatever {@code T} is. Use {@link #map} to convert values, not {@code Flux.map}.
+     *
+     * @param lastEventId the id of the last event that the client received, or null for a new client
+     * @return the events. They complete when the instance leaves the cluster or has too many clients, so that the browser reconnects
+     */
+    public Flux<ServerSentEvent<T>> events(@Nullable String lastEventId) {
+        return resume(lastEventId)
+                .index((index, event) -> (index == 0 ? format(event).retry(retry.get()) : format(event)).build())
+                .switchIfEmpty(Mono.fromSupplier(() -> reconnect("leaving", retry.get())))
+                .onErrorResume(
+                        RejectedExecutionException.class,
+                        full -> Mono.just(
+                                reconnect("too many clients", retry.get().multipliedBy(REFUSAL_BACKOFF))));
+    }
+
+    /** An error status would end an {@code EventSource} for good. */
+    private ServerSentEvent<T> reconnect(String reason, Duration delay) {
+        return ServerSentEvent.<T>builder().comment(reason).retry(delay).build();
+    }
+
+    @SuppressWarnings("unchecked") // Spring writes a string as it is, for any T
+    private ServerSentEvent.Builder<T> format(StreamEvent<T> event) {
+        Object data = event.value() == null ? "" : event.value();
+        if (data instanceof String text) {
+            data = LEADING_SPACE.matcher(text).replaceAll("  ");
+        } // a client drops one space after "data:"
+        ServerSentEvent.Builder<T> builder = ServerSentEvent.builder((T) data);
+        String type = type(event.kind());
+        if (type != null) {
+            builder.event(type);
+        }
+        if (event.cursor() != null) {
+            builder.id(event.cursor());
+        }
+        return builder;
+    }
+
+    private @Nullable String type(Kind kind) {
+        if (kind == Kind.MESSAGE) {
+            return name;
+        }
+        String type = kind.name().toLowerCase(Locale.ROOT);
+        return name == null || kind == Kind.HEARTBEAT ? type : name + "-" + type;
+    }
+
+    /**
+     * Streams the events for another protocol, such as WebSocket.
+     *
+     * @param cursor the {@linkplain StreamEvent#cursor() cursor} of the last event that the client received, or null for a new client. Any other text gives a reset
+     * @return the events. They complete when the instance leaves the cluster, and fail with {@link RejectedExecutionException} if it has too many clients
+     */
+    public Flux<StreamEvent<T>> resume(@Nullable String cursor) {
+        return source.<T>open(cursor, value -> value);
+    }
+}

@@ -1,0 +1,209 @@
+package dev.grapevine.spring.web;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.protocol.step.JoinState;
+import dev.grapevine.replicated.ReplicatedMap;
+import dev.grapevine.spring.support.Mocks;
+import dev.grapevine.spring.web.StreamEvent.Kind;
+import dev.grapevine.topic.Topic;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+import reactor.core.Disposable;
+import reactor.core.Disposables;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.FluxSink;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
+import reactor.core.scheduler.Scheduler;
+
+/**
+ * Turns topics and maps into streams for browsers, which can reconnect to any instance.
+ *
+ * <pre>{@code
+ * PriceController(BrowserStreams streams, Topic<Price> topic) {
+ *     this.prices = streams.of(topic);
+ * }
+ *
+ * @GetMapping("/prices")
+ * Flux<ServerSentEvent<Price>> prices(ServerWebExchange exchange) {
+ *     return prices.events(exchange);
+ * }
+ * }</pre>
+ *
+ * <p>Spring Boot provides this bean. See {@code docs/browser-streams.md}.
+ */
+public final class BrowserStreams {
+
+    private final Grapevine grapevine;
+    private final GrapevineStreamsProperties settings;
+    private final Scheduler scheduler;
+    private final StreamCounts counts;
+    private final RandomGenerator random = new SecureRandom();
+    private final Map<FeedRegistry.Key, Topic<?>> declared = new LinkedHashMap<>();
+    private boolean hasStarted;
+    private Disposable running = Disposables.disposed();
+    /** Emits the feeds once the node is ready; empty once it has left. */
+    private volatile Sinks.One<FeedRegistry> feeds = Sinks.one();
+
+    /**
+     * Creates an instance that serves clients once it is {@linkplain #start started}.
+     *
+     * @param grapevine the node
+     * @param settings the settings
+     * @param scheduler provides the wall clock and the timers, and runs the clients of topics. It is not disposed
+     */
+    public BrowserStreams(Grapevine grapevine, GrapevineStreamsProperties settings, Scheduler scheduler) {
+        this.grapevine = grapevine;
+        this.settings = settings;
+        this.scheduler = scheduler;
+        this.counts = new StreamCounts(() -> scheduler.now(TimeUnit.MILLISECONDS));
+    }
+
+    /**
+     * Returns the stream of a topic.
+     *
+     * <p>Call this while the application starts, as in a constructor: the instance then buffers the topic even while it has no clients, and can take over those of another. A topic that is first named later is buffered from its first client until the retention has passed after its last.
+     *
+     * @param topic the topic; its subscriber options are ignored
+     * @param <T> the value type
+     * @return the stream, which any number of clients can share
+     */
+    public <T> BrowserStream<T> of(Topic<T> topic) {
+        declare(topic);
+        return new BrowserStream<>(
+                new BrowserStream.Source<>() {
+                    @Override
+                    public <R> Flux<StreamEvent<R>> open(@Nullable String cursor, Function<T, @Nullable R> select) {
+                        return admit(registry -> Flux.create(
+                                sink -> new TopicClient<>(registry.feed(topic), cursor, select, sink, scheduler, counts)
+                                        .start(settings.heartbeat()),
+                                FluxSink.OverflowStrategy.ERROR));
+                    }
+                },
+                this::retry,
+                null);
+    }
+
+    private synchronized void declare(Topic<?> topic) {
+        if (!hasStarted && !Mocks.isMock(grapevine)) {
+            declared.put(FeedRegistry.Key.of(topic), topic);
+        }
+    }
+
+    /**
+     * Returns the stream of a map: a snapshot on every connection, and then the changes.
+     *
+     * @param map the map
+     * @param <K> the key type
+     * @param <V> the value type
+     * @return the stream, which any number of clients can share. A slow client receives only the latest value of a key
+     */
+    public <K, V> BrowserStream<MapEntry<K, V>> of(ReplicatedMap<K, V> map) {
+        return new BrowserStream<>(
+                new BrowserStream.Source<>() {
+                    @Override
+                    public <R> Flux<StreamEvent<R>> open(
+                            @Nullable String cursor, Function<MapEntry<K, V>, @Nullable R> select) {
+                        return admit(registry -> Flux.<StreamEvent<R>>merge(1, entries(map, select), heartbeats())
+                                .takeUntilOther(registry.onClose()));
+                    }
+                },
+                this::retry,
+                null);
+    }
+
+    private <K, V, R> Flux<StreamEvent<R>> entries(
+            ReplicatedMap<K, V> map, Function<MapEntry<K, V>, @Nullable R> select) {
+        return map.snapshotThenChanges()
+                .<StreamEvent<R>>handle((change, sink) -> {
+                    if (change.isEmpty()) {
+                        sink.next(signal(Kind.SYNCED));
+                        return;
+                    }
+                    try {
+                        R value = select.apply(
+                                new MapEntry<>(change.get().key(), change.get().value()));
+                        if (value != null) {
+                            sink.next(new StreamEvent<>(Kind.MESSAGE, null, value));
+                        }
+                    } catch (RuntimeException error) {
+                        counts.failed(error);
+                        counts.reset(ResetReason.GAP);
+                        sink.next(signal(Kind.RESET));
+                    }
+                })
+                .startWith(List.of(BrowserStreams.<R>signal(Kind.SNAPSHOT)));
+    }
+
+    private <R> Flux<StreamEvent<R>> heartbeats() {
+        return Mono.delay(settings.heartbeat(), scheduler).repeat().map(tick -> signal(Kind.HEARTBEAT));
+    }
+
+    private static <R> StreamEvent<R> signal(Kind kind) {
+        return new StreamEvent<>(kind, null, null);
+    }
+
+    /** Opens a client's stream once the node is ready, unless the limit is reached. */
+    private <R> Flux<R> admit(Function<FeedRegistry, Flux<R>> open) {
+        return Flux.defer(() -> {
+                    if (counts.clients.incrementAndGet() > settings.maxClients()) {
+                        counts.refused(settings.maxClients());
+                        return Flux.error(new RejectedExecutionException("This instance already serves "
+                                + settings.maxClients() + " browser streams (grapevine.streams.max-clients)"));
+                    }
+                    return feeds.asMono().flatMapMany(open);
+                })
+                .doFinally(signal -> counts.clients.decrementAndGet());
+    }
+
+    private Duration retry() {
+        long average = settings.retry().toMillis();
+        return Duration.ofMillis(average / 2 + random.nextLong(average + 1));
+    }
+
+    /** Serves clients from the node's initial sync until it leaves. Spring Boot calls this. */
+    public synchronized void start() {
+        if (!running.isDisposed() || Mocks.isMock(grapevine)) {
+            return;
+        }
+        if (hasStarted) {
+            feeds = Sinks.one();
+        }
+        hasStarted = true;
+        Sinks.One<FeedRegistry> opened = feeds;
+        Mono<Void> serving = Mono.using(
+                () -> new FeedRegistry(grapevine.cluster(), settings, scheduler, counts.bufferedBytes),
+                registry -> {
+                    registry.start(grapevine, declared);
+                    Sinks.EmitResult unused = opened.tryEmitValue(registry);
+                    return Mono.never();
+                },
+                FeedRegistry::close);
+        running = grapevine
+                .ready()
+                .onErrorResume(stopped -> Mono.never())
+                .then(serving)
+                .takeUntilOther(grapevine.joinState().filter(JoinState.LEFT::equals))
+                .doFinally(signal -> {
+                    Sinks.EmitResult unused = opened.tryEmitEmpty();
+                })
+                .subscribe();
+    }
+
+    /** Completes all streams, which also happens when the node leaves. Spring Boot calls this. */
+    public synchronized void stop() {
+        running.dispose();
+    }
+
+    StreamCounts counts() {
+        return counts;
+    }
+}

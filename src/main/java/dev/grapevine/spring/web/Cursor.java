@@ -1,0 +1,151 @@
+package dev.grapevine.spring.web;
+
+import dev.grapevine.membership.Origin;
+import dev.grapevine.topic.Priority;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.zip.CRC32;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A client's position in a topic. Instances interleave publishers differently, so it has one sequence number per
+ * publisher and priority.
+ *
+ * <p>Format, in base64url: the time; for each stream a 6-byte digest of the publisher, flags, the sequence number and,
+ * if the publisher has departed, the seconds since; a CRC-32 that also covers the format version and the topic.
+ */
+final class Cursor {
+
+    /** Fits into the 4 KiB request line of Reactor Netty, and holds the 257 publishers of a full mesh. */
+    static final int MAX_LENGTH = 3_800;
+
+    /** Stands in for a cursor that is too long. It is unreadable, so resuming from it gives a reset. */
+    static final String OVERFLOW = "overflow";
+
+    /** A loss that the client was told of by another instance. */
+    static final long TOLD = -1;
+
+    private static final int CRITICAL = 1;
+    private static final int DEPARTED = 2;
+    private static final int LOST = 4;
+    private static final int MAX_STREAM_BYTES = 27;
+
+    /** The position in one stream. Times are in milliseconds, and 0 means never. */
+    static final class Position {
+        long sequence;
+        long departedAt;
+        long lostAt;
+    }
+
+    final Map<Long, Position> positions = new LinkedHashMap<>();
+
+    /** The client has passed everything that its instance had received by this time. */
+    long time;
+
+    Cursor(long time) {
+        this.time = time;
+    }
+
+    /** Returns the key of a stream: 48 bits for the publisher, and the lowest for the priority. */
+    static long key(Origin publisher, Priority priority) {
+        long digest = mix(mix(mix(publisher.id().high()) ^ publisher.id().low()) ^ publisher.epoch());
+        return ((digest >>> 16) << 1) | (priority == Priority.CRITICAL ? CRITICAL : 0);
+    }
+
+    /** The finalizer of SplitMix64. */
+    private static long mix(long bits) {
+        long z = (bits ^ (bits >>> 30)) * 0xbf58476d1ce4e5b9L;
+        z = (z ^ (z >>> 27)) * 0x94d049bb133111ebL;
+        return z ^ (z >>> 31);
+    }
+
+    /** Returns the bytes that bind a cursor to its topic. */
+    static byte[] scope(String cluster, String topic) {
+        return ("1/" + cluster.length() + "/" + cluster + topic).getBytes(StandardCharsets.UTF_8);
+    }
+
+    Position at(long key) {
+        return positions.computeIfAbsent(key, absent -> new Position());
+    }
+
+    String encode(byte[] scope) {
+        ByteBuffer out = ByteBuffer.allocate(14 + positions.size() * MAX_STREAM_BYTES);
+        putNumber(out, time);
+        positions.forEach((key, position) -> {
+            int flags = (position.departedAt != 0 ? DEPARTED : 0) | (position.lostAt != 0 ? LOST : 0);
+            if (flags != 0 || position.sequence > 0) {
+                out.putShort((short) (key >>> 33)).putInt((int) (key >>> 1)).put((byte) (flags | (key & CRITICAL)));
+                putNumber(out, position.sequence);
+                if (position.departedAt != 0) {
+                    putNumber(out, Math.max(0, time - position.departedAt + 999) / 1000);
+                }
+            }
+        });
+        out.putInt(checksum(scope, out.array(), out.position()));
+        String text =
+                Base64.getUrlEncoder().withoutPadding().encodeToString(Arrays.copyOf(out.array(), out.position()));
+        return text.length() <= MAX_LENGTH ? text : OVERFLOW;
+    }
+
+    /** Reads untrusted text. Returns null unless it is a cursor of this scope. */
+    static @Nullable Cursor decode(String text, byte[] scope) {
+        if (text.length() > MAX_LENGTH) {
+            return null;
+        }
+        try {
+            byte[] bytes = Base64.getUrlDecoder().decode(text);
+            int end = bytes.length - Integer.BYTES;
+            return end > 0 && ByteBuffer.wrap(bytes).getInt(end) == checksum(scope, bytes, end)
+                    ? read(ByteBuffer.wrap(bytes, 0, end))
+                    : null;
+        } catch (IllegalArgumentException | BufferUnderflowException malformed) {
+            return null;
+        }
+    }
+
+    private static Cursor read(ByteBuffer in) {
+        Cursor cursor = new Cursor(getNumber(in));
+        while (in.hasRemaining()) {
+            long digest = (Short.toUnsignedLong(in.getShort()) << 32) | Integer.toUnsignedLong(in.getInt());
+            int flags = in.get();
+            Position position = cursor.at((digest << 1) | (flags & CRITICAL));
+            position.sequence = getNumber(in);
+            position.departedAt = (flags & DEPARTED) != 0 ? Math.max(1, cursor.time - 1000 * getNumber(in)) : 0;
+            position.lostAt = (flags & LOST) != 0 ? TOLD : 0;
+        }
+        return cursor;
+    }
+
+    private static int checksum(byte[] scope, byte[] bytes, int length) {
+        CRC32 crc = new CRC32();
+        crc.update(scope);
+        crc.update(bytes, 0, length);
+        return (int) crc.getValue();
+    }
+
+    private static void putNumber(ByteBuffer out, long number) {
+        long rest = number;
+        for (; (rest & ~0x7fL) != 0; rest >>>= 7) {
+            out.put((byte) (rest | 0x80));
+        }
+        out.put((byte) rest);
+    }
+
+    /** Reads at most 49 bits, so that arithmetic on the result cannot overflow. */
+    private static long getNumber(ByteBuffer in) {
+        long number = 0;
+        for (int shift = 0; shift < 49; shift += 7) {
+            byte next = in.get();
+            number |= (next & 0x7fL) << shift;
+            if (next >= 0) {
+                return number;
+            }
+        }
+        throw new IllegalArgumentException("number too long");
+    }
+}

@@ -1,0 +1,170 @@
+package dev.grapevine.spring.web;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.topic.Topic;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import reactor.core.Disposable;
+import reactor.core.Disposables;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
+import reactor.core.scheduler.Scheduler;
+
+/** The topic feeds of a node, from its initial sync until it leaves. They share one memory budget. */
+final class FeedRegistry {
+
+    private static final Duration SWEEP_INTERVAL = Duration.ofSeconds(10);
+
+    /** Identifies a feed. A topic and its envelope view have the same name and codec name. */
+    record Key(String topic, String codec, Class<?> codecType) {
+        static Key of(Topic<?> topic) {
+            return new Key(topic.name(), topic.codec().name(), topic.codec().getClass());
+        }
+    }
+
+    private final String cluster;
+    private final GrapevineStreamsProperties settings;
+    private final Scheduler scheduler;
+    private final AtomicLong bytes;
+    private final Map<Key, TopicFeed<?>> feeds = new ConcurrentHashMap<>();
+    private final Set<Key> permanent = new HashSet<>();
+    private final AtomicBoolean isTrimming = new AtomicBoolean();
+    private final Disposable.Composite tasks = Disposables.composite();
+    private final Sinks.Empty<Void> closed = Sinks.empty();
+    private final long startedAt;
+    /** The members, each with the time at which it joined, or 0 if that was before the start. */
+    private Map<Origin, Long> members = new HashMap<>();
+
+    private long lastDeparture;
+
+    FeedRegistry(String cluster, GrapevineStreamsProperties settings, Scheduler scheduler, AtomicLong bytes) {
+        this.cluster = cluster;
+        this.settings = settings;
+        this.scheduler = scheduler;
+        this.bytes = bytes;
+        this.startedAt = now();
+    }
+
+    private long now() {
+        return scheduler.now(TimeUnit.MILLISECONDS);
+    }
+
+    /** Follows the membership, and opens the feeds that stay open without clients. */
+    synchronized void start(Grapevine grapevine, Map<Key, Topic<?>> declared) {
+        grapevine.members().forEach(member -> members.put(member.origin(), 0L));
+        permanent.addAll(declared.keySet());
+        declared.values().forEach(this::feed);
+        tasks.add(grapevine.views().subscribe(this::onView));
+        long interval = SWEEP_INTERVAL.toMillis();
+        tasks.add(scheduler.schedulePeriodically(this::sweep, interval, interval, TimeUnit.MILLISECONDS));
+    }
+
+    private synchronized void onView(List<Member> view) {
+        long now = now();
+        Map<Origin, Long> current = new HashMap<>();
+        view.forEach(member -> current.put(member.origin(), members.getOrDefault(member.origin(), now)));
+        if (!current.keySet().containsAll(members.keySet())) {
+            lastDeparture = now;
+        }
+        members = current;
+        sweep();
+    }
+
+    private synchronized void sweep() {
+        closeIdle(now() - settings.retention().toMillis());
+        feeds.values().forEach(feed -> feed.update(members));
+    }
+
+    private void closeIdle(long since) {
+        feeds.forEach((key, feed) -> {
+            if (!permanent.contains(key) && feed.isIdleSince(since)) {
+                feeds.remove(key);
+                feed.close();
+            }
+        });
+    }
+
+    /** Returns the feed of a topic, which is opened if necessary. */
+    @SuppressWarnings("unchecked") // codecs of the same name are interchangeable
+    synchronized <T> TopicFeed<T> feed(Topic<T> topic) {
+        Key key = Key.of(topic);
+        TopicFeed<T> feed = (TopicFeed<T>) feeds.get(key);
+        if (feed == null || feed.isClosed()) {
+            if (feeds.size() >= settings.maxClients()) {
+                closeIdle(now());
+            }
+            long retention = settings.retention().toMillis();
+            ReplayBuffer<T> buffer = new ReplayBuffer<>(retention, horizon(topic, key), members);
+            feed = new TopicFeed<>(topic, Cursor.scope(cluster, topic.name()), buffer, this::now, this::resized);
+            if (tasks.isDisposed()) {
+                feed.close();
+            } else {
+                feeds.put(key, feed);
+                feed.subscribe();
+            }
+        }
+        feed.touch();
+        return feed;
+    }
+
+    /** A new feed can replay only what the present members retain. */
+    private long horizon(Topic<?> topic, Key key) {
+        if (TopicFeed.isCausal(topic) && !permanent.contains(key)) {
+            return now();
+        }
+        return lastDeparture == 0
+                ? startedAt
+                : Math.min(now(), lastDeparture + settings.retention().toMillis() / 2);
+    }
+
+    /** Over budget, trims the largest buffers, so that a busy topic does not evict the messages of quiet ones. */
+    private void resized(long growth) {
+        long budget = settings.bufferSize().toBytes();
+        if (bytes.addAndGet(growth) > budget && growth > 0 && isTrimming.compareAndSet(false, true)) {
+            try {
+                long[] sizes =
+                        feeds.values().stream().mapToLong(TopicFeed::bytes).toArray();
+                long cap = fairShare(sizes, budget - budget / 8); // the slack amortises this scan
+                feeds.values().forEach(feed -> feed.trim(cap));
+            } finally {
+                isTrimming.set(false);
+            }
+        }
+    }
+
+    /** Returns the largest cap under which the sizes total at most the budget. */
+    static long fairShare(long[] sizes, long budget) {
+        Arrays.sort(sizes);
+        long rest = budget;
+        for (int i = 0; i < sizes.length; i++) {
+            long share = rest / (sizes.length - i);
+            if (sizes[i] > share) {
+                return share;
+            }
+            rest -= sizes[i];
+        }
+        return budget;
+    }
+
+    Mono<Void> onClose() {
+        return closed.asMono();
+    }
+
+    synchronized void close() {
+        tasks.dispose();
+        feeds.values().forEach(TopicFeed::close);
+        feeds.clear();
+        Sinks.EmitResult unused = closed.tryEmitEmpty();
+    }
+}

@@ -1,0 +1,68 @@
+package dev.grapevine.spring.web;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.spring.GrapevineAutoConfiguration;
+import dev.grapevine.spring.GrapevineLifecycle;
+import dev.grapevine.spring.support.OnEnabled;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.annotation.Qualifier;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.http.codec.ServerSentEvent;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Scheduler;
+import reactor.core.scheduler.Schedulers;
+
+/** Auto-configures {@link BrowserStreams}. */
+@AutoConfiguration(after = GrapevineAutoConfiguration.class)
+@Conditional(OnEnabled.class)
+@ConditionalOnBean(value = Grapevine.class)
+@ConditionalOnClass(ServerSentEvent.class)
+@ConditionalOnMissingBean(BrowserStreams.class)
+@EnableConfigurationProperties(GrapevineStreamsProperties.class)
+public class GrapevineStreamsAutoConfiguration {
+
+    private static final String THREADS = "grapevineStreamThreads";
+
+    /** Creates the configuration; Spring calls this. */
+    public GrapevineStreamsAutoConfiguration() {}
+
+    /** Threads start on demand. Not a default candidate, so it is never injected where an application asks for any {@code Scheduler}. */
+    @Bean(name = THREADS, defaultCandidate = false, destroyMethod = "dispose")
+    Scheduler grapevineStreamThreads() {
+        return Schedulers.newParallel("grapevine-streams", Runtime.getRuntime().availableProcessors(), true);
+    }
+
+    @Bean
+    BrowserStreams grapevineBrowserStreams(
+            Grapevine grapevine,
+            GrapevineStreamsProperties properties,
+            @Qualifier(THREADS) Scheduler threads,
+            @Qualifier(GrapevineAutoConfiguration.SCHEDULER) ObjectProvider<Scheduler> application) {
+        return new BrowserStreams(grapevine, properties, application.getIfAvailable(() -> threads));
+    }
+
+    @Bean
+    GrapevineLifecycle grapevineStreamsLifecycle(BrowserStreams streams) {
+        return GrapevineLifecycle.companion(
+                "browser streams", Mono.fromRunnable(streams::start), Mono.fromRunnable(streams::stop));
+    }
+
+    /** Enabled under the same conditions as the node's own meters. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(name = "io.micrometer.core.instrument.MeterRegistry")
+    @ConditionalOnProperty(name = "management.metrics.enable.grapevine", matchIfMissing = true)
+    static class Meters {
+        @Bean
+        StreamMeters grapevineStreamMeters(BrowserStreams streams) {
+            return new StreamMeters(streams.counts());
+        }
+    }
+}

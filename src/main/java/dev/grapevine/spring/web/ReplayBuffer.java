@@ -1,0 +1,219 @@
+package dev.grapevine.spring.web;
+
+import dev.grapevine.membership.Origin;
+import dev.grapevine.topic.Gap;
+import dev.grapevine.topic.Message;
+import dev.grapevine.topic.Priority;
+import dev.grapevine.topic.ReplayStart;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The recent messages of one topic in order of arrival, and the state of each publisher's stream. All clients of an
+ * instance share it. Times are in milliseconds, and 0 means never. Not thread-safe.
+ */
+final class ReplayBuffer<T> {
+
+    /** An estimate of the memory that an entry takes besides its value's encoded size. */
+    static final int ENTRY_OVERHEAD = 128;
+
+    /** How long a loss outlives a view that lists the publisher, since views and gaps arrive on different threads. */
+    private static final long VIEW_LAG = 10_000;
+
+    /**
+     * A message, or a gap if there is no value.
+     *
+     * @param sequence the last sequence number that the entry covers
+     * @param previous the index of the stream's preceding entry, or -1
+     */
+    record Entry<T>(Stream stream, long sequence, @Nullable T value, long previous, long arrival, int weight) {}
+
+    /** The messages of one publisher and priority. */
+    static final class Stream {
+        final Origin publisher;
+        final long key;
+        /** The last sequence number that was received or given up. */
+        long head;
+        /** The last sequence number of those that precede the buffered ones. */
+        long evicted;
+        /** The last sequence number that was published before this instance followed the stream. */
+        long history;
+        /** When the publisher of that history became a member. */
+        long memberSince;
+
+        long departedAt;
+        long lostAt;
+        long lastIndex = -1;
+
+        Stream(Origin publisher, long key) {
+            this.publisher = publisher;
+            this.key = key;
+        }
+    }
+
+    private final long retention;
+    private final Map<Long, Stream> streams = new LinkedHashMap<>();
+    private final List<@Nullable Entry<T>> entries = new ArrayList<>();
+    private Map<Origin, Long> members;
+    /** The index of the first slot of {@link #entries}. Slots before {@link #first} are empty. */
+    private long offset;
+
+    private long first;
+    private long bytes;
+    private long horizon;
+    private long version;
+
+    /**
+     * Creates an empty buffer.
+     *
+     * @param horizon see {@link #horizon()}
+     * @param members the members, each with the time at which it joined
+     */
+    ReplayBuffer(long retention, long horizon, Map<Origin, Long> members) {
+        this.retention = retention;
+        this.horizon = horizon;
+        this.members = members;
+    }
+
+    long retention() {
+        return retention;
+    }
+
+    /** Returns the time before which a publisher may have departed that this buffer does not know. */
+    long horizon() {
+        return horizon;
+    }
+
+    /** Returns a number that changes with the state of any stream, apart from appends and evictions. */
+    long version() {
+        return version;
+    }
+
+    long bytes() {
+        return bytes;
+    }
+
+    long first() {
+        return first;
+    }
+
+    long end() {
+        return offset + entries.size();
+    }
+
+    Entry<T> get(long index) {
+        return Objects.requireNonNull(entries.get((int) (index - offset)));
+    }
+
+    Collection<Stream> streams() {
+        return streams.values();
+    }
+
+    boolean knows(long key) {
+        return streams.containsKey(key);
+    }
+
+    void start(ReplayStart start, long now) {
+        Stream stream = stream(start.publisher(), start.priority(), now);
+        stream.history = Math.max(stream.history, start.live() - 1);
+        stream.memberSince = members.getOrDefault(start.publisher(), now);
+        if (stream.head == 0) {
+            stream.head = start.first() - 1;
+            stream.evicted = stream.head;
+        }
+        version++;
+    }
+
+    void add(Message<T> message, int size, long now) {
+        Stream stream = stream(message.publisher(), message.priority(), now);
+        long sequence = message.sequence();
+        if (stream.head == 0 && sequence > 1) { // a causal topic, which has no replay
+            start(new ReplayStart(message.publisher(), message.priority(), sequence, sequence), now);
+        }
+        append(stream, sequence - 1, null, 0, now);
+        append(stream, sequence, message.value(), size, now);
+        if (stream.departedAt != 0) { // a member publishes until it stops, which is after it has left
+            stream.departedAt = members.containsKey(stream.publisher) ? 0 : now;
+            stream.lostAt = 0;
+            version++;
+        }
+    }
+
+    void add(Gap<T> gap, long now) {
+        Stream stream = stream(gap.publisher(), gap.priority(), now);
+        if (gap.isOpenEnded()) {
+            stream.lostAt = now;
+            stream.departedAt = now;
+            version++;
+        } else {
+            append(stream, gap.to(), null, 0, now);
+        }
+    }
+
+    private Stream stream(Origin publisher, Priority priority, long now) {
+        return streams.computeIfAbsent(Cursor.key(publisher, priority), key -> {
+            Stream stream = new Stream(publisher, key);
+            stream.departedAt = members.containsKey(publisher) ? 0 : now;
+            version++;
+            return stream;
+        });
+    }
+
+    private void append(Stream stream, long sequence, @Nullable T value, int size, long now) {
+        if (sequence > stream.head) {
+            Entry<T> entry = new Entry<>(stream, sequence, value, stream.lastIndex, now, size + ENTRY_OVERHEAD);
+            stream.head = sequence;
+            stream.lastIndex = end();
+            entries.add(entry);
+            bytes += entry.weight();
+        }
+    }
+
+    /** Applies the current view, and drops the messages and departed publishers whose retention has ended. */
+    void update(Map<Origin, Long> view, long now) {
+        members = view;
+        while (first < end() && get(first).arrival() <= now - retention) {
+            evict();
+        }
+        for (Iterator<Stream> all = streams.values().iterator(); all.hasNext(); ) {
+            Stream stream = all.next();
+            boolean isMember = view.containsKey(stream.publisher);
+            if (isMember && stream.departedAt != 0 && (stream.lostAt == 0 || stream.lostAt <= now - VIEW_LAG)) {
+                stream.departedAt = 0;
+                stream.lostAt = 0;
+                version++;
+            } else if (!isMember && stream.departedAt == 0) {
+                stream.departedAt = now;
+                version++;
+            } else if (!isMember && stream.departedAt <= now - retention && stream.lastIndex < first) {
+                horizon = Math.max(horizon, stream.departedAt + retention / 2);
+                all.remove();
+                version++;
+            }
+        }
+    }
+
+    /** Evicts the oldest entries until at most the given size remains. */
+    void trim(long maxBytes) {
+        while (bytes > maxBytes) {
+            evict();
+        }
+    }
+
+    private void evict() {
+        Entry<T> oldest = get(first);
+        oldest.stream().evicted = oldest.sequence();
+        bytes -= oldest.weight();
+        entries.set((int) (first++ - offset), null);
+        if (first - offset > entries.size() / 2) {
+            entries.subList(0, (int) (first - offset)).clear();
+            offset = first;
+        }
+    }
+}

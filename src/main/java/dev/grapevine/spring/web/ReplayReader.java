@@ -1,0 +1,200 @@
+package dev.grapevine.spring.web;
+
+import dev.grapevine.spring.web.Cursor.Position;
+import dev.grapevine.spring.web.ReplayBuffer.Entry;
+import dev.grapevine.spring.web.ReplayBuffer.Stream;
+import java.util.Iterator;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One client's pass over a {@link ReplayBuffer}. It decides which messages the client is owed, and when some may be
+ * missing. It holds no messages. Not thread-safe.
+ *
+ * <p>Sequence numbers decide for every publisher that both the cursor and the buffer know. Both forget departed
+ * publishers in time, so the cursor's time decides for the rest, with half of the retention as a margin for clock skew.
+ */
+final class ReplayReader<T> {
+
+    /** How long the buffer may take to learn of a publisher that a resumed cursor names. */
+    static final long DISCOVERY_MILLIS = 5_000;
+
+    private static final long NEVER = Long.MAX_VALUE;
+
+    private final ReplayBuffer<T> buffer;
+    private final Cursor cursor;
+    private long index;
+    private long version = -1;
+    /** When the client started from the present, after which it is owed no history; -1 if it resumed. */
+    private long startedAt = -1;
+
+    private long discoveryDeadline = NEVER;
+    private boolean wasReset;
+    private boolean hasSkippedHistory;
+    private @Nullable ResetReason reset;
+
+    private ReplayReader(ReplayBuffer<T> buffer, Cursor cursor) {
+        this.buffer = buffer;
+        this.cursor = cursor;
+    }
+
+    /** Starts after the newest message. */
+    static <T> ReplayReader<T> fromNow(ReplayBuffer<T> buffer, long now) {
+        ReplayReader<T> reader = new ReplayReader<>(buffer, new Cursor(now));
+        reader.skipToEnd(now);
+        return reader;
+    }
+
+    /** Starts after the messages that a cursor covers. */
+    static <T> ReplayReader<T> resume(ReplayBuffer<T> buffer, Cursor cursor, long now) {
+        ReplayReader<T> reader = new ReplayReader<>(buffer, cursor);
+        reader.discoveryDeadline = now + DISCOVERY_MILLIS;
+        buffer.streams().forEach(reader::skipIfForgotten);
+        reader.seek(now);
+        return reader;
+    }
+
+    /** A departed publisher that the cursor lacks either came after the cursor, or was dropped from it. */
+    private void skipIfForgotten(Stream stream) {
+        if (stream.departedAt != 0 && stream.departedAt <= cursor.time && !cursor.positions.containsKey(stream.key)) {
+            skip(stream);
+            if (cursor.time < stream.departedAt + buffer.retention() / 2) {
+                reset(ResetReason.UNKNOWN_HISTORY);
+            }
+        }
+    }
+
+    /** Finds the oldest entry that the client lacks, in time proportional to the number that it lacks. */
+    private void seek(long now) {
+        index = buffer.end();
+        reconcile(now);
+        for (Stream stream : buffer.streams()) {
+            long given = cursor.at(stream.key).sequence;
+            for (long at = stream.lastIndex;
+                    at >= buffer.first() && buffer.get(at).sequence() > given;
+                    at = buffer.get(at).previous()) {
+                index = Math.min(index, at);
+            }
+        }
+    }
+
+    private void skipToEnd(long now) {
+        buffer.streams().forEach(this::skip);
+        index = buffer.end();
+        startedAt = now;
+        cursor.time = Math.max(cursor.time, now);
+    }
+
+    private void skip(Stream stream) {
+        Position position = cursor.at(stream.key);
+        position.sequence = Math.max(position.sequence, Math.max(stream.head, stream.history));
+        position.lostAt = stream.lostAt;
+    }
+
+    /** Compares the cursor with the state of every stream. */
+    private void reconcile(long now) {
+        version = buffer.version();
+        boolean isEvicted = false;
+        for (Stream stream : buffer.streams()) {
+            Position position = cursor.at(stream.key);
+            if (stream.memberSince <= startedAt && position.sequence < stream.history) {
+                position.sequence = stream.history;
+                hasSkippedHistory = true;
+            }
+            if (stream.lostAt != 0 && position.lostAt != stream.lostAt && position.lostAt != Cursor.TOLD) {
+                reset(ResetReason.PUBLISHER_LOST);
+            }
+            position.lostAt = stream.lostAt;
+            position.departedAt = stream.departedAt;
+            isEvicted |= position.sequence < stream.evicted;
+        }
+        if (isEvicted) {
+            reset(ResetReason.EVICTED);
+            skipToEnd(now);
+        } else if (cursor.time < buffer.horizon()) {
+            reset(ResetReason.UNKNOWN_HISTORY);
+            cursor.time = buffer.horizon();
+        }
+    }
+
+    /** Returns the next message without consuming it, or null if there is none. A reset that is due precedes it. */
+    @Nullable Entry<T> peek(long now) {
+        if (version != buffer.version() || index < buffer.first()) {
+            reconcile(now);
+            index = Math.max(index, buffer.first());
+        }
+        while (index < buffer.end()) {
+            Entry<T> entry = buffer.get(index);
+            if (entry.sequence() > cursor.at(entry.stream().key).sequence) {
+                if (entry.value() != null) {
+                    return entry;
+                }
+                reset(ResetReason.GAP);
+            }
+            advance(entry);
+        }
+        cursor.time = Math.max(cursor.time, now);
+        expireUnknownStreams(now);
+        return null;
+    }
+
+    /** Consumes the entry that {@link #peek} returned. */
+    void advance(Entry<T> entry) {
+        Position position = cursor.at(entry.stream().key);
+        position.sequence = Math.max(position.sequence, entry.sequence());
+        cursor.time = Math.max(cursor.time, entry.arrival());
+        index++;
+    }
+
+    private void expireUnknownStreams(long now) {
+        boolean isOverdue = now >= discoveryDeadline;
+        if (isOverdue) {
+            discoveryDeadline = NEVER;
+        }
+        if (cursor.positions.size() == buffer.streams().size()) {
+            return;
+        }
+        for (Iterator<Map.Entry<Long, Position>> all =
+                        cursor.positions.entrySet().iterator();
+                all.hasNext(); ) {
+            Map.Entry<Long, Position> named = all.next();
+            Position position = named.getValue();
+            if (buffer.knows(named.getKey())) {
+                continue;
+            }
+            if (position.departedAt == 0 && discoveryDeadline == NEVER) {
+                position.departedAt = cursor.time;
+                if (isOverdue && !wasReset) {
+                    reset(ResetReason.UNKNOWN_HISTORY);
+                }
+            } else if (position.departedAt != 0 && position.departedAt <= cursor.time - buffer.retention()) {
+                all.remove();
+            }
+        }
+    }
+
+    /** Makes a reset due. Resets with no message between them are merged. */
+    void reset(ResetReason reason) {
+        wasReset = true;
+        if (reset == null) {
+            reset = reason;
+        }
+    }
+
+    @Nullable ResetReason takeReset() {
+        ResetReason due = reset;
+        reset = null;
+        return due;
+    }
+
+    /** Returns whether the cursor has moved past history since the last call, which the client should learn at once. */
+    boolean takeSkippedHistory() {
+        boolean hasSkipped = hasSkippedHistory;
+        hasSkippedHistory = false;
+        return hasSkipped;
+    }
+
+    Cursor cursor() {
+        return cursor;
+    }
+}

@@ -1,0 +1,15 @@
+package dev.grapevine.spring.web;
+
+/** Why a client is told that messages may be missing. */
+enum ResetReason {
+    /** The cursor is malformed, too long, or from another topic or cluster. */
+    UNREADABLE,
+    /** The client is behind the oldest buffered message. */
+    EVICTED,
+    /** This instance has a gap itself, or the application's function failed. */
+    GAP,
+    /** A publisher crashed or was partitioned away, and its last messages may not have arrived. */
+    PUBLISHER_LOST,
+    /** This instance cannot tell what was published since the cursor was issued. */
+    UNKNOWN_HISTORY
+}
