@@ -44,6 +44,8 @@
     <grapevine.tests.skip>${skipTests}</grapevine.tests.skip>
     <!-- The executions with a class path or JVM of their own; switched off when -Dtest names single tests. -->
     <grapevine.special-tests.skip>${grapevine.tests.skip}</grapevine.special-tests.skip>
+    <!-- Vert.x's own suites, which only the full run has. -->
+    <grapevine.vertx-suites.skip>true</grapevine.vertx-suites.skip>
     <!-- The short run: no tests tagged "full", and fewer seeds (see TestScale). -Pfull and -Dtest lift both limits. -->
     <grapevine.excluded-tags>full</grapevine.excluded-tags>
     <grapevine.full>false</grapevine.full>
@@ -81,10 +83,12 @@
     <spring-boot.version>4.0.10</spring-boot.version>
     <!-- The one of the Spring Cloud that goes with it; 5.1.0 with Spring Boot 4.2. -->
     <spring-cloud-bus.version>5.0.1</spring-cloud-bus.version>
+    <vertx.version>5.1.5</vertx.version>
 
     <reactive-streams.version>1.0.4</reactive-streams.version>
     <testng.version>7.12.0</testng.version>
     <testng-engine.version>1.0.6</testng-engine.version>
+    <junit-vintage.version>6.0.3</junit-vintage.version>
     <kubernetes-client.version>27.0.1</kubernetes-client.version>
     <archunit.version>1.4.1</archunit.version>
     <surefire.version>3.5.4</surefire.version>
@@ -236,6 +240,12 @@
           <artifactId>*</artifactId>
         </exclusion>
       </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.vertx</groupId>
+      <artifactId>vertx-core</artifactId>
+      <version>${vertx.version}</version>
+      <optional>true</optional>
     </dependency>
     <!-- Optional: for the tests of applications. -->
     <dependency>
@@ -414,6 +424,19 @@
     <dependency>
       <groupId>org.yaml</groupId>
       <artifactId>snakeyaml</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <!-- Vert.x's own suites for cluster managers, which only the execution "vertx-suites" has. They use JUnit 4. -->
+    <dependency>
+      <groupId>io.vertx</groupId>
+      <artifactId>vertx-core</artifactId>
+      <version>${vertx.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>junit</groupId>
+      <artifactId>junit</artifactId>
       <scope>test</scope>
     </dependency>
     <!-- The scrape that the dashboard and the alert rules are held to. -->
@@ -658,6 +681,8 @@
             <classpathDependencyExclude>org.springframework.boot:spring-boot-opentelemetry</classpathDependencyExclude>
             <classpathDependencyExclude>io.micrometer:micrometer-tracing*</classpathDependencyExclude>
             <classpathDependencyExclude>io.micrometer:context-propagation</classpathDependencyExclude>
+            <!-- It registers a fake cluster manager as a service. -->
+            <classpathDependencyExclude>io.vertx:vertx-core:test-jar:tests:*</classpathDependencyExclude>
           </classpathDependencyExcludes>
         </configuration>
         <executions>
@@ -740,6 +765,7 @@
                 <classpathDependencyExclude>org.springframework.cloud:*</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework.integration:*</classpathDependencyExclude>
                 <classpathDependencyExclude>io.micrometer:*</classpathDependencyExclude>
+                <classpathDependencyExclude>io.vertx:*</classpathDependencyExclude>
                 <classpathDependencyExclude>tools.jackson.core:*</classpathDependencyExclude>
                 <classpathDependencyExclude>com.fasterxml.jackson.core:*</classpathDependencyExclude>
               </classpathDependencyExcludes>
@@ -820,6 +846,36 @@
                   <groupId>io.netty</groupId>
                   <artifactId>netty-handler</artifactId>
                   <version>4.1.128.Final</version>
+                </additionalClasspathDependency>
+              </additionalClasspathDependencies>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- Vert.x's own suites, with Grapevine as their cluster manager. They mostly wait, so two JVMs run them. -->
+            <id>vertx-suites</id>
+            <phase>process-test-classes</phase>
+            <goals>
+              <goal>test</goal>
+            </goals>
+            <configuration>
+              <skipTests>${grapevine.vertx-suites.skip}</skipTests>
+              <argLine>${test.jvm}</argLine>
+              <forkCount>2</forkCount>
+              <failIfNoTests>true</failIfNoTests>
+              <includes>
+                <include>**/*VertxSuite.java</include>
+              </includes>
+              <excludes>
+                <exclude>none</exclude>
+              </excludes>
+              <classpathDependencyExcludes>
+                <classpathDependencyExclude>org.springframework*:*</classpathDependencyExclude>
+              </classpathDependencyExcludes>
+              <additionalClasspathDependencies>
+                <additionalClasspathDependency>
+                  <groupId>org.junit.vintage</groupId>
+                  <artifactId>junit-vintage-engine</artifactId>
+                  <version>${junit-vintage.version}</version>
                 </additionalClasspathDependency>
               </additionalClasspathDependencies>
             </configuration>
@@ -966,6 +1022,7 @@
               <include>dev.grapevine.tls</include>
               <include>dev.grapevine.topic</include>
               <include>dev.grapevine.transport</include>
+            <include>dev.grapevine.vertx</include>
               <!-- Types of other packages that those name in their signatures; PublicApiTest compares. -->
               <include>dev.grapevine.protocol.NodeSettings</include>
               <include>dev.grapevine.protocol.antientropy.AntiEntropySettings</include>
@@ -1157,6 +1214,7 @@
       <properties>
         <grapevine.excluded-tags/>
         <grapevine.full>true</grapevine.full>
+        <grapevine.vertx-suites.skip>${grapevine.special-tests.skip}</grapevine.vertx-suites.skip>
       </properties>
     </profile>
     <profile>

@@ -1,7 +1,10 @@
 package dev.grapevine.architecture;
 
+import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackages;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.name;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
@@ -37,7 +40,7 @@ final class ArchitectureRules {
             List.of("transport"),
             List.of("runtime"),
             List.of(""),
-            List.of("cache"),
+            List.of("cache", "vertx"),
             List.of("simulation"),
             List.of("test"),
             List.of("micrometer"),
@@ -86,6 +89,7 @@ final class ArchitectureRules {
                         pureCores(),
                         coresDoNotMeet(),
                         onlyTestsUseTheSimulation(),
+                        vertxUsesOnlyThePublicApi(),
                         pipelinesStartAtTheEdges())
                 .forEach(rule -> rules.put(rule.getDescription(), rule));
         Stream.of(
@@ -95,6 +99,7 @@ final class ArchitectureRules {
                         only("org.springframework..", "spring"),
                         only("org.springframework.test..", "spring.test"),
                         only("org.junit..", "test"),
+                        only("io.vertx..", "vertx"),
                         only("io.micrometer..", "micrometer", "spring"),
                         only("tools.jackson..", "codec", "spring"),
                         only("java.security.SecureRandom", "", "runtime", "transport", "spring"))
@@ -208,6 +213,19 @@ final class ArchitectureRules {
                 .as("nothing uses the simulation but what tests get");
     }
 
+    private ArchRule vertxUsesOnlyThePublicApi() {
+        String[] internal = Stream.of("clock", "crdt", "protocol", "wire", "transport", "runtime")
+                .map(this::within)
+                .toArray(String[]::new);
+        return noClasses()
+                .that()
+                .resideInAPackage(within("vertx"))
+                .should()
+                .dependOnClassesThat(resideInAnyPackage(internal).and(not(name(root + ".protocol.step.JoinState"))))
+                .allowEmptyShould(true)
+                .as("the Vert.x adapter uses only the public API");
+    }
+
     private ArchRule pipelinesStartAtTheEdges() {
         DescribedPredicate<JavaMethodCall> start = DescribedPredicate.describe(
                 "subscribe without handing the subscription on",
@@ -216,13 +234,18 @@ final class ArchitectureRules {
         return noClasses()
                 .that()
                 .resideOutsideOfPackages(
-                        within("transport.rsocket"), within("simulation"), within("cache"), within("spring"))
+                        within("transport.rsocket"),
+                        within("simulation"),
+                        within("cache"),
+                        within("vertx"),
+                        within("spring"))
                 .and()
                 .doNotHaveFullyQualifiedName(root + ".runtime.node.NodeBinder")
                 .should()
                 .callMethodWhere(start)
                 .allowEmptyShould(true)
-                .as("pipelines start only where a node, a connection, a simulation, a cache or an application starts");
+                .as(
+                        "pipelines start only where a node, a connection, a simulation, a cache, an adapter or an application starts");
     }
 
     private ArchRule only(String library, String... packages) {

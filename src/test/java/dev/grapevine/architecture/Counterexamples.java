@@ -46,7 +46,7 @@ final class Counterexamples {
                 "protocol.membership",
                 "fixture.protocol.overlay.Core core");
         breaks(
-                "pipelines start only where a node, a connection, a simulation, a cache or an application starts",
+                "pipelines start only where a node, a connection, a simulation, a cache, an adapter or an application starts",
                 "runtime",
                 "reactor.core.Disposable started = reactor.core.publisher.Flux.empty().subscribe()");
         sourceByClass.put("fixture.runtime.store.View", "package fixture.runtime.store; public class View {}");
@@ -56,6 +56,7 @@ final class Counterexamples {
                 "layers of protocol.topics use only lower layers",
                 "protocol.topics.stream",
                 "fixture.protocol.topics.Core core");
+        breaks("the Vert.x adapter uses only the public API", "vertx", "fixture.runtime.store.View view");
         breaks("nothing uses the simulation but what tests get", "spring", "fixture.simulation.Cluster cluster");
     }
 
@@ -94,7 +95,7 @@ final class Counterexamples {
                 "transport",
                 "runtime",
                 "(root)",
-                "cache",
+                "cache, vertx",
                 "simulation",
                 "test",
                 "micrometer");
@@ -114,6 +115,7 @@ final class Counterexamples {
                 "spring",
                 "org.springframework.test.context.ContextCustomizer customizer");
         breaks("org.junit.. only in test", "spring", "org.junit.jupiter.api.extension.Extension extension");
+        breaks("io.vertx.. only in vertx", "spring", "io.vertx.core.Vertx vertx");
         breaks("io.micrometer.. only in micrometer, spring", "runtime", "io.micrometer.core.instrument.Meter meter");
         breaks("tools.jackson.. only in codec, spring", "runtime", "tools.jackson.databind.ObjectMapper mapper");
         breaks(
