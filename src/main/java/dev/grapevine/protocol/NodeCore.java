@@ -121,7 +121,7 @@ public final class NodeCore {
                 topics::owesEarlyMessages,
                 this::announceLeave);
         this.calls = new CallCore(
-                self, settings.dissemination().maxPayloadBytes(), new CallsClusterView(), random, this::fromCalls);
+                self, settings.dissemination().maxPayloadBytes(), new CallsClusterView(), random, this::reachOrEmit);
         this.responders = new ResponderIndex(self.origin(), stores, calls);
         this.tuner = new GossipTuner(settings, swim, rumors, topics, now);
     }
@@ -364,6 +364,7 @@ public final class NodeCore {
         lastTick = now.nanos();
         swim.tick(now, fromSwim(now));
         overlay.tick(now, out);
+        topics.reachPublishers(swim.present(), now, this::reachOrEmit);
         topics.tick(now, out);
         topics.rest(swim.isCalm(), now, out);
         tailLoss.check(swim.present().keySet(), linked, now.nanos());
@@ -483,7 +484,8 @@ public final class NodeCore {
         };
     }
 
-    private void fromCalls(Effect effect) {
+    /** The sink of the cores that ask for temporary links. */
+    private void reachOrEmit(Effect effect) {
         if (effect instanceof Effect.LinkWanted wanted) {
             overlay.reach(wanted.member(), latest, out);
         } else {

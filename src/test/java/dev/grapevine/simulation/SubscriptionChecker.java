@@ -193,8 +193,7 @@ final class SubscriptionChecker {
             boolean hasCause =
                     switch (gap.reason()) {
                         case OVERFLOW -> kind == Kind.SMALL_BUFFER;
-                        case LOST ->
-                            mayHaveLost(publisher) || mayBeEvicted() || isCutOffByStop(gap) || isCutOffBySwitch(gap);
+                        case LOST -> mayHaveLost(publisher) || mayBeEvicted() || isCutOffByStop(gap);
                         default -> false;
                     };
             if (!hasCause || gap.to() > stream.called()) {
@@ -208,12 +207,6 @@ final class SubscriptionChecker {
             return kind == Kind.RETAINED
                     ? !publisher.retainsAll() || !isCalmSinceBefore()
                     : !publisher.retainsAll() && !isCalmSinceBefore();
-        }
-
-        /** After a switch to partial views, a new or partitioned member asks neighbours that skipped the messages. */
-        private boolean isCutOffBySwitch(Gap<?> gap) {
-            boolean predatesJoin = gap.to() <= stream.acceptedBefore(member.start.plus(IN_FLIGHT));
-            return world.hasPartialViews() && (predatesJoin || (next == 0 && world.calmSince() == null));
         }
 
         /** A stop waits neither for a pending call, nor for all peers to fetch a large message that one has fetched. */

@@ -281,7 +281,7 @@ public sealed interface Effect {
     /** The gossip rate was adapted. */
     record Tuned(Tuning tuning) implements OfDiagnostics {}
 
-    /** A core needs a temporary link to a member, for an indirect probe or for calls. */
+    /** A core needs a temporary link to a member, for an indirect probe, for calls or for a repair. */
     record LinkWanted(Member member) implements Internal {}
 
     /**

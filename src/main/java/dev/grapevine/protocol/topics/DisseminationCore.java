@@ -1,6 +1,7 @@
 package dev.grapevine.protocol.topics;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.dissemination.DisseminationSettings;
 import dev.grapevine.protocol.frame.DisseminationFrame;
@@ -68,7 +69,7 @@ import java.util.random.RandomGenerator;
  * <em>run</em> is a batch of consecutive messages of a stream, and a <em>digest</em> advertises the positions of
  * streams. In a full mesh a message crosses each link once and is never forwarded, and its publisher repairs losses. In
  * partial-view mode it travels along its publisher's {@linkplain BroadcastTree tree}, every member retains what it
- * received, and any neighbour repairs.
+ * received, and any neighbour repairs, or as a last resort the publisher.
  *
  * <p>For each member a stream starts with the first message published after the publisher sees that member, linked or
  * not, or with sequence 1 if the member was running before the publisher. From there on the member receives every
@@ -610,6 +611,17 @@ public final class DisseminationCore implements PublishCapacity {
             local.evictIdle(now.nanos(), out);
             inbound.table().evictIdle(now.nanos());
         }
+    }
+
+    /**
+     * Seeks the publishers of missing messages that no neighbour supplies. To be called before each tick.
+     *
+     * @param present the members of the cluster
+     * @param now the current time
+     * @param out receives a {@link Effect.LinkWanted} for each publisher to dial or stay linked to
+     */
+    public void reachPublishers(Map<Origin, Member> present, Time now, Effects out) {
+        inbound.reachPublishers(present, now.nanos(), out);
     }
 
     /**

@@ -40,7 +40,7 @@ final class RequestHandler {
     }
 
     void chunkRequest(Origin from, ChunkRequest request, long now, Effects out) {
-        RemoteReader reader = local.reader(from);
+        RemoteReader reader = reader(from, request.origin());
         if (!topology.isPartial() || reader == null || request.origin().equals(self)) {
             local.chunkRequest(from, request, now, out);
             return;
@@ -58,8 +58,8 @@ final class RequestHandler {
     }
 
     void pull(Origin from, Pull pull, long now, Effects out) {
-        RemoteReader reader = local.reader(from);
-        if (!topology.isPartial() || reader == null) {
+        RemoteReader reader = reader(from, pull.origin());
+        if (!topology.isPartial() || reader == null || local.isEvictedAsIdle(pull)) {
             local.pull(from, pull, now, out);
             return;
         }
@@ -79,6 +79,12 @@ final class RequestHandler {
         } else {
             nothingYet(from, reader, pull.origin(), pull.topic(), stream, pull.size(), out);
         }
+    }
+
+    /** Returns the reader for a neighbour, or for another peer that asks for this member's own messages. */
+    private @Nullable RemoteReader reader(Origin from, Origin publisher) {
+        RemoteReader reader = local.reader(from);
+        return reader == null && topology.isPartial() && publisher.equals(self) ? local.guest(from) : reader;
     }
 
     /** Responds that the requested data has not arrived here yet. The response counts against the peer's allowance. */

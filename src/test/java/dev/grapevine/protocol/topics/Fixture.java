@@ -1,6 +1,8 @@
 package dev.grapevine.protocol.topics;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.membership.Address;
+import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.dissemination.DisseminationSettings;
@@ -19,9 +21,9 @@ import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.step.TopicPace;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.stream.LongStream;
 
@@ -37,7 +39,7 @@ public final class Fixture {
 
     private final DisseminationCore core;
     private final List<Effect> effects = new ArrayList<>();
-    private final Set<Origin> present = new HashSet<>();
+    private final Map<Origin, Member> present = new HashMap<>();
     private final PeerCapabilities capabilities = new PeerCapabilities();
     private long nanos = -5_000_000_000L; // the beginning of the clock means nothing, so it may be negative
 
@@ -46,13 +48,14 @@ public final class Fixture {
     }
 
     public Fixture(DisseminationSettings settings) {
-        core = new DisseminationCore(SELF, settings, new SplittableRandom(1), present::contains, capabilities, () -> 0);
+        core = new DisseminationCore(
+                SELF, settings, new SplittableRandom(1), present::containsKey, capabilities, () -> 0);
     }
 
     /** A member with links to a few of many, who all are present; the links have no length. */
     public static Fixture partial(DisseminationSettings settings, Origin... neighbours) {
         Fixture node = new Fixture(settings);
-        node.present.addAll(List.of(ANN, BEN, CLE, DAN));
+        List.of(ANN, BEN, CLE, DAN).forEach(node::present);
         node.partial(true);
         for (Origin neighbour : neighbours) {
             node.linkUp(neighbour);
@@ -63,7 +66,7 @@ public final class Fixture {
 
     /** The member is one of the cluster. */
     public void present(Origin member) {
-        present.add(member);
+        present.put(member, member(member));
     }
 
     public void memberPresent(Origin member) {
@@ -91,6 +94,10 @@ public final class Fixture {
 
     public long untilTick() {
         return core.untilTick(now());
+    }
+
+    public static Member member(Origin origin) {
+        return new Member(origin, "member", new Address("127.0.0.1", 7000), "", Map.of());
     }
 
     public static Origin origin(long number) {
@@ -191,6 +198,7 @@ public final class Fixture {
     public List<Effect> after(Duration duration) {
         nanos += duration.toNanos();
         effects.clear();
+        core.reachPublishers(present, now(), effects::add);
         core.tick(now(), effects::add);
         return List.copyOf(effects);
     }
@@ -206,6 +214,15 @@ public final class Fixture {
     public List<Effect> linkUp(Origin peer, int version) {
         capabilities.negotiate(peer, version);
         return linkUp(peer);
+    }
+
+    /** A link to a peer that is no neighbour. */
+    public void temporaryLinkUp(Origin peer, int version) {
+        capabilities.negotiate(peer, version);
+    }
+
+    public void temporaryLinkDown(Origin peer) {
+        capabilities.remove(peer);
     }
 
     public void join() {

@@ -36,6 +36,9 @@ public final class InboundStream extends KnownStream {
     /** Whether the stream is queued in the {@link TransferScheduler}. */
     boolean awaitsTransfers;
 
+    /** Whether the {@link PublisherRepair} has directed the requests to the publisher instead of the neighbours. */
+    boolean asksPublisher;
+
     /** The traffic since the {@link InterestTracker} last looked for subscribers. */
     long uncheckedBytes;
 

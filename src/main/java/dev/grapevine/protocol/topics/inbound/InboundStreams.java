@@ -1,5 +1,6 @@
 package dev.grapevine.protocol.topics.inbound;
 
+import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.dissemination.DisseminationSettings;
 import dev.grapevine.protocol.frame.DisseminationFrame;
@@ -50,6 +51,7 @@ public final class InboundStreams {
     private final TreeDigestSender digests;
     private final Predicate<Origin> isPresent;
     private final RequestBudget allowance = new RequestBudget();
+    private final PublisherRepair publishers;
     private final NeighbourRepair repair;
     private final DigestHandler digestHandler;
     private final RepairQueue repairQueue;
@@ -75,7 +77,9 @@ public final class InboundStreams {
         this.tree = tree;
         this.digests = digests;
         this.isPresent = isPresent;
-        this.repair = new NeighbourRepair(pacer, neighbours, tree, allowance, isPresent);
+        Subscriptions subscriptions = new Subscriptions();
+        this.publishers = new PublisherRepair(pacer, neighbours, capabilities, subscriptions, isPresent);
+        this.repair = new NeighbourRepair(pacer, neighbours, tree, allowance, publishers, isPresent);
         this.digestHandler = new DigestHandler(settings, topology, tree, repair);
         this.repairQueue = new RepairQueue(topology, digests, repair, allowance);
         ByteBudget budget = new ByteBudget(settings.reorderBytes());
@@ -83,7 +87,7 @@ public final class InboundStreams {
         this.transfers = new TransferScheduler(budget, new Owner());
         this.forwarded = new RetainedWindow(settings.retainedBytes());
         this.pendingStarts = new PendingStarts(settings.maxStreams());
-        this.interest = new InterestTracker(topology, capabilities, table, repairQueue);
+        this.interest = new InterestTracker(topology, capabilities, table, repairQueue, subscriptions);
     }
 
     public InterestTracker interest() {
@@ -116,6 +120,7 @@ public final class InboundStreams {
         for (InboundSource source : table.sources()) {
             source.edges().forgetAll();
         }
+        publishers.clear(now);
         table.retainIn(partial ? forwarded : null);
         table.forEach(stream -> {
             stream.resetAdvance();
@@ -145,7 +150,7 @@ public final class InboundStreams {
             return;
         }
         InboundStream stream = table.open(from, run.origin(), run.topic(), now, out);
-        if (stream != null && interest.accepts(from, stream, run, now, out)) {
+        if (stream != null && interest.acceptsPush(from, stream, run, now, out)) {
             if (run.first() == 1 && topology.isPartial()) {
                 digestHandler.onFirstMessagePushed(from, stream, now);
             }
@@ -183,7 +188,7 @@ public final class InboundStreams {
             return;
         }
         InboundStream stream = table.open(from, announcement.origin(), announcement.topic(), now, out);
-        if (stream != null && interest.accepts(from, stream, announcement, now, out)) {
+        if (stream != null && interest.acceptsPush(from, stream, announcement, now, out)) {
             long before = stream.knownLast();
             ReceiveResult arrival = stream.announced(announcement, now, out);
             if (announcement.length() > settings.maxPayloadBytes() && arrival != ReceiveResult.DUPLICATE) {
@@ -285,7 +290,7 @@ public final class InboundStreams {
                 mayBegin = false; // reject only once per digest
                 continue;
             }
-            if (interest.accepts(from, stream, now, out)) {
+            if (interest.acceptsDigest(from, stream, now, out)) {
                 digestHandler.onDigest(from, treeSender, stream, state, now, out);
                 repairQueue.follow(stream, now, out);
             }
@@ -312,9 +317,9 @@ public final class InboundStreams {
         if (!stream.isOpen()) {
             return; // only large messages are requested before a stream is open
         }
-        if (by == null) {
+        if (from.equals(answer.origin()) && (by == null || stream.asksPublisher)) {
             stream.abandon(answer.to(), now, out);
-        } else if (answer.from() <= stream.next() && stream.next() <= answer.to()) {
+        } else if (by != null && answer.from() <= stream.next() && stream.next() <= answer.to()) {
             repair.refused(stream, by, answer.to(), now, out);
         }
         repairQueue.follow(stream, now, out);
@@ -419,6 +424,11 @@ public final class InboundStreams {
         transfers.tick(now, out);
         repairQueue.tick(now, out);
         interest.tick(now, out);
+    }
+
+    /** Asks for links to the publishers of what no neighbour supplies, and turns to those that are linked. */
+    public void reachPublishers(Map<Origin, Member> present, long now, Effects out) {
+        publishers.tick(present, interest::isResuming, now, out);
     }
 
     private final class Owner implements TransferScheduler.Owner {

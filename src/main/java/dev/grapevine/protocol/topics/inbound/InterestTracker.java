@@ -72,16 +72,22 @@ public final class InterestTracker {
     private final PeerCapabilities capabilities;
     private final InboundTable table;
     private final RepairQueue repairs;
-    private final Subscriptions subscriptions = new Subscriptions();
+    private final Subscriptions subscriptions;
     private final Map<InboundStream, Resume> resumes = new LinkedHashMap<>();
     private boolean isEnabled;
     private long number;
 
-    InterestTracker(Topology topology, PeerCapabilities capabilities, InboundTable table, RepairQueue repairs) {
+    InterestTracker(
+            Topology topology,
+            PeerCapabilities capabilities,
+            InboundTable table,
+            RepairQueue repairs,
+            Subscriptions subscriptions) {
         this.topology = topology;
         this.capabilities = capabilities;
         this.table = table;
         this.repairs = repairs;
+        this.subscriptions = subscriptions;
     }
 
     /** Starts muting, now that all local subscribers are known. */
@@ -99,13 +105,13 @@ public final class InterestTracker {
         for (InboundSource source : table.sources()) {
             source.select(name).stream().filter(InboundStream::isMuted).forEach(wanted::add);
         }
-        resumeAll(wanted, now, out);
+        resumeEach(wanted, now, out);
     }
 
     /** Returns whether to accept pushed messages. A muted stream accepts only those that leave no hole. */
-    boolean accepts(Origin from, InboundStream stream, Pushed run, long now, Effects out) {
+    boolean acceptsPush(Origin from, InboundStream stream, Pushed run, long now, Effects out) {
         if (stream.isMuted()) {
-            return accepts(from, stream, now, out) || run.first() <= stream.knownLast() + 1;
+            return acceptsDigest(from, stream, now, out) || run.first() <= stream.knownLast() + 1;
         }
         stream.uncheckedBytes +=
                 run instanceof Publications small ? Demand.cost(small.payloads()) : ((Announcement) run).length();
@@ -117,12 +123,12 @@ public final class InterestTracker {
     }
 
     /** Returns whether to apply a digest, which a muted stream ignores. */
-    boolean accepts(Origin from, InboundStream stream, long now, Effects out) {
+    boolean acceptsDigest(Origin from, InboundStream stream, long now, Effects out) {
         if (!stream.isMuted()) {
             return true;
         } else if (!from.equals(stream.origin()) && !topology.isPartial()) {
             // The publisher has switched to partial-view mode, and may have no link to this member.
-            resumeAll(List.of(stream), now, out);
+            resumeEach(List.of(stream), now, out);
             stream.muted(false);
             return true;
         } else if (now - stream.muteDue >= 0 && !resumes.containsKey(stream)) {
@@ -169,7 +175,7 @@ public final class InterestTracker {
                 mute(stream, now, out);
             }
         }
-        resumeAll(wanted, now, out);
+        resumeEach(wanted, now, out);
     }
 
     /** Resumes all streams for partial-view mode, in which this member forwards them. */
@@ -182,7 +188,7 @@ public final class InterestTracker {
         tick(now, out);
     }
 
-    private void resumeAll(List<InboundStream> streams, long now, Effects out) {
+    private void resumeEach(List<InboundStream> streams, long now, Effects out) {
         int budget = REQUESTS_PER_ROUND;
         for (InboundStream stream : streams) {
             Resume resume = resumes.get(stream);
@@ -276,6 +282,12 @@ public final class InterestTracker {
         return next;
     }
 
+    /** Returns whether the publisher has yet to say where a stream resumes. */
+    boolean isResuming(InboundStream stream) {
+        Resume resume = resumes.get(stream);
+        return resume != null && resume.last == 0;
+    }
+
     boolean isIdle() {
         return resumes.isEmpty();
     }
@@ -289,7 +301,7 @@ public final class InterestTracker {
             InboundStream stream = entry.getKey();
             Resume resume = entry.getValue();
             if (topology.isPartial() && now - resume.startedAt >= PARTIAL_NANOS) {
-                stream.muted(false); // the neighbours repair it from its old position
+                stream.muted(false); // it is repaired from its old position, unless the answer comes first
             }
             if (!isReachable(stream) || (!stream.isMuted() && now - resume.startedAt >= ABANDON_NANOS)) {
                 all.remove(); // a new link starts over

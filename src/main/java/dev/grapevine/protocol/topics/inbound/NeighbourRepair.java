@@ -26,6 +26,9 @@ import java.util.function.Predicate;
  * <p>After the last round the hole becomes a gap, with one exception: a tail of more than {@link Limits#PULL_MESSAGES}
  * messages from a present publisher is discarded as implausible, so that forged sequences cannot end a stream.
  *
+ * <p>Before any gap, the {@link PublisherRepair} may take the stream on. The rounds then continue until the publisher is
+ * linked or given up.
+ *
  * <p>A neighbour that advertises the messages during a backoff is asked immediately; otherwise a late message would
  * wait for one backoff at every member downstream. Responses during a backoff do not count towards a round.
  */
@@ -35,6 +38,7 @@ final class NeighbourRepair {
     private final Neighbours neighbours;
     private final BroadcastTree tree;
     private final RequestBudget allowance;
+    private final PublisherRepair publishers;
     private final Predicate<Origin> isPresent;
 
     NeighbourRepair(
@@ -42,16 +46,22 @@ final class NeighbourRepair {
             Neighbours neighbours,
             BroadcastTree tree,
             RequestBudget allowance,
+            PublisherRepair publishers,
             Predicate<Origin> isPresent) {
         this.pacer = pacer;
         this.neighbours = neighbours;
         this.tree = tree;
         this.allowance = allowance;
+        this.publishers = publishers;
         this.isPresent = isPresent;
     }
 
     /** Sends the requests that are due. */
     void ask(InboundStream stream, long now, Effects out) {
+        if (stream.asksPublisher) {
+            stream.requests().ask(stream.origin(), now, allowance, out);
+            return;
+        }
         RepairRound round = stream.requests().round();
         round.setFront(stream.next(), now);
         Neighbour target = round.target(neighbours, stream.edges().parent());
@@ -64,6 +74,10 @@ final class NeighbourRepair {
     }
 
     void tick(InboundStream stream, long now, Effects out) {
+        if (stream.asksPublisher) {
+            stream.requests().tick(now, allowance, out);
+            return;
+        }
         RepairRound round = stream.requests().round();
         round.setFront(stream.next(), now);
         Neighbour target = round.target(neighbours, stream.edges().parent());
@@ -89,7 +103,7 @@ final class NeighbourRepair {
     void onAvailable(InboundStream stream, Neighbour neighbour, long now) {
         RepairRound round = stream.requests().round();
         round.setFront(stream.next(), now);
-        if (round.onAvailable(neighbour, now)) {
+        if (!stream.asksPublisher && round.onAvailable(neighbour, now)) {
             stream.requests().rescheduleAll(now);
         }
     }
@@ -111,7 +125,7 @@ final class NeighbourRepair {
     void refused(InboundStream stream, Neighbour by, long goneTo, long now, Effects out) {
         RepairRound round = stream.requests().round();
         round.setFront(stream.next(), now);
-        if (round.isAsked(by) && !pausesAgain(stream, now)) {
+        if (!stream.asksPublisher && round.isAsked(by) && !pausesAgain(stream, now)) {
             round.answeredEmpty(by, goneTo);
             next(stream, by, goneTo == 0 ? Long.MAX_VALUE : goneTo, now, out);
         }
@@ -137,7 +151,7 @@ final class NeighbourRepair {
 
     private void conclude(InboundStream stream, RepairRound round, long now, Effects out) {
         long gone = Math.min(round.goneTo(), stream.knownLast());
-        if (stream.isOpen() && gone >= stream.next()) {
+        if (stream.isOpen() && gone >= stream.next() && !publishers.takeOn(stream, gone, now)) {
             stream.abandon(gone, now, out);
             return;
         }
@@ -145,7 +159,7 @@ final class NeighbourRepair {
         // blocks no later messages.
         boolean extended =
                 (stream.large().find(stream.next()) != null || stream.lacksTail()) && isPresent.test(stream.origin());
-        if (round.isLast(extended)) {
+        if (round.isLast(extended) && !turnsToPublisher(stream, now, out)) {
             round.waitedTo(stream.knownLast());
             giveUp(stream, now, out);
         } else {
@@ -155,12 +169,23 @@ final class NeighbourRepair {
         }
     }
 
-    private void giveUp(InboundStream stream, long now, Effects out) {
-        boolean isImplausible = stream.isOpen()
+    private boolean turnsToPublisher(InboundStream stream, long now, Effects out) {
+        boolean isTakenOn = !isImplausible(stream) && publishers.takeOn(stream, stream.knownLast(), now);
+        if (isTakenOn) {
+            stream.onAdvertised(1, 0, 0, now, out); // if no neighbour knows the start, it may be the first message
+        }
+        return isTakenOn;
+    }
+
+    private boolean isImplausible(InboundStream stream) {
+        return stream.isOpen()
                 && stream.lacksTail()
                 && stream.knownLast() - stream.next() >= Limits.PULL_MESSAGES
                 && isPresent.test(stream.origin());
-        if (isImplausible) {
+    }
+
+    private void giveUp(InboundStream stream, long now, Effects out) {
+        if (isImplausible(stream)) {
             String range = stream.next() + " to " + stream.knownLast() + " of " + stream.topic();
             stream.discardAdvertised(now);
             out.add(new Effect.Rejected(

@@ -282,6 +282,11 @@ public final class LocalStreams {
         return readers.linked(peer);
     }
 
+    /** Returns a reader for a peer that is not a neighbour, or null if too many of them are being served. */
+    public @Nullable RemoteReader guest(Origin peer) {
+        return readers.guest(peer);
+    }
+
     /** Returns where a stream starts for a linked peer. */
     public long start(LocalStream stream, Origin peer) {
         RemoteReader reader = readers.linked(peer);
@@ -310,9 +315,7 @@ public final class LocalStreams {
             zones.missed(from, now);
             schedule.suspectLoss(now);
         }
-        if (readers.linked(from) != null
-                && pull.origin().equals(self)
-                && streams.hasIdleUpTo(pull.topic(), pull.to())) {
+        if (readers.served(from) != null && isEvictedAsIdle(pull)) {
             Unavailable gone = new Unavailable(self, pull.topic(), pull.from(), pull.to());
             out.add(new Effect.Send(from, KnownStream.repairLane(pull.topic()), gone));
             return;
@@ -329,6 +332,11 @@ public final class LocalStreams {
         } else if (pull.to() == stream.last()) {
             schedule.lost(stream, now);
         }
+    }
+
+    /** Returns whether a pull is for messages of a local stream that was evicted as idle. */
+    public boolean isEvictedAsIdle(Pull pull) {
+        return pull.origin().equals(self) && streams.hasIdleUpTo(pull.topic(), pull.to());
     }
 
     public void query(Origin from, StreamQuery query, long now, Effects out) {
@@ -349,7 +357,7 @@ public final class LocalStreams {
         asked();
         recordRequest(from, request.topic(), now);
         LocalStream stream = own(from, request.origin(), request.topic(), now, out);
-        RemoteReader reader = readers.linked(from);
+        RemoteReader reader = readers.served(from);
         if (stream == null || reader == null) {
             return;
         }
@@ -370,8 +378,8 @@ public final class LocalStreams {
 
     /** Returns the local stream that a request is for, or else rejects the request and returns null. */
     private @Nullable LocalStream own(Origin from, Origin origin, String topic, long now, Effects out) {
-        if (readers.linked(from) == null) {
-            reject(RejectReason.NOT_READY, from, "Request from a peer without a link", out);
+        if (readers.served(from) == null) {
+            reject(RejectReason.NOT_READY, from, "Request from a peer that is not a neighbour", out);
             return null;
         }
         if (!origin.equals(self)) {
@@ -442,6 +450,7 @@ public final class LocalStreams {
             peer.tick(repairBytes, now, out);
             isIdle &= !peer.isWaiting();
         }
+        isIdle &= readers.serveGuests(repairBytes, now, out);
         isAsked = false;
         if (!due.isEmpty()) {
             schedule.sent(told, now);

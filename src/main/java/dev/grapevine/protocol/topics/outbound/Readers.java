@@ -1,6 +1,7 @@
 package dev.grapevine.protocol.topics.outbound;
 
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.topics.stream.Limits;
 import dev.grapevine.protocol.topics.stream.RetainedRuns;
 import dev.grapevine.protocol.topics.stream.RetainedWindow;
@@ -13,9 +14,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks the readers of this member's streams and their start positions: linked peers, and unlinked members that may
- * reconnect or have yet to connect.
+ * reconnect or have yet to connect. In partial-view mode only neighbours count as linked, and any other peer that asks
+ * for a repair is a <em>guest</em> until it is served.
  */
 final class Readers {
+
+    /** The maximum number of guests. Further peers are refused, and ask again. */
+    static final int MAX_GUESTS = 16;
+
+    private static final StreamStarts FROM_FIRST = new StreamStarts(new long[0], 0);
 
     private final Topology topology;
     private final LocalStreamTable streams;
@@ -23,6 +30,7 @@ final class Readers {
     private final RepairBudget repairs;
     private final Map<Origin, RemoteReader> linked = new LinkedHashMap<>();
     private final Map<Origin, RemoteReader> unlinked = new LinkedHashMap<>();
+    private final Map<Origin, RemoteReader> guests = new LinkedHashMap<>();
 
     /** The most recently removed members. One that returns with the same epoch keeps its start positions. */
     private final Map<Origin, StreamStarts> removed = new LinkedHashMap<>();
@@ -42,6 +50,26 @@ final class Readers {
     /** Returns the reader for a peer, or null if it is not linked. */
     @Nullable RemoteReader linked(Origin peer) {
         return linked.get(peer);
+    }
+
+    /** Returns the reader for a linked peer or a guest, or null for any other peer. */
+    @Nullable RemoteReader served(Origin peer) {
+        RemoteReader reader = linked.get(peer);
+        return reader == null ? guests.get(peer) : reader;
+    }
+
+    /** Returns the reader for a guest, or null if it is new and there are too many. */
+    @Nullable RemoteReader guest(Origin peer) {
+        return guests.size() < MAX_GUESTS
+                ? guests.computeIfAbsent(peer, absent -> new RemoteReader(peer, FROM_FIRST, repairs))
+                : guests.get(peer);
+    }
+
+    /** Forgets the guests that have been served, continues with the others, and returns whether there are none. */
+    boolean serveGuests(long repairBytes, long now, Effects out) {
+        guests.values().removeIf(guest -> !guest.isWaiting());
+        guests.values().forEach(guest -> guest.tick(repairBytes, now, out));
+        return guests.isEmpty();
     }
 
     /** Returns whether no reader is unlinked, so that none will need a digest when it reconnects. */

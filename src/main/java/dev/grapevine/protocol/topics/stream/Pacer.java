@@ -115,6 +115,11 @@ public final class Pacer {
         return owes && paidAt - time > 0 ? paidAt : time;
     }
 
+    /** Returns a random delay of less than the given time. */
+    public long within(long nanos) {
+        return (long) (nanos * random.nextDouble());
+    }
+
     /** Adds up to 10% of jitter either way, so that members that started together do not stay synchronised. */
     private long jittered(long nanos) {
         return (long) (nanos * (0.9 + 0.2 * random.nextDouble()));
