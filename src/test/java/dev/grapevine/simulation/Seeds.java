@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 
 /** Runs many seeds on two threads, and throws the first failure with a list of all the others. */
-final class Seeds {
+public final class Seeds {
 
     private static final int THREADS = 2;
 
@@ -24,7 +24,7 @@ final class Seeds {
     }
 
     /** Only the seed of {@code -Dgrapevine.simulation.seed}, if there is one. */
-    static void run(String test, int count, LongConsumer run) {
+    public static void run(String test, int count, LongConsumer run) {
         Long only = Long.getLong("grapevine.simulation.seed");
         long first = only == null ? 1 : only;
         long end = only == null ? first + TestScale.seeds(count) : first + 1;

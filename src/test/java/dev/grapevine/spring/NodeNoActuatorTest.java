@@ -47,8 +47,7 @@ class NodeNoActuatorTest {
             assertThat(context.getBeanDefinitionNames())
                     .filteredOn(name -> name.startsWith("grapevine"))
                     .containsExactlyInAnyOrder(
-                            "grapevine",
-                            "grapevineCachesLifecycle",
+                            "grapevine", "grapevineBrowserStreams", "grapevineStreamsLifecycle", "grapevineStreamThreads", "grapevineCachesLifecycle",
                             "grapevineCachesReadiness",
                             "grapevineConnectionDetails",
                             "grapevineEventScheduler",

@@ -1,5 +1,6 @@
 package dev.grapevine.spring.web;
 
+import org.reactivestreams.Publisher;
 import dev.grapevine.spring.web.StreamEvent.Kind;
 import java.time.Duration;
 import java.util.Locale;
@@ -26,21 +27,21 @@ public final class BrowserStream<T> {
 
     /** Opens a client's stream. It applies {@code select} itself, so that no cursor is encoded for a dropped value. */
     interface Source<T> {
-        <R> Flux<StreamEvent<R>> open(@Nullable String cursor, Function<T, @Nullable R> select);
+        <R> Flux<StreamEvent<R>> open(@Nullable String cursor, int recent, Function<T, @Nullable R> select);
     }
 
     private static final Pattern NAME = Pattern.compile("[^\\s\\p{Cntrl}]{1,128}");
     private static final Pattern LEADING_SPACE = Pattern.compile("(?<![^\\r\\n]) ");
-    private static final int REFUSAL_BACKOFF = 5;
+    private static final int REFUSAL_BACKOFF = 5; private static final String REFUSED = "too many clients";
 
     private final Source<T> source;
     private final Supplier<Duration> retry;
-    private final @Nullable String name;
+    private final @Nullable String name; private final int recent;
 
-    BrowserStream(Source<T> source, Supplier<Duration> retry, @Nullable String name) {
+    BrowserStream(Source<T> source, Supplier<Duration> retry, @Nullable String name, int recent) {
         this.source = source;
         this.retry = retry;
-        this.name = name;
+        this.name = name; this.recent = recent;
     }
 
     /**
@@ -70,16 +71,15 @@ public final class BrowserStream<T> {
         return new BrowserStream<>(
                 new Source<>() {
                     @Override
-                    public <R> Flux<StreamEvent<R>> open(@Nullable String cursor, Function<U, @Nullable R> second) {
+                    public <R> Flux<StreamEvent<R>> open(@Nullable String cursor, int recent, Function<U, @Nullable R> second) {
                         Function<T, @Nullable R> both = value -> {
                             U selected = first.apply(value);
                             return selected == null ? null : second.apply(selected);
                         };
-                        return source.open(cursor, both);
+                        return source.open(cursor, recent, both);
                     }
                 },
-                retry,
-                name);
+                retry, name, recent);
     }
 
     /**
@@ -93,8 +93,18 @@ public final class BrowserStream<T> {
         if (!NAME.matcher(event).matches()) {
             throw new IllegalArgumentException("An event name must have 1 to 128 characters and no white space");
         }
-        return new BrowserStream<>(source, retry, event);
-    }
+        return new BrowserStream<>(source, retry, event, recent); }
+
+/**
+ * Returns a stream whose new clients first receive the latest messages that are still buffered. It has no effect on a client that resumes, or on a map.
+ *
+ * @param messages the maximum number of messages, counted before any filter. The client that makes an instance start to buffer the topic receives up to this many of each publisher
+ * @return the stream
+ * @throws IllegalArgumentException if the number is negative
+ */
+public BrowserStream<T> withRecent(int messages) {
+ if (messages < 0) { throw new IllegalArgumentException("messages must not be negative, but was " + messages); }
+ return new BrowserStream<>(source, retry, name, messages); }
 
     /**
      * Streams server-sent events for a WebFlux request. It resumes from the {@code Last-Event-ID} header, or else from the {@code lastEventId} query parameter, and tells proxies not to buffer the response.
@@ -126,10 +136,22 @@ public final class BrowserStream<T> {
                 .onErrorResume(
                         RejectedExecutionException.class,
                         full -> Mono.just(
-                                reconnect("too many clients", retry.get().multipliedBy(REFUSAL_BACKOFF))));
+                                reconnect(REFUSED, retry.get().multipliedBy(REFUSAL_BACKOFF))));
     }
 
-    /** An error status would end an {@code EventSource} for good. */
+    /**
+ * Streams server-sent events like {@link #events(ServerWebExchange)}, together with other events on the same connection.
+ *
+ * @param exchange the request
+ * @param others events without an id, such as those of maps
+ * @return the merged events. They complete with this stream, or when one of the others is refused
+ */
+public Flux<ServerSentEvent<?>> events(ServerWebExchange exchange, Publisher<? extends ServerSentEvent<?>> others) {
+ Flux<ServerSentEvent<?>> own = Flux.from(events(exchange));
+ return own.publish(shared -> Flux.<ServerSentEvent<?>>merge(1, shared, Flux.from(others).takeUntilOther(shared.then())), 1)
+  .takeUntil(event -> REFUSED.equals(event.comment())); }
+
+/** An error status would end an {@code EventSource} for good. */
     private ServerSentEvent<T> reconnect(String reason, Duration delay) {
         return ServerSentEvent.<T>builder().comment(reason).retry(delay).build();
     }
@@ -166,6 +188,6 @@ public final class BrowserStream<T> {
      * @return the events. They complete when the instance leaves the cluster, and fail with {@link RejectedExecutionException} if it has too many clients
      */
     public Flux<StreamEvent<T>> resume(@Nullable String cursor) {
-        return source.<T>open(cursor, value -> value);
+        return source.<T>open(cursor, recent, value -> value);
     }
 }

@@ -32,13 +32,13 @@ final class TopicClient<T, R> {
 
     TopicClient(
             TopicFeed<T> feed,
-            @Nullable String cursor,
+            ReplayReader<T> reader,
             Function<T, @Nullable R> select,
             FluxSink<StreamEvent<R>> sink,
             Scheduler scheduler,
             StreamCounts counts) {
         this.feed = feed;
-        this.reader = feed.reader(cursor);
+        this.reader = reader;
         this.select = select;
         this.sink = sink;
         this.scheduler = scheduler;

@@ -124,12 +124,12 @@ final class TopicFeed<T> {
     }
 
     /** Returns a reader for a cursor from a client. Null or empty text means none. */
-    synchronized ReplayReader<T> reader(@Nullable String text) {
+    synchronized ReplayReader<T> reader(@Nullable String text, int recent) {
         long now = clock.getAsLong();
         boolean isNew = text == null || text.isEmpty();
         Cursor cursor = text == null ? null : Cursor.decode(text, scope);
         ReplayReader<T> reader =
-                cursor == null ? ReplayReader.fromNow(buffer, now) : ReplayReader.resume(buffer, cursor, now);
+                cursor == null ? ReplayReader.fromNow(buffer, isNew ? recent : 0, now) : ReplayReader.resume(buffer, cursor, now);
         if (cursor == null && !isNew) {
             reader.reset(ResetReason.UNREADABLE);
         }
