@@ -47,7 +47,11 @@ class NodeNoActuatorTest {
             assertThat(context.getBeanDefinitionNames())
                     .filteredOn(name -> name.startsWith("grapevine"))
                     .containsExactlyInAnyOrder(
-                            "grapevine", "grapevineBrowserStreams", "grapevineStreamsLifecycle", "grapevineStreamThreads", "grapevineCachesLifecycle",
+                            "grapevine",
+                            "grapevineBrowserStreams",
+                            "grapevineStreamsLifecycle",
+                            "grapevineStreamThreads",
+                            "grapevineCachesLifecycle",
                             "grapevineCachesReadiness",
                             "grapevineConnectionDetails",
                             "grapevineEventScheduler",

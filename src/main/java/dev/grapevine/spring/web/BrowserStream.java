@@ -1,6 +1,5 @@
 package dev.grapevine.spring.web;
 
-import org.reactivestreams.Publisher;
 import dev.grapevine.spring.web.StreamEvent.Kind;
 import java.time.Duration;
 import java.util.Locale;
@@ -11,6 +10,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Publisher;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.codec.ServerSentEvent;
 import org.springframework.http.server.reactive.ServerHttpRequest;
@@ -32,16 +32,19 @@ public final class BrowserStream<T> {
 
     private static final Pattern NAME = Pattern.compile("[^\\s\\p{Cntrl}]{1,128}");
     private static final Pattern LEADING_SPACE = Pattern.compile("(?<![^\\r\\n]) ");
-    private static final int REFUSAL_BACKOFF = 5; private static final String REFUSED = "too many clients";
+    private static final int REFUSAL_BACKOFF = 5;
+    private static final String REFUSED = "too many clients";
 
     private final Source<T> source;
     private final Supplier<Duration> retry;
-    private final @Nullable String name; private final int recent;
+    private final @Nullable String name;
+    private final int recent;
 
     BrowserStream(Source<T> source, Supplier<Duration> retry, @Nullable String name, int recent) {
         this.source = source;
         this.retry = retry;
-        this.name = name; this.recent = recent;
+        this.name = name;
+        this.recent = recent;
     }
 
     /**
@@ -71,7 +74,8 @@ public final class BrowserStream<T> {
         return new BrowserStream<>(
                 new Source<>() {
                     @Override
-                    public <R> Flux<StreamEvent<R>> open(@Nullable String cursor, int recent, Function<U, @Nullable R> second) {
+                    public <R> Flux<StreamEvent<R>> open(
+                            @Nullable String cursor, int recent, Function<U, @Nullable R> second) {
                         Function<T, @Nullable R> both = value -> {
                             U selected = first.apply(value);
                             return selected == null ? null : second.apply(selected);
@@ -79,7 +83,9 @@ public final class BrowserStream<T> {
                         return source.open(cursor, recent, both);
                     }
                 },
-                retry, name, recent);
+                retry,
+                name,
+                recent);
     }
 
     /**
@@ -93,18 +99,22 @@ public final class BrowserStream<T> {
         if (!NAME.matcher(event).matches()) {
             throw new IllegalArgumentException("An event name must have 1 to 128 characters and no white space");
         }
-        return new BrowserStream<>(source, retry, event, recent); }
+        return new BrowserStream<>(source, retry, event, recent);
+    }
 
-/**
- * Returns a stream whose new clients first receive the latest messages that are still buffered. It has no effect on a client that resumes, or on a map.
- *
- * @param messages the maximum number of messages, counted before any filter. The client that makes an instance start to buffer the topic receives up to this many of each publisher
- * @return the stream
- * @throws IllegalArgumentException if the number is negative
- */
-public BrowserStream<T> withRecent(int messages) {
- if (messages < 0) { throw new IllegalArgumentException("messages must not be negative, but was " + messages); }
- return new BrowserStream<>(source, retry, name, messages); }
+    /**
+     * Returns a stream whose new clients first receive the latest messages that are still buffered. It has no effect on a client that resumes, or on a map.
+     *
+     * @param messages the maximum number of messages, counted before any filter. The client that makes an instance start to buffer the topic receives up to this many of each publisher
+     * @return the stream
+     * @throws IllegalArgumentException if the number is negative
+     */
+    public BrowserStream<T> withRecent(int messages) {
+        if (messages < 0) {
+            throw new IllegalArgumentException("messages must not be negative, but was " + messages);
+        }
+        return new BrowserStream<>(source, retry, name, messages);
+    }
 
     /**
      * Streams server-sent events for a WebFlux request. It resumes from the {@code Last-Event-ID} header, or else from the {@code lastEventId} query parameter, and tells proxies not to buffer the response.
@@ -135,23 +145,26 @@ public BrowserStream<T> withRecent(int messages) {
                 .switchIfEmpty(Mono.fromSupplier(() -> reconnect("leaving", retry.get())))
                 .onErrorResume(
                         RejectedExecutionException.class,
-                        full -> Mono.just(
-                                reconnect(REFUSED, retry.get().multipliedBy(REFUSAL_BACKOFF))));
+                        full -> Mono.just(reconnect(REFUSED, retry.get().multipliedBy(REFUSAL_BACKOFF))));
     }
 
     /**
- * Streams server-sent events like {@link #events(ServerWebExchange)}, together with other events on the same connection.
- *
- * @param exchange the request
- * @param others events without an id, such as those of maps
- * @return the merged events. They complete with this stream, or when one of the others is refused
- */
-public Flux<ServerSentEvent<?>> events(ServerWebExchange exchange, Publisher<? extends ServerSentEvent<?>> others) {
- Flux<ServerSentEvent<?>> own = Flux.from(events(exchange));
- return own.publish(shared -> Flux.<ServerSentEvent<?>>merge(1, shared, Flux.from(others).takeUntilOther(shared.then())), 1)
-  .takeUntil(event -> REFUSED.equals(event.comment())); }
+     * Streams server-sent events like {@link #events(ServerWebExchange)}, together with other events on the same connection.
+     *
+     * @param exchange the request
+     * @param others events without an id, such as those of maps
+     * @return the merged events. They complete with this stream, or when one of the others is refused
+     */
+    public Flux<ServerSentEvent<?>> events(ServerWebExchange exchange, Publisher<? extends ServerSentEvent<?>> others) {
+        Flux<ServerSentEvent<?>> own = Flux.from(events(exchange));
+        return own.publish(
+                        shared -> Flux.<ServerSentEvent<?>>merge(
+                                1, shared, Flux.from(others).takeUntilOther(shared.then())),
+                        1)
+                .takeUntil(event -> REFUSED.equals(event.comment()));
+    }
 
-/** An error status would end an {@code EventSource} for good. */
+    /** An error status would end an {@code EventSource} for good. */
     private ServerSentEvent<T> reconnect(String reason, Duration delay) {
         return ServerSentEvent.<T>builder().comment(reason).retry(delay).build();
     }

@@ -81,14 +81,21 @@ public final class BrowserStreams {
         return new BrowserStream<>(
                 new BrowserStream.Source<>() {
                     @Override
-                    public <R> Flux<StreamEvent<R>> open(@Nullable String cursor, int recent, Function<T, @Nullable R> select) {
+                    public <R> Flux<StreamEvent<R>> open(
+                            @Nullable String cursor, int recent, Function<T, @Nullable R> select) {
                         return admit(registry -> Flux.create(
-                                sink -> { TopicFeed<T> feed = registry.feed(topic);
-new TopicClient<>(feed, feed.reader(cursor, recent), select, sink, scheduler, counts).start(settings.heartbeat()); },
+                                sink -> {
+                                    TopicFeed<T> feed = registry.feed(topic);
+                                    new TopicClient<>(
+                                                    feed, feed.reader(cursor, recent), select, sink, scheduler, counts)
+                                            .start(settings.heartbeat());
+                                },
                                 FluxSink.OverflowStrategy.ERROR));
                     }
                 },
-                this::retry, null, 0);
+                this::retry,
+                null,
+                0);
     }
 
     private synchronized void declare(Topic<?> topic) {
@@ -109,12 +116,15 @@ new TopicClient<>(feed, feed.reader(cursor, recent), select, sink, scheduler, co
         return new BrowserStream<>(
                 new BrowserStream.Source<>() {
                     @Override
-                    public <R> Flux<StreamEvent<R>> open(@Nullable String cursor, int recent, Function<MapEntry<K, V>, @Nullable R> select) {
+                    public <R> Flux<StreamEvent<R>> open(
+                            @Nullable String cursor, int recent, Function<MapEntry<K, V>, @Nullable R> select) {
                         return admit(registry -> Flux.<StreamEvent<R>>merge(1, entries(map, select), heartbeats())
                                 .takeUntilOther(registry.onClose()));
                     }
                 },
-                this::retry, null, 0);
+                this::retry,
+                null,
+                0);
     }
 
     private <K, V, R> Flux<StreamEvent<R>> entries(

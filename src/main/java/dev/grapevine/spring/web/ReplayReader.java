@@ -28,11 +28,10 @@ final class ReplayReader<T> {
     /** When the client started from the present, after which it is owed no history; -1 if it resumed. */
     private long startedAt = -1;
 
-    
-/** How much history a new client wants. */
-private int recent;
+    /** How much history a new client wants. */
+    private int recent;
 
-private long discoveryDeadline = NEVER;
+    private long discoveryDeadline = NEVER;
     private boolean wasReset;
     private boolean hasSkippedHistory;
     private @Nullable ResetReason reset;
@@ -42,19 +41,28 @@ private long discoveryDeadline = NEVER;
         this.cursor = cursor;
     }
 
-    /** Starts before the given number of recent messages. */ static <T> ReplayReader<T> fromNow(ReplayBuffer<T> buffer, int recent, long now) {
+    /** Starts before the given number of recent messages. */
+    static <T> ReplayReader<T> fromNow(ReplayBuffer<T> buffer, int recent, long now) {
         ReplayReader<T> reader = new ReplayReader<>(buffer, new Cursor(now));
-        reader.recent = recent; reader.skipToEnd(now); reader.rewind(); return reader; }
+        reader.recent = recent;
+        reader.skipToEnd(now);
+        reader.rewind();
+        return reader;
+    }
 
-/** Stops at a gap, which a new client need not be told of. */
-private void rewind() {
- long oldest = Math.max(buffer.first(), index - recent);
- while (index > oldest && buffer.get(index - 1).value() != null) {
-  Entry<T> entry = buffer.get(--index);
-  cursor.at(entry.stream().key).sequence = entry.sequence() - 1; } }
+    /** Stops at a gap, which a new client need not be told of. */
+    private void rewind() {
+        long oldest = Math.max(buffer.first(), index - recent);
+        while (index > oldest && buffer.get(index - 1).value() != null) {
+            Entry<T> entry = buffer.get(--index);
+            cursor.at(entry.stream().key).sequence = entry.sequence() - 1;
+        }
+    }
 
-/** Returns the last sequence number of a stream's history that a new client skips. */
-private long unwanted(Stream stream) { return Math.max(stream.history - recent, Math.min(stream.history, stream.evicted)); }
+    /** Returns the last sequence number of a stream's history that a new client skips. */
+    private long unwanted(Stream stream) {
+        return Math.max(stream.history - recent, Math.min(stream.history, stream.evicted));
+    }
 
     /** Starts after the messages that a cursor covers. */
     static <T> ReplayReader<T> resume(ReplayBuffer<T> buffer, Cursor cursor, long now) {
@@ -108,7 +116,8 @@ private long unwanted(Stream stream) { return Math.max(stream.history - recent, 
         boolean isEvicted = false;
         for (Stream stream : buffer.streams()) {
             Position position = cursor.at(stream.key);
-            if (stream.memberSince <= startedAt && position.sequence < unwanted(stream)) { position.sequence = unwanted(stream);
+            if (stream.memberSince <= startedAt && position.sequence < unwanted(stream)) {
+                position.sequence = unwanted(stream);
                 hasSkippedHistory = true;
             }
             if (stream.lostAt != 0 && position.lostAt != stream.lostAt && position.lostAt != Cursor.TOLD) {
@@ -119,7 +128,8 @@ private long unwanted(Stream stream) { return Math.max(stream.history - recent, 
             isEvicted |= position.sequence < stream.evicted;
         }
         if (isEvicted) {
-            reset(ResetReason.EVICTED); recent = 0;
+            reset(ResetReason.EVICTED);
+            recent = 0;
             skipToEnd(now);
         } else if (cursor.time < buffer.horizon()) {
             reset(ResetReason.UNKNOWN_HISTORY);

@@ -128,8 +128,9 @@ final class TopicFeed<T> {
         long now = clock.getAsLong();
         boolean isNew = text == null || text.isEmpty();
         Cursor cursor = text == null ? null : Cursor.decode(text, scope);
-        ReplayReader<T> reader =
-                cursor == null ? ReplayReader.fromNow(buffer, isNew ? recent : 0, now) : ReplayReader.resume(buffer, cursor, now);
+        ReplayReader<T> reader = cursor == null
+                ? ReplayReader.fromNow(buffer, isNew ? recent : 0, now)
+                : ReplayReader.resume(buffer, cursor, now);
         if (cursor == null && !isNew) {
             reader.reset(ResetReason.UNREADABLE);
         }

@@ -1,10 +1,17 @@
 package dev.grapevine.spring.web;
 
-import dev.grapevine.replicated.ReplicatedMap;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
 import dev.grapevine.Grapevine;
+import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.spring.GrapevineJson;
 import dev.grapevine.test.LoopbackCluster;
 import dev.grapevine.topic.Topic;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -18,163 +25,240 @@ import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
-import reactor.core.publisher.Flux;
-import reactor.core.publisher.Mono;
-import reactor.core.publisher.Sinks;
-import reactor.test.StepVerifier;
-import tools.jackson.databind.json.JsonMapper;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.net.http.WebSocket;
 import org.springframework.http.codec.ServerSentEvent;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.reactive.HandlerMapping;
 import org.springframework.web.reactive.handler.SimpleUrlHandlerMapping;
 import org.springframework.web.reactive.socket.CloseStatus;
 import org.springframework.web.reactive.socket.WebSocketHandler;
 import org.springframework.web.reactive.socket.WebSocketMessage;
-
 import org.springframework.web.reactive.socket.client.ReactorNettyWebSocketClient;
 import org.springframework.web.server.ServerWebExchange;
 import org.springframework.web.util.UriComponentsBuilder;
-import org.springframework.web.bind.annotation.GetMapping;
-import org.springframework.web.bind.annotation.RestController;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
+import reactor.test.StepVerifier;
+import tools.jackson.databind.json.JsonMapper;
 
 /** The manual's controller and WebSocket handler in a real web server, down to the bytes. */
 @Timeout(60)
 class ServerSentEventsTest {
 
-private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
 
-record Price(String item, long cents) {}
+    record Price(String item, long cents) {}
 
-private final HttpClient http = HttpClient.newHttpClient();
+    private final HttpClient http = HttpClient.newHttpClient();
 
-private static ConfigurableApplicationContext start(String... properties) {
- return new SpringApplicationBuilder(App.class).web(WebApplicationType.REACTIVE)
-  .properties("spring.application.name=" + LoopbackCluster.newName(), "grapevine.bind=127.0.0.1:0", "server.address=127.0.0.1", "server.port=0")
-  .properties(properties).run(); }
+    private static ConfigurableApplicationContext start(String... properties) {
+        return new SpringApplicationBuilder(App.class)
+                .web(WebApplicationType.REACTIVE)
+                .properties(
+                        "spring.application.name=" + LoopbackCluster.newName(),
+                        "grapevine.bind=127.0.0.1:0",
+                        "server.address=127.0.0.1",
+                        "server.port=0")
+                .properties(properties)
+                .run();
+    }
 
-private static URI uri(ConfigurableApplicationContext app, String scheme, String path) {
- return URI.create(scheme + "://127.0.0.1:" + app.getEnvironment().getProperty("local.server.port") + path); }
+    private static URI uri(ConfigurableApplicationContext app, String scheme, String path) {
+        return URI.create(scheme + "://127.0.0.1:" + app.getEnvironment().getProperty("local.server.port") + path);
+    }
 
-private HttpResponse<Stream<String>> get(ConfigurableApplicationContext app, String path, String... headers) throws Exception {
- HttpRequest.Builder request = HttpRequest.newBuilder(uri(app, "http", path));
- return http.send((headers.length == 0 ? request : request.headers(headers)).build(), HttpResponse.BodyHandlers.ofLines()); }
+    private HttpResponse<Stream<String>> get(ConfigurableApplicationContext app, String path, String... headers)
+            throws Exception {
+        HttpRequest.Builder request = HttpRequest.newBuilder(uri(app, "http", path));
+        return http.send(
+                (headers.length == 0 ? request : request.headers(headers)).build(),
+                HttpResponse.BodyHandlers.ofLines());
+    }
 
-private static List<String> next(Iterator<String> lines) {
- List<String> event = new ArrayList<>();
- for (String line = lines.next(); !line.isEmpty(); line = lines.next()) { event.add(line); }
- return event; }
+    private static List<String> next(Iterator<String> lines) {
+        List<String> event = new ArrayList<>();
+        for (String line = lines.next(); !line.isEmpty(); line = lines.next()) {
+            event.add(line);
+        }
+        return event;
+    }
 
-private static void publish(ConfigurableApplicationContext app, Price price) { app.getBean(App.class).topic.publish(price).block(PATIENCE); }
+    private static void publish(ConfigurableApplicationContext app, Price price) {
+        app.getBean(App.class).topic.publish(price).block(PATIENCE);
+    }
 
-@Test void aClientResumesByHeaderOrQueryAndTheShutdownEndsItsStream() throws Exception {
- try (ConfigurableApplicationContext app = start()) {
-  HttpResponse<Stream<String>> response = get(app, "/prices");
-  assertThat(response.headers().allValues("X-Accel-Buffering")).containsExactly("no");
-  Iterator<String> lines = response.body().iterator();
-  List<String> first = next(lines);
-  String id = first.get(0).substring("id:".length());
-  assertThat(first).hasSize(4).contains("event:heartbeat", "data:");
-  assertThat(Integer.parseInt(first.get(2).substring("retry:".length()))).isBetween(1000, 3000);
-  publish(app, new Price("apple", 3));
-  String apple = "data:{\"item\":\"apple\",\"cents\":3}";
-  assertThat(next(lines)).hasSize(2).endsWith(apple);
+    @Test
+    void aClientResumesByHeaderOrQueryAndTheShutdownEndsItsStream() throws Exception {
+        try (ConfigurableApplicationContext app = start()) {
+            HttpResponse<Stream<String>> response = get(app, "/prices");
+            assertThat(response.headers().allValues("X-Accel-Buffering")).containsExactly("no");
+            Iterator<String> lines = response.body().iterator();
+            List<String> first = next(lines);
+            String id = first.get(0).substring("id:".length());
+            assertThat(first).hasSize(4).contains("event:heartbeat", "data:");
+            assertThat(Integer.parseInt(first.get(2).substring("retry:".length())))
+                    .isBetween(1000, 3000);
+            publish(app, new Price("apple", 3));
+            String apple = "data:{\"item\":\"apple\",\"cents\":3}";
+            assertThat(next(lines)).hasSize(2).endsWith(apple);
 
-  for (HttpResponse<Stream<String>> resumed : List.of(get(app, "/prices?lastEventId=garbage", "Last-Event-ID", id), get(app, "/prices?lastEventId=" + id))) {
-   Iterator<String> again = resumed.body().iterator();
-   assertThat(next(again)).contains("event:heartbeat");
-   assertThat(next(again)).endsWith(apple); }
-  assertThat(next(get(app, "/prices", "Last-Event-ID", "x".repeat(6000)).body().iterator())).contains("event:reset", "data:");
-  assertThat(app.getBean(BrowserStreams.class).counts().clients).hasValue(4);
+            for (HttpResponse<Stream<String>> resumed : List.of(
+                    get(app, "/prices?lastEventId=garbage", "Last-Event-ID", id),
+                    get(app, "/prices?lastEventId=" + id))) {
+                Iterator<String> again = resumed.body().iterator();
+                assertThat(next(again)).contains("event:heartbeat");
+                assertThat(next(again)).endsWith(apple);
+            }
+            assertThat(next(get(app, "/prices", "Last-Event-ID", "x".repeat(6000))
+                            .body()
+                            .iterator()))
+                    .contains("event:reset", "data:");
+            assertThat(app.getBean(BrowserStreams.class).counts().clients).hasValue(4);
 
-  app.stop();
-  assertThat(next(lines)).contains("event:heartbeat");
-  assertThat(lines.hasNext()).isFalse();
+            app.stop();
+            assertThat(next(lines)).contains("event:heartbeat");
+            assertThat(lines.hasNext()).isFalse();
 
-  app.start();
-  Iterator<String> restarted = get(app, "/prices").body().iterator();
-  assertThat(next(restarted)).contains("event:heartbeat");
-  publish(app, new Price("apple", 3));
-  assertThat(next(restarted)).endsWith(apple); } }
+            app.start();
+            Iterator<String> restarted = get(app, "/prices").body().iterator();
+            assertThat(next(restarted)).contains("event:heartbeat");
+            publish(app, new Price("apple", 3));
+            assertThat(next(restarted)).endsWith(apple);
+        }
+    }
 
-@Test void lineBreaksCannotForgeAnEventAndLeadingSpacesSurvive() throws Exception {
- try (ConfigurableApplicationContext app = start("spring.jackson.serialization.indent-output=true")) {
-  Iterator<String> items = get(app, "/items").body().iterator();
-  Iterator<String> prices = get(app, "/prices").body().iterator();
-  assertThat(List.of(next(items), next(prices))).allMatch(event -> event.contains("event:heartbeat"));
+    @Test
+    void lineBreaksCannotForgeAnEventAndLeadingSpacesSurvive() throws Exception {
+        try (ConfigurableApplicationContext app = start("spring.jackson.serialization.indent-output=true")) {
+            Iterator<String> items = get(app, "/items").body().iterator();
+            Iterator<String> prices = get(app, "/prices").body().iterator();
+            assertThat(List.of(next(items), next(prices))).allMatch(event -> event.contains("event:heartbeat"));
 
-  publish(app, new Price(" a b\n\nevent:x\r\rid:y\r\n c", 1));
+            publish(app, new Price(" a b\n\nevent:x\r\rid:y\r\n c", 1));
 
-  assertThat(next(items)).hasSize(8).endsWith("event:item", "data:  a b", "data:", "data:event:x", "data:", "data:id:y", "data:  c");
-  List<String> json = next(prices);
-  assertThat(json.subList(1, json.size())).hasSize(4).allMatch(line -> line.startsWith("data:")); } }
+            assertThat(next(items))
+                    .hasSize(8)
+                    .endsWith("event:item", "data:  a b", "data:", "data:event:x", "data:", "data:id:y", "data:  c");
+            List<String> json = next(prices);
+            assertThat(json.subList(1, json.size())).hasSize(4).allMatch(line -> line.startsWith("data:"));
+        }
+    }
 
-@Test void aClientBeyondTheLimitIsToldToReconnectLater() throws Exception {
- try (ConfigurableApplicationContext app = start("grapevine.streams.max-clients=1")) {
-  assertThat(next(get(app, "/prices").body().iterator())).contains("event:heartbeat");
+    @Test
+    void aClientBeyondTheLimitIsToldToReconnectLater() throws Exception {
+        try (ConfigurableApplicationContext app = start("grapevine.streams.max-clients=1")) {
+            assertThat(next(get(app, "/prices").body().iterator())).contains("event:heartbeat");
 
-  List<String> refused = get(app, "/prices").body().toList();
+            List<String> refused = get(app, "/prices").body().toList();
 
-  assertThat(refused).hasSize(3).endsWith(":too many clients", "");
-  assertThat(Integer.parseInt(refused.get(0).substring("retry:".length()))).isBetween(5000, 15_000);
-  assertThat(app.getBean(BrowserStreams.class).counts().refused).hasToString("1"); } }
+            assertThat(refused).hasSize(3).endsWith(":too many clients", "");
+            assertThat(Integer.parseInt(refused.get(0).substring("retry:".length())))
+                    .isBetween(5000, 15_000);
+            assertThat(app.getBean(BrowserStreams.class).counts().refused).hasToString("1");
+        }
+    }
 
-@Test void aTopicAndAMapShareAConnectionThatEndsWithEitherOfThem() throws Exception {
- try (ConfigurableApplicationContext app = start("grapevine.streams.max-clients=3")) {
-  Stream<String> admitted = get(app, "/all").body();
-  Iterator<String> lines = admitted.iterator();
-  assertThat(Stream.generate(() -> next(lines)).limit(4).flatMap(List::stream)).contains("event:heartbeat")
-   .containsSubsequence("event:stock-snapshot", "event:stock", "data:{\"key\":\"a\",\"value\":{\"item\":\"apple\",\"cents\":3}}", "event:stock-synced");
+    @Test
+    void aTopicAndAMapShareAConnectionThatEndsWithEitherOfThem() throws Exception {
+        try (ConfigurableApplicationContext app = start("grapevine.streams.max-clients=3")) {
+            Stream<String> admitted = get(app, "/all").body();
+            Iterator<String> lines = admitted.iterator();
+            assertThat(Stream.generate(() -> next(lines)).limit(4).flatMap(List::stream))
+                    .contains("event:heartbeat")
+                    .containsSubsequence(
+                            "event:stock-snapshot",
+                            "event:stock",
+                            "data:{\"key\":\"a\",\"value\":{\"item\":\"apple\",\"cents\":3}}",
+                            "event:stock-synced");
 
-  assertThat(get(app, "/all").body()).contains(":too many clients");
-  app.getBean(Grapevine.class).leave().block(PATIENCE);
-  assertThat(next(lines)).contains("event:heartbeat");
-  assertThat(lines.hasNext()).isFalse(); } }
+            assertThat(get(app, "/all").body()).contains(":too many clients");
+            app.getBean(Grapevine.class).leave().block(PATIENCE);
+            assertThat(next(lines)).contains("event:heartbeat");
+            assertThat(lines.hasNext()).isFalse();
+        }
+    }
 
-@Test void aWebSocketResumesFromACursorAndIsClosedForARestart() throws Exception {
- try (ConfigurableApplicationContext app = start()) {
-  String id = next(get(app, "/prices").body().iterator()).get(0).substring("id:".length());
-  publish(app, new Price("pear", 4));
-  Sinks.Many<String> received = Sinks.many().unicast().onBackpressureBuffer();
-  Mono<Void> socket = new ReactorNettyWebSocketClient().execute(uri(app, "ws", "/prices/socket?cursor=" + id), session -> session.receive().map(WebSocketMessage::getPayloadAsText)
-   .filter(text -> !text.contains("HEARTBEAT")).concatWith(session.closeStatus().map(status -> "closed " + status.getCode()))
-   .doOnNext(text -> received.tryEmitNext(text).orThrow()).then());
+    @Test
+    void aWebSocketResumesFromACursorAndIsClosedForARestart() throws Exception {
+        try (ConfigurableApplicationContext app = start()) {
+            String id = next(get(app, "/prices").body().iterator()).get(0).substring("id:".length());
+            publish(app, new Price("pear", 4));
+            Sinks.Many<String> received = Sinks.many().unicast().onBackpressureBuffer();
+            Mono<Void> socket = new ReactorNettyWebSocketClient()
+                    .execute(uri(app, "ws", "/prices/socket?cursor=" + id), session -> session.receive()
+                            .map(WebSocketMessage::getPayloadAsText)
+                            .filter(text -> !text.contains("HEARTBEAT"))
+                            .concatWith(session.closeStatus().map(status -> "closed " + status.getCode()))
+                            .doOnNext(text -> received.tryEmitNext(text).orThrow())
+                            .then());
 
-  StepVerifier.create(received.asFlux()).then(socket::subscribe)
-   .assertNext(text -> assertThat(text).matches("\\{\"kind\":\"MESSAGE\",\"cursor\":\"[\\w-]+\",\"value\":\\{\"item\":\"pear\",\"cents\":4}}"))
-   .then(() -> app.getBean(Grapevine.class).leave().subscribe()).expectNext("closed 1012").thenCancel().verify(PATIENCE); } }
+            StepVerifier.create(received.asFlux())
+                    .then(socket::subscribe)
+                    .assertNext(
+                            text -> assertThat(text)
+                                    .matches(
+                                            "\\{\"kind\":\"MESSAGE\",\"cursor\":\"[\\w-]+\",\"value\":\\{\"item\":\"pear\",\"cents\":4}}"))
+                    .then(() -> app.getBean(Grapevine.class).leave().subscribe())
+                    .expectNext("closed 1012")
+                    .thenCancel()
+                    .verify(PATIENCE);
+        }
+    }
 
-@Test void aHeartbeatWithoutAUnitIsRejectedByName() {
- GrapevineStreamsProperties usual = GrapevineStreamsProperties.DEFAULT;
- assertThatIllegalArgumentException().isThrownBy(() -> new GrapevineStreamsProperties(Duration.ofMillis(15), usual.retry(), usual.retention(), usual.bufferSize(), 1))
-  .withMessage("grapevine.streams.heartbeat must be between 100ms and a quarter of the retention, but was 15ms"); }
+    @Test
+    void aHeartbeatWithoutAUnitIsRejectedByName() {
+        GrapevineStreamsProperties usual = GrapevineStreamsProperties.DEFAULT;
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> new GrapevineStreamsProperties(
+                        Duration.ofMillis(15), usual.retry(), usual.retention(), usual.bufferSize(), 1))
+                .withMessage(
+                        "grapevine.streams.heartbeat must be between 100ms and a quarter of the retention, but was 15ms");
+    }
 
-@RestController
-@EnableAutoConfiguration
-static class App {
- private final Topic<Price> topic; private final BrowserStream<MapEntry<String, Price>> stock;
- private final BrowserStream<Price> prices;
+    @RestController
+    @EnableAutoConfiguration
+    static class App {
+        private final Topic<Price> topic;
+        private final BrowserStream<MapEntry<String, Price>> stock;
+        private final BrowserStream<Price> prices;
 
- App(BrowserStreams streams, Grapevine grapevine, GrapevineJson json) { topic = grapevine.topic("prices", json.codec(Price.class)); prices = streams.of(topic);
-ReplicatedMap<String, Price> map = grapevine.map("stock", json.codec(Price.class));
-map.put("a", new Price("apple", 3)).block(PATIENCE);
-stock = streams.of(map).named("stock"); }
+        App(BrowserStreams streams, Grapevine grapevine, GrapevineJson json) {
+            topic = grapevine.topic("prices", json.codec(Price.class));
+            prices = streams.of(topic);
+            ReplicatedMap<String, Price> map = grapevine.map("stock", json.codec(Price.class));
+            map.put("a", new Price("apple", 3)).block(PATIENCE);
+            stock = streams.of(map).named("stock");
+        }
 
- @GetMapping("/prices") Flux<ServerSentEvent<Price>> prices(ServerWebExchange exchange) { return prices.events(exchange); }
+        @GetMapping("/prices")
+        Flux<ServerSentEvent<Price>> prices(ServerWebExchange exchange) {
+            return prices.events(exchange);
+        }
 
- @GetMapping("/items") Flux<ServerSentEvent<String>> items(ServerWebExchange exchange) { return prices.map(Price::item).named("item").events(exchange); }
+        @GetMapping("/items")
+        Flux<ServerSentEvent<String>> items(ServerWebExchange exchange) {
+            return prices.map(Price::item).named("item").events(exchange);
+        }
 
- @GetMapping("/all") Flux<ServerSentEvent<?>> all(ServerWebExchange exchange) { return prices.events(exchange, Flux.merge(stock.events(exchange), Flux.never())); }
+        @GetMapping("/all")
+        Flux<ServerSentEvent<?>> all(ServerWebExchange exchange) {
+            return prices.events(exchange, Flux.merge(stock.events(exchange), Flux.never()));
+        }
 
-@Bean HandlerMapping priceSocket(JsonMapper json) {
-  WebSocketHandler handler = session -> {
-   String cursor = UriComponentsBuilder.fromUri(session.getHandshakeInfo().getUri()).build().getQueryParams().getFirst("cursor");
-   Flux<WebSocketMessage> events = prices.resume(cursor).map(event -> session.textMessage(json.writeValueAsString(event)));
-   return session.send(events).then(session.close(CloseStatus.SERVICE_RESTARTED)); };
-  return new SimpleUrlHandlerMapping(Map.of("/prices/socket", handler), -1); } }
+        @Bean
+        HandlerMapping priceSocket(JsonMapper json) {
+            WebSocketHandler handler = session -> {
+                String cursor = UriComponentsBuilder.fromUri(
+                                session.getHandshakeInfo().getUri())
+                        .build()
+                        .getQueryParams()
+                        .getFirst("cursor");
+                Flux<WebSocketMessage> events =
+                        prices.resume(cursor).map(event -> session.textMessage(json.writeValueAsString(event)));
+                return session.send(events).then(session.close(CloseStatus.SERVICE_RESTARTED));
+            };
+            return new SimpleUrlHandlerMapping(Map.of("/prices/socket", handler), -1);
+        }
+    }
 }

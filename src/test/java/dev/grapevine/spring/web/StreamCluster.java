@@ -1,6 +1,5 @@
 package dev.grapevine.spring.web;
 
-import java.util.function.IntToLongFunction;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.simulation.SimulatedCluster;
 import dev.grapevine.topic.Topic;
@@ -9,62 +8,113 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntToLongFunction;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.scheduler.Scheduler;
+
 /** Simulated instances with browser streams on default settings. Each declares the topic "news" at startup. */
 final class StreamCluster {
-static final Duration SOON = Duration.ofSeconds(1);
-static final Duration LONG = Duration.ofMinutes(2);
+    static final Duration SOON = Duration.ofSeconds(1);
+    static final Duration LONG = Duration.ofMinutes(2);
 
-final SimulatedCluster cluster;
-private final Map<Integer, BrowserStreams> streams = new HashMap<>();
+    final SimulatedCluster cluster;
+    private final Map<Integer, BrowserStreams> streams = new HashMap<>();
 
-StreamCluster(int members) { this(SimulatedCluster.builder().members(members).start(), node -> 0); }
+    StreamCluster(int members) {
+        this(SimulatedCluster.builder().members(members).start(), node -> 0);
+    }
 
-StreamCluster(SimulatedCluster cluster, IntToLongFunction skewMillis) {
- this.cluster = cluster;
- cluster.onStart((index, node) -> {
-  BrowserStreams instance = new BrowserStreams(node, GrapevineStreamsProperties.DEFAULT, new WallClock(cluster.scheduler(), 1_800_000_000_000L + skewMillis.applyAsLong(index)));
-  streams.put(index, instance);
-  BrowserStream<String> unused = instance.of(node.topic("news", Codecs.utf8()));
-  instance.start(); });
- cluster.awaitMembership(LONG);
- cluster.advance(Duration.ofSeconds(10)); }
+    StreamCluster(SimulatedCluster cluster, IntToLongFunction skewMillis) {
+        this.cluster = cluster;
+        cluster.onStart((index, node) -> {
+            BrowserStreams instance = new BrowserStreams(
+                    node,
+                    GrapevineStreamsProperties.DEFAULT,
+                    new WallClock(cluster.scheduler(), 1_800_000_000_000L + skewMillis.applyAsLong(index)));
+            streams.put(index, instance);
+            BrowserStream<String> unused = instance.of(node.topic("news", Codecs.utf8()));
+            instance.start();
+        });
+        cluster.awaitMembership(LONG);
+        cluster.advance(Duration.ofSeconds(10));
+    }
 
-BrowserStreams streams(int node) { return Objects.requireNonNull(streams.get(node)); }
+    BrowserStreams streams(int node) {
+        return Objects.requireNonNull(streams.get(node));
+    }
 
-Topic<String> topic(int node, String name) { return cluster.node(node).topic(name, Codecs.utf8()); }
+    Topic<String> topic(int node, String name) {
+        return cluster.node(node).topic(name, Codecs.utf8());
+    }
 
-BrowserStream<String> news(int node) { return streams(node).of(topic(node, "news")); }
+    BrowserStream<String> news(int node) {
+        return streams(node).of(topic(node, "news"));
+    }
 
-Browser<String> open(BrowserStream<String> stream) {
- Browser<String> browser = new Browser<>();
- connect(browser, stream);
- return browser; }
+    Browser<String> open(BrowserStream<String> stream) {
+        Browser<String> browser = new Browser<>();
+        connect(browser, stream);
+        return browser;
+    }
 
-<T> void connect(Browser<T> browser, BrowserStream<T> stream) { browser.connect(stream); cluster.advance(SOON); }
+    <T> void connect(Browser<T> browser, BrowserStream<T> stream) {
+        browser.connect(stream);
+        cluster.advance(SOON);
+    }
 
-void publish(int node, String... values) { publish(topic(node, "news"), values); }
+    void publish(int node, String... values) {
+        publish(topic(node, "news"), values);
+    }
 
-void publish(Topic<String> topic, String... values) { cluster.await(topic.publishAll(Flux.just(values)), LONG); cluster.advance(SOON); }
+    void publish(Topic<String> topic, String... values) {
+        cluster.await(topic.publishAll(Flux.just(values)), LONG);
+        cluster.advance(SOON);
+    }
 
-/** Disconnect the instance's browsers first: a crashed process tells them nothing. */
-void crash(int node) { cluster.crash(node); streams(node).stop(); }
+    /** Disconnect the instance's browsers first: a crashed process tells them nothing. */
+    void crash(int node) {
+        cluster.crash(node);
+        streams(node).stop();
+    }
 
-void stop(int node) { cluster.stop(node); cluster.advance(SOON); }
+    void stop(int node) {
+        cluster.stop(node);
+        cluster.advance(SOON);
+    }
 
-void restart(int node) { cluster.restart(node); cluster.awaitMembership(LONG); cluster.await(cluster.node(node).ready(), LONG); cluster.advance(SOON); }
+    void restart(int node) {
+        cluster.restart(node);
+        cluster.awaitMembership(LONG);
+        cluster.await(cluster.node(node).ready(), LONG);
+        cluster.advance(SOON);
+    }
 
-/** Virtual time with an instance's own wall clock. */
-private record WallClock(Scheduler virtual, long offset) implements Scheduler {
-@Override public long now(TimeUnit unit) { return virtual.now(unit) + unit.convert(offset, TimeUnit.MILLISECONDS); }
+    /** Virtual time with an instance's own wall clock. */
+    private record WallClock(Scheduler virtual, long offset) implements Scheduler {
+        @Override
+        public long now(TimeUnit unit) {
+            return virtual.now(unit) + unit.convert(offset, TimeUnit.MILLISECONDS);
+        }
 
-@Override public Disposable schedule(Runnable task) { return virtual.schedule(task); }
+        @Override
+        public Disposable schedule(Runnable task) {
+            return virtual.schedule(task);
+        }
 
-@Override public Disposable schedule(Runnable task, long delay, TimeUnit unit) { return virtual.schedule(task, delay, unit); }
+        @Override
+        public Disposable schedule(Runnable task, long delay, TimeUnit unit) {
+            return virtual.schedule(task, delay, unit);
+        }
 
-@Override public Disposable schedulePeriodically(Runnable task, long delay, long period, TimeUnit unit) { return virtual.schedulePeriodically(task, delay, period, unit); }
+        @Override
+        public Disposable schedulePeriodically(Runnable task, long delay, long period, TimeUnit unit) {
+            return virtual.schedulePeriodically(task, delay, period, unit);
+        }
 
-@Override public Worker createWorker() { return virtual.createWorker(); } }
+        @Override
+        public Worker createWorker() {
+            return virtual.createWorker();
+        }
+    }
 }
