@@ -11,6 +11,8 @@ import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Overflow;
+import dev.grapevine.topic.Priority;
+import dev.grapevine.topic.ReplayStart;
 import dev.grapevine.topic.Start;
 import dev.grapevine.topic.Topic;
 import java.time.Duration;
@@ -180,6 +182,21 @@ class RetainedStartTest {
                 .then(() -> cluster.stop(1))
                 .then(() -> cluster.advance(SOON))
                 .verifyComplete();
+    }
+
+    @Test
+    void replayReportsWhereRetainedMessagesEndBeforeItDeliversThem() {
+        SimulatedCluster cluster = cluster(2, NodeSettings.DEFAULT);
+        publish(cluster, 0, 1, 2);
+        cluster.advance(SOON);
+        List<Object> seen = new ArrayList<>();
+
+        news(cluster, 1).replay(seen::add).subscribe(delivery -> seen.add(((Message<String>) delivery).sequence()));
+        cluster.advance(SOON);
+        publish(cluster, 0, 3, 3);
+        cluster.advance(SOON);
+
+        assertThat(seen).containsExactly(new ReplayStart(cluster.origin(0), Priority.NORMAL, 1, 3), 1L, 2L, 3L);
     }
 
     @Test

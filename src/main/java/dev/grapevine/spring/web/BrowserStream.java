@@ -32,6 +32,10 @@ public final class BrowserStream<T> {
 
     private static final Pattern NAME = Pattern.compile("[^\\s\\p{Cntrl}]{1,128}");
     private static final Pattern LEADING_SPACE = Pattern.compile("(?<![^\\r\\n]) ");
+    /** True from Spring Framework 7.1 on. */
+    private static final boolean SPRING_ADDS_SPACE =
+            ServerSentEvent.builder("x").build().format().endsWith(" ");
+
     private static final int REFUSAL_BACKOFF = 5;
     private static final String REFUSED = "too many clients";
 
@@ -134,7 +138,7 @@ public final class BrowserStream<T> {
     /**
      * Streams server-sent events. The first carries a random {@code retry}.
      *
-     * <p>Only messages have a value. A browser ignores events without data, so the data of all others is the empty string, whatever {@code T} is. Use {@link #map} to convert values, not {@code Flux.map}.
+     * <p>Only messages have a value. A browser ignores events without data, so the data of all others is the string {@code "null"}, whatever {@code T} is. Use {@link #map} to convert values, not {@code Flux.map}.
      *
      * @param lastEventId the id of the last event that the client received, or null for a new client
      * @return the events. They complete when the instance leaves the cluster or has too many clients, so that the browser reconnects
@@ -171,8 +175,8 @@ public final class BrowserStream<T> {
 
     @SuppressWarnings("unchecked") // Spring writes a string as it is, for any T
     private ServerSentEvent.Builder<T> format(StreamEvent<T> event) {
-        Object data = event.value() == null ? "" : event.value();
-        if (data instanceof String text) {
+        Object data = event.value() == null ? "null" : event.value();
+        if (!SPRING_ADDS_SPACE && data instanceof String text) {
             data = LEADING_SPACE.matcher(text).replaceAll("  ");
         } // a client drops one space after "data:"
         ServerSentEvent.Builder<T> builder = ServerSentEvent.builder((T) data);

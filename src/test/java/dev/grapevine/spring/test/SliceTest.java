@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.Grapevine;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.spring.GrapevineJson;
+import dev.grapevine.spring.web.BrowserStream;
+import dev.grapevine.spring.web.BrowserStreams;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Topic;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -14,13 +17,16 @@ import org.springframework.boot.webflux.test.autoconfigure.WebFluxTest;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
+import org.springframework.core.ParameterizedTypeReference;
 import org.springframework.http.MediaType;
+import org.springframework.http.codec.ServerSentEvent;
 import org.springframework.test.annotation.DirtiesContext.HierarchyMode;
 import org.springframework.test.context.TestContext;
 import org.springframework.test.context.TestContextManager;
 import org.springframework.test.web.reactive.server.WebTestClient;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.server.ServerWebExchange;
 import reactor.core.publisher.Flux;
 import reactor.test.StepVerifier;
 
@@ -62,6 +68,24 @@ class SliceTest {
     }
 
     @Test
+    void aControllerHasBrowserStreams() {
+        Flux<ServerSentEvent<Price>> events = client.get()
+                .uri("/pears")
+                .exchange()
+                .returnResult(new ParameterizedTypeReference<ServerSentEvent<Price>>() {})
+                .getResponseBody();
+        StepVerifier.create(events)
+                .expectNextMatches(event -> "heartbeat".equals(event.event()))
+                .then(() -> grapevine
+                        .topic("pears", json.codec(Price.class))
+                        .publish(new Price("pear", 7))
+                        .block())
+                .expectNextMatches(event -> new Price("pear", 7).equals(event.data()))
+                .thenCancel()
+                .verify(Duration.ofSeconds(20));
+    }
+
+    @Test
     void whereNothingAsksForANodeThereIsNone() throws Exception {
         TestContext test = new TestContextManager(Without.class).getTestContext();
         ConfigurableApplicationContext context = (ConfigurableApplicationContext) test.getApplicationContext();
@@ -91,8 +115,16 @@ class SliceTest {
 
         private final Topic<Price> prices;
 
-        Prices(Grapevine grapevine, GrapevineJson json) {
+        private final BrowserStream<Price> pears;
+
+        Prices(Grapevine grapevine, GrapevineJson json, BrowserStreams streams) {
+            pears = streams.of(grapevine.topic("pears", json.codec(Price.class)));
             prices = grapevine.topic("prices", json.codec(Price.class));
+        }
+
+        @GetMapping("/pears")
+        Flux<ServerSentEvent<Price>> pears(ServerWebExchange exchange) {
+            return pears.events(exchange);
         }
 
         @GetMapping(path = "/prices", produces = MediaType.TEXT_EVENT_STREAM_VALUE)

@@ -79,7 +79,7 @@ class ServerSentEventsTest {
     private static List<String> next(Iterator<String> lines) {
         List<String> event = new ArrayList<>();
         for (String line = lines.next(); !line.isEmpty(); line = lines.next()) {
-            event.add(line);
+            event.add(line.replaceFirst(": ?", ":")); // as a browser does
         }
         return event;
     }
@@ -96,7 +96,7 @@ class ServerSentEventsTest {
             Iterator<String> lines = response.body().iterator();
             List<String> first = next(lines);
             String id = first.get(0).substring("id:".length());
-            assertThat(first).hasSize(4).contains("event:heartbeat", "data:");
+            assertThat(first).hasSize(4).contains("event:heartbeat", "data:null");
             assertThat(Integer.parseInt(first.get(2).substring("retry:".length())))
                     .isBetween(1000, 3000);
             publish(app, new Price("apple", 3));
@@ -113,7 +113,7 @@ class ServerSentEventsTest {
             assertThat(next(get(app, "/prices", "Last-Event-ID", "x".repeat(6000))
                             .body()
                             .iterator()))
-                    .contains("event:reset", "data:");
+                    .contains("event:reset", "data:null");
             assertThat(app.getBean(BrowserStreams.class).counts().clients).hasValue(4);
 
             app.stop();
@@ -139,7 +139,7 @@ class ServerSentEventsTest {
 
             assertThat(next(items))
                     .hasSize(8)
-                    .endsWith("event:item", "data:  a b", "data:", "data:event:x", "data:", "data:id:y", "data:  c");
+                    .endsWith("event:item", "data: a b", "data:", "data:event:x", "data:", "data:id:y", "data: c");
             List<String> json = next(prices);
             assertThat(json.subList(1, json.size())).hasSize(4).allMatch(line -> line.startsWith("data:"));
         }
@@ -150,9 +150,11 @@ class ServerSentEventsTest {
         try (ConfigurableApplicationContext app = start("grapevine.streams.max-clients=1")) {
             assertThat(next(get(app, "/prices").body().iterator())).contains("event:heartbeat");
 
-            List<String> refused = get(app, "/prices").body().toList();
+            Iterator<String> lines = get(app, "/prices").body().iterator();
+            List<String> refused = next(lines);
 
-            assertThat(refused).hasSize(3).endsWith(":too many clients", "");
+            assertThat(lines.hasNext()).isFalse();
+            assertThat(refused).hasSize(2).endsWith(":too many clients");
             assertThat(Integer.parseInt(refused.get(0).substring("retry:".length())))
                     .isBetween(5000, 15_000);
             assertThat(app.getBean(BrowserStreams.class).counts().refused).hasToString("1");
@@ -172,7 +174,7 @@ class ServerSentEventsTest {
                             "data:{\"key\":\"a\",\"value\":{\"item\":\"apple\",\"cents\":3}}",
                             "event:stock-synced");
 
-            assertThat(get(app, "/all").body()).contains(":too many clients");
+            assertThat(get(app, "/all").body()).anyMatch(line -> line.endsWith("too many clients"));
             app.getBean(Grapevine.class).leave().block(PATIENCE);
             assertThat(next(lines)).contains("event:heartbeat");
             assertThat(lines.hasNext()).isFalse();

@@ -1,0 +1,106 @@
+package dev.grapevine.spring.web;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.membership.MemberId;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.topic.Gap;
+import dev.grapevine.topic.Message;
+import dev.grapevine.topic.Priority;
+import dev.grapevine.topic.ReplayStart;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** The decisions about departed publishers, which depend on time. */
+class ReplayReaderTest {
+    private static final long RETENTION = 300_000;
+    private static final long START = 1_000_000;
+    private static final long LEFT = START + 10_000;
+    private static final Origin ANN = new Origin(new MemberId(0, 1), 1);
+    private static final long KEY = Cursor.key(ANN, Priority.NORMAL);
+
+    private final ReplayBuffer<String> buffer = new ReplayBuffer<>(RETENTION, START, Map.of(ANN, 0L));
+
+    private void receive(long sequence, long now) {
+        buffer.add(new Message<>("news", ANN, Priority.NORMAL, sequence, "m" + sequence), 2, now);
+    }
+
+    private static List<Object> read(ReplayReader<String> reader, long now) {
+        List<Object> events = new ArrayList<>();
+        while (true) {
+            ReplayBuffer.Entry<String> entry = reader.peek(now);
+            Optional.ofNullable(reader.takeReset()).ifPresent(events::add);
+            if (entry == null) {
+                return events;
+            }
+            reader.advance(entry);
+            events.add(entry.value());
+        }
+    }
+
+    private List<Object> resume(Cursor cursor, long now) {
+        return read(ReplayReader.resume(buffer, cursor, now), now);
+    }
+
+    @Test
+    void aDepartedPublisherThatTheCursorLacksIsOwedInDoubtOrForgotten() {
+        receive(1, LEFT - 1);
+        buffer.update(Map.of(), LEFT);
+        long now = LEFT + RETENTION - 1_000;
+
+        assertThat(resume(new Cursor(LEFT - 1), now)).containsExactly("m1");
+        assertThat(resume(new Cursor(LEFT + RETENTION / 2 - 1), now)).containsExactly(ResetReason.UNKNOWN_HISTORY);
+        assertThat(resume(new Cursor(LEFT + RETENTION / 2), now)).isEmpty();
+    }
+
+    @Test
+    void aCursorOlderThanTheInstanceOrThanAForgottenPublisherIsReset() {
+        assertThat(resume(new Cursor(START - 1), LEFT)).containsExactly(ResetReason.UNKNOWN_HISTORY);
+        assertThat(resume(new Cursor(START), LEFT)).isEmpty();
+        receive(1, LEFT - 1);
+        buffer.update(Map.of(), LEFT);
+        buffer.update(Map.of(), LEFT + RETENTION);
+
+        assertThat(buffer.streams()).isEmpty();
+        assertThat(resume(new Cursor(START), LEFT + RETENTION)).containsExactly(ResetReason.UNKNOWN_HISTORY);
+    }
+
+    @Test
+    void aPublisherThatTheInstanceNeverLearnsOfIsAResetWhateverTheClocksSay() {
+        Cursor cursor = new Cursor(START + 10 * RETENTION);
+        cursor.at(KEY).sequence = 17;
+        ReplayReader<String> reader = ReplayReader.resume(buffer, cursor, LEFT);
+
+        assertThat(read(reader, LEFT + ReplayReader.DISCOVERY_MILLIS - 1)).isEmpty();
+        assertThat(read(reader, LEFT + ReplayReader.DISCOVERY_MILLIS)).containsExactly(ResetReason.UNKNOWN_HISTORY);
+        assertThat(read(reader, LEFT + RETENTION)).isEmpty();
+    }
+
+    @Test
+    void aClientThatIsAheadOfTheInstanceSkipsWhatItHas() {
+        receive(1, START);
+        Cursor cursor = new Cursor(START);
+        cursor.at(KEY).sequence = 3;
+        ReplayReader<String> reader = ReplayReader.resume(buffer, cursor, START);
+        receive(2, START);
+        buffer.add(new Gap<>("news", ANN, Priority.NORMAL, 3, 3, Gap.Reason.LOST), START);
+        receive(4, START);
+        buffer.add(new Gap<>("news", ANN, Priority.NORMAL, 5, 6, Gap.Reason.LOST), START);
+        receive(7, START);
+
+        assertThat(read(reader, START)).containsExactly("m4", ResetReason.GAP, "m7");
+    }
+
+    @Test
+    void theHistoryOfAPublisherThatJoinsAfterTheClientIsOwed() {
+        ReplayReader<String> reader = ReplayReader.fromNow(buffer, 0, START);
+        buffer.update(Map.of(ANN, LEFT), LEFT);
+        buffer.start(new ReplayStart(ANN, Priority.NORMAL, 1, 2), LEFT);
+        receive(1, LEFT);
+
+        assertThat(read(reader, LEFT)).containsExactly("m1");
+    }
+}
