@@ -112,7 +112,7 @@ public final class GrapevineClusterManager implements ClusterManager {
     @Override
     public void leave(Completable<Void> promise) {
         Mono<Void> stop = ownsNode ? Mono.defer(grapevine::stop) : Mono.empty();
-        complete(Mono.using(() -> registry, Registry::leave, Registry::close).then(stop), promise);
+        complete(registry.leave().then(stop), promise);
     }
 
     @Override

@@ -49,6 +49,8 @@ final class Registry {
     private final ConsumerTable consumers;
     private final UpdateBarrier barrier;
     private final Disposable.Composite subscriptions = Disposables.composite();
+    private final Mono<Void> leaving =
+            Mono.defer(this::unlist).doOnTerminate(subscriptions::dispose).cache();
 
     private final Set<String> changedAddresses = new LinkedHashSet<>();
     private final List<MonoSink<Void>> nextRound = new ArrayList<>();
@@ -193,24 +195,26 @@ final class Registry {
         }
     }
 
-    /** Removes this node and its consumers. The entries of a node that has stopped are gone already. */
+    /** Removes this node and its consumers, once. It does not fail, so that the node is stopped in any case. */
     Mono<Void> leave() {
+        return leaving;
+    }
+
+    private Mono<Void> unlist() {
         List<String> addresses;
         synchronized (this) {
             boolean wasActive = isActive();
             isJoined = false;
             if (!wasActive) {
-                return Mono.empty();
+                return Mono.empty(); // the entries of a node that has stopped are gone already
             }
             ownInfo = null;
             isInfoChanged = true;
             addresses = consumers.clear();
         }
-        return share(addresses).onErrorComplete(error -> grapevine.currentState() == JoinState.STOPPED);
-    }
-
-    void close() {
-        subscriptions.dispose();
+        return share(addresses)
+                .doOnError(error -> log.warn("Vert.x registrations remain until the Grapevine node stops", error))
+                .onErrorComplete();
     }
 
     /** Completes with the round that shares the current state of these addresses. */

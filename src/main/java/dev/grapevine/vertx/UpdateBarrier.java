@@ -10,7 +10,6 @@ import dev.grapevine.request.CallOptions;
 import dev.grapevine.request.Request;
 import dev.grapevine.request.RequestException;
 import dev.grapevine.request.Service;
-import dev.grapevine.request.Serving;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +18,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import reactor.core.Disposable;
+import reactor.core.Disposables;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
@@ -44,6 +45,7 @@ final class UpdateBarrier {
     private final Presence<String, ConsumerCount> counts;
     private final ConsumerTable consumers;
     private final Sinks.Many<Boolean> changes = Sinks.many().replay().latestOrDefault(true);
+    private final Sinks.Empty<Void> closed = Sinks.empty();
 
     /** The peers that have missed an update, and are not waited for until they reply to it. */
     private final Set<MemberId> lagging = ConcurrentHashMap.newKeySet();
@@ -60,8 +62,9 @@ final class UpdateBarrier {
         this.consumers = consumers;
     }
 
-    Mono<Serving> serve() {
-        return service.serve(this::awaitApplied);
+    /** Replies to peers until the result is disposed. That also ends this node's open calls, which would delay its stop. */
+    Mono<Disposable> serve() {
+        return service.serve(this::awaitApplied).map(serving -> Disposables.composite(serving, closed::tryEmitEmpty));
     }
 
     /** Rechecks the peers' pending requests. Calls must not overlap. */
@@ -88,6 +91,7 @@ final class UpdateBarrier {
                     lagging.add(peer);
                     ask(peer, new Update(parts.get(0).isListed(), List.of()), RECOVERY_TIMEOUT)
                             .onErrorComplete()
+                            .takeUntilOther(closed.asMono())
                             .doOnTerminate(() -> lagging.remove(peer))
                             .subscribe();
                     return Mono.empty();
