@@ -58,28 +58,32 @@ function state(name) {
   notice(name === 'lost' ? 'This instance is not responding. The others keep running, and this page reconnects when it is back.' : '');
 }
 
+const json = handle => data => handle(JSON.parse(data));
+
+// A load reading arrives every second, so a short silence reveals a paused process, whose connections stay open.
 follow('/api/events', {
-  hello({cluster, self}) {
+  hello: json(({cluster, self}) => {
+    state('live');
     settledAt = Date.now() + 1000;
     members.reset(self.id);
     byId('self-name').textContent = self.name;
     document.title = `${self.name} · Grapevine ${cluster}`;
     show();
-  },
-  member: change => members.member(change),
-  load(load) {
+  }),
+  member: json(change => members.member(change)),
+  load: json(load => {
     members.load(load);
     mesh.load(load.member);
     if (settled()) mesh.pulse(load.member, 'load');
-  },
-  chat(line) {
-    if (chat.line(line) && settled()) mesh.pulse(memberNamed(line.instance), 'chat');
-  },
-  flag(change) {
-    if (settled() && change.flag) mesh.pulse(memberNamed(change.flag.instance), 'flag');
-  },
-  heartbeat() {},
-  goodbye() {}
-}, state);
+  }),
+  chat: json(line => {
+    chat.line(line);
+    if (settled()) mesh.pulse(memberNamed(line.instance), 'chat');
+  }),
+  'chat-reset': () => chat.gap(),
+  flag: json(({value}) => {
+    if (settled() && value) mesh.pulse(memberNamed(value.instance), 'flag');
+  })
+}, {silence: 5000, lost: () => state('lost')});
 
 show();

@@ -1,10 +1,9 @@
-// The chat panel. Duplicate lines, such as those replayed after a reconnect, are skipped.
+// The chat panel.
 
 import {byId, clock, element} from './dom.js';
 import {send} from './send.js';
 
 const SHOWN = 200;
-const REMEMBERED = 2000;
 const GRAPES = ['merlot', 'riesling', 'syrah', 'malbec', 'pinot', 'muscat', 'tannat', 'grenache', 'chenin', 'furmint'];
 const MOODS = ['curious', 'quiet', 'merry', 'patient', 'bold', 'gentle', 'swift', 'early', 'sunny', 'noble'];
 
@@ -12,7 +11,6 @@ const pick = list => list[Math.floor(Math.random() * list.length)];
 
 export class Chat {
   constructor() {
-    this.seen = new Set();
     this.lines = byId('lines');
     this.lines.dataset.empty = 'No messages yet.\nUnlike the flags, chat messages are transient.';
     this.author = byId('author');
@@ -33,19 +31,22 @@ export class Chat {
     if (!await send('POST', '/api/chat', {author: this.author.value, text: said})) text.value = said;
   }
 
-  /** Shows a line. Returns false if it is a duplicate. */
-  line({id, author, text, instance, at}) {
-    if (this.seen.has(id)) return false;
-    this.seen.add(id);
-    if (this.seen.size > REMEMBERED) this.seen.delete(this.seen.values().next().value);
-    const atEnd = this.lines.scrollHeight - this.lines.scrollTop - this.lines.clientHeight < 60;
+  line({author, text, instance, at}) {
     const item = element('li', author === this.author.value ? 'own' : '');
     const who = element('span');
     who.append(element('span', 'author', author), element('span', 'via', `via ${instance}`));
     item.append(who, element('time', '', clock(at)), element('p', 'text', text));
+    this.append(item);
+  }
+
+  gap() {
+    if (!this.lines.lastElementChild?.matches('.gap')) this.append(element('li', 'gap', 'Messages may be missing here.'));
+  }
+
+  append(item) {
+    const atEnd = this.lines.scrollHeight - this.lines.scrollTop - this.lines.clientHeight < 60;
     this.lines.append(item);
     if (this.lines.childElementCount > SHOWN) this.lines.firstElementChild.remove();
     if (atEnd) this.lines.scrollTop = this.lines.scrollHeight;
-    return true;
   }
 }

@@ -1,37 +1,25 @@
-// An event stream that reconnects after an error or an idle timeout. The timeout detects a paused process, whose
-// connections stay open.
+// The client from docs/browser-streams.md. It resumes after an HTTP error or a silence.
 
-const SILENCE = 5000;
-const RETRY = 1000;
-
-export function follow(url, events, state) {
-  let source;
-  let heard = 0;
-  let retry;
-
+export function follow(url, handlers, {silence = 40_000, lost = () => {}} = {}) {
+  let cursor = '', source, timer;
+  const openIn = millis => { clearTimeout(timer); timer = setTimeout(() => { lost(); open(); }, millis); };
   function open() {
-    clearTimeout(retry);
-    retry = undefined;
-    source = new EventSource(url);
-    heard = Date.now();
-    for (const [name, handle] of Object.entries(events)) {
+    source?.close();
+    const target = new URL(url, location.href);
+    target.searchParams.set('lastEventId', cursor);
+    source = new EventSource(target);
+    openIn(silence);
+    for (const [name, handle] of Object.entries({heartbeat() {}, ...handlers})) {
       source.addEventListener(name, event => {
-        heard = Date.now();
-        if (name === 'hello') state('live');
-        handle(JSON.parse(event.data));
+        cursor = event.lastEventId || cursor;
+        openIn(silence);
+        handle(event.data);
       });
     }
-    source.onerror = again;
+    source.onerror = () => {
+      lost();
+      if (source.readyState === EventSource.CLOSED) openIn(1000 + 2000 * Math.random());
+    };
   }
-
-  function again() {
-    source.close();
-    state('lost');
-    retry ??= setTimeout(open, RETRY);
-  }
-
-  setInterval(() => {
-    if (!retry && Date.now() - heard > SILENCE) again();
-  }, 1000);
   open();
 }

@@ -1,12 +1,13 @@
 package dev.grapevine.samples.live;
 
 import dev.grapevine.Grapevine;
-import dev.grapevine.replicated.MapChange;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.spring.GrapevineJson;
+import dev.grapevine.spring.web.BrowserStream;
+import dev.grapevine.spring.web.BrowserStreams;
+import dev.grapevine.spring.web.MapEntry;
 import java.util.Map;
 import org.springframework.stereotype.Component;
-import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Feature flags in one replicated map. */
@@ -16,15 +17,14 @@ class Flags {
     /** The value stored under a flag's name. */
     record Flag(boolean enabled, String instance, long at) {}
 
-    /** A change as sent to the page; {@code flag} is null for a removal. */
-    record View(String name, Flag flag) {}
-
     private final Grapevine grapevine;
     private final ReplicatedMap<String, Flag> map;
+    private final BrowserStream<MapEntry<String, Flag>> changes;
 
-    Flags(Grapevine grapevine, GrapevineJson json) {
+    Flags(Grapevine grapevine, GrapevineJson json, BrowserStreams streams) {
         this.grapevine = grapevine;
         this.map = grapevine.map("flags", json.codec(Flag.class));
+        this.changes = streams.of(map);
     }
 
     Mono<Void> set(String name, boolean enabled) {
@@ -41,11 +41,7 @@ class Flags {
     }
 
     /** Emits the current flags, then every change. */
-    Flux<View> changes() {
-        return map.changes().map(Flags::view);
-    }
-
-    private static View view(MapChange<String, Flag> change) {
-        return new View(change.key(), change.value());
+    BrowserStream<MapEntry<String, Flag>> changes() {
+        return changes;
     }
 }

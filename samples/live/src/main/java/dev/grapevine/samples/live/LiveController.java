@@ -1,9 +1,5 @@
 package dev.grapevine.samples.live;
 
-import dev.grapevine.Grapevine;
-import dev.grapevine.protocol.step.JoinState;
-import java.time.Duration;
-import java.util.Map;
 import java.util.regex.Pattern;
 import org.reactivestreams.Publisher;
 import org.springframework.http.HttpStatus;
@@ -20,6 +16,7 @@ import org.springframework.web.bind.annotation.RequestMethod;
 import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.server.ResponseStatusException;
+import org.springframework.web.server.ServerWebExchange;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -34,7 +31,6 @@ import reactor.core.publisher.Mono;
 @RequestMapping("/api")
 class LiveController {
 
-    private static final Duration HEARTBEAT = Duration.ofSeconds(2);
     private static final int MAX_AUTHOR = 40;
     private static final int MAX_TEXT = 500;
     private static final int MAX_JOBS = 100;
@@ -42,9 +38,6 @@ class LiveController {
 
     /** A request to publish a chat line. */
     record ChatRequest(String author, String text) {}
-
-    /** A periodic event that lets the page distinguish an idle instance from a paused one. */
-    record Heartbeat(long count) {}
 
     /** A request to set a flag. */
     record FlagRequest(boolean enabled) {}
@@ -55,7 +48,6 @@ class LiveController {
     /** A request to isolate this instance or to heal the partition. */
     record LinkRequest(boolean cut) {}
 
-    private final Grapevine grapevine;
     private final Members members;
     private final Chat chat;
     private final Flags flags;
@@ -65,7 +57,6 @@ class LiveController {
     private final PartitionSwitch partition;
 
     LiveController(
-            Grapevine grapevine,
             Members members,
             Chat chat,
             Flags flags,
@@ -73,7 +64,6 @@ class LiveController {
             LoadMonitor load,
             Replica replica,
             PartitionSwitch partition) {
-        this.grapevine = grapevine;
         this.members = members;
         this.chat = chat;
         this.flags = flags;
@@ -83,32 +73,23 @@ class LiveController {
         this.partition = partition;
     }
 
-    /**
-     * Emits this instance's identity, which sends the response headers, then the current state and all changes. The
-     * stream completes when this instance leaves, so that it does not delay the server's graceful shutdown.
-     */
+    /** Emits the chat, which resumes after a reconnect, and the current state and all changes of everything else. */
     @GetMapping("/events")
-    Flux<ServerSentEvent<Object>> events() {
-        Mono<Object> hello = Mono.fromSupplier(members::hello);
-        Mono<JoinState> leaving =
-                grapevine.joinState().filter(JoinState.LEFT::equals).next();
-        return named("hello", hello)
-                .concatWith(Flux.merge(
-                        named("member", members.changes()),
-                        named("flag", flags.changes()),
-                        named("chat", chat.lines()),
-                        named("load", load.readings()),
-                        named(
-                                "heartbeat",
-                                Flux.interval(HEARTBEAT).onBackpressureDrop().map(Heartbeat::new))))
-                .takeUntilOther(leaving)
-                .concatWith(named("goodbye", Mono.just(Map.of())));
+    Flux<ServerSentEvent<?>> events(ServerWebExchange exchange) {
+        Flux<ServerSentEvent<?>> state = Flux.merge(
+                named("member", members.changes()),
+                named("load", load.readings()),
+                flags.changes().named("flag").events(exchange));
+        return chat.lines()
+                .named("chat")
+                .events(
+                        exchange,
+                        named("hello", Mono.fromSupplier(members::hello)).concatWith(state));
     }
 
-    private static Flux<ServerSentEvent<Object>> named(String event, Publisher<?> data) {
+    private static Flux<ServerSentEvent<?>> named(String event, Publisher<?> data) {
         return Flux.from(data)
-                .map(value ->
-                        ServerSentEvent.<Object>builder(value).event(event).build());
+                .map(value -> ServerSentEvent.builder(value).event(event).build());
     }
 
     @PostMapping("/chat")

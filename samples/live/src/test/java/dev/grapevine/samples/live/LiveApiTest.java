@@ -21,6 +21,8 @@ import org.springframework.test.web.reactive.server.WebTestClient;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
+import tools.jackson.core.type.TypeReference;
+import tools.jackson.databind.json.JsonMapper;
 
 /** One instance, over HTTP. */
 @SpringBootTest(
@@ -44,11 +46,12 @@ class LiveApiTest {
     }
 
     @Test
-    void theStreamBeginsWithWhoWeAre() {
-        StepVerifier.create(events().next())
+    void theStreamTellsWhoWeAreBeforeTheMembers() {
+        StepVerifier.create(events().filter(event -> List.of("hello", "member").contains(event.event()))
+                        .next())
                 .assertNext(event -> {
                     assertThat(event.event()).isEqualTo("hello");
-                    assertThat(event.data()).containsEntry("cluster", "live");
+                    assertThat(parse(event.data())).containsEntry("cluster", "live");
                 })
                 .expectComplete()
                 .verify(SOON);
@@ -93,8 +96,8 @@ class LiveApiTest {
                 .isNoContent();
         StepVerifier.create(first("flag"))
                 .assertNext(shown -> {
-                    assertThat(shown).containsEntry("name", "beta");
-                    assertThat(shown.get("flag"))
+                    assertThat(shown).containsEntry("key", "beta");
+                    assertThat(shown.get("value"))
                             .asInstanceOf(InstanceOfAssertFactories.MAP)
                             .containsEntry("enabled", true)
                             .containsEntry("instance", "solo");
@@ -102,14 +105,15 @@ class LiveApiTest {
                 .expectComplete()
                 .verify(SOON);
 
-        StepVerifier.create(
-                        named("flag").filter(shown -> shown.get("flag") == null).next())
+        StepVerifier.create(named("flag")
+                        .filter(shown -> shown.get("value") == null)
+                        .next())
                 .then(() -> client.delete()
                         .uri("/api/flags/beta")
                         .exchange()
                         .expectStatus()
                         .isNoContent())
-                .assertNext(shown -> assertThat(shown).containsEntry("name", "beta"))
+                .assertNext(shown -> assertThat(shown).containsEntry("key", "beta"))
                 .expectComplete()
                 .verify(SOON);
     }
@@ -232,17 +236,21 @@ class LiveApiTest {
     }
 
     private Flux<Map<String, Object>> named(String event) {
-        return events().filter(one -> event.equals(one.event())).map(ServerSentEvent::data);
+        return events().filter(one -> event.equals(one.event())).map(one -> parse(one.data()));
     }
 
-    private Flux<ServerSentEvent<Map<String, Object>>> events() {
+    private static Map<String, Object> parse(String json) {
+        return JsonMapper.shared().readValue(json, new TypeReference<>() {});
+    }
+
+    private Flux<ServerSentEvent<String>> events() {
         return client.get()
                 .uri("/api/events")
                 .accept(MediaType.TEXT_EVENT_STREAM)
                 .exchange()
                 .expectStatus()
                 .isOk()
-                .returnResult(new ParameterizedTypeReference<ServerSentEvent<Map<String, Object>>>() {})
+                .returnResult(new ParameterizedTypeReference<ServerSentEvent<String>>() {})
                 .getResponseBody();
     }
 }

@@ -1,9 +1,7 @@
 package dev.grapevine.samples.live;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,8 +24,6 @@ import org.openqa.selenium.StaleElementReferenceException;
 import org.openqa.selenium.WebElement;
 import org.openqa.selenium.WindowType;
 import org.openqa.selenium.chrome.ChromeDriver;
-import org.openqa.selenium.chrome.ChromeDriverService;
-import org.openqa.selenium.chrome.ChromeOptions;
 import org.openqa.selenium.logging.LogEntry;
 import org.openqa.selenium.logging.LogType;
 import org.openqa.selenium.support.ui.WebDriverWait;
@@ -39,12 +35,10 @@ import org.openqa.selenium.support.ui.WebDriverWait;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class LivePageTest {
 
-    private static final File CHROMIUM = onPath("chromium");
-    private static final File DRIVER = onPath("chromedriver");
     private static final Path SCREENSHOTS = Path.of("target", "screenshots");
 
-    /** A process takes half a minute to start where many others compile. */
-    private static final Duration SOON = Duration.ofSeconds(60);
+    /** A process takes a minute to start where many others compile. */
+    private static final Duration SOON = Duration.ofSeconds(120);
 
     /** Less than any suspicion lasts that only time decides. */
     private static final Duration AT_ONCE = Duration.ofSeconds(3);
@@ -56,16 +50,10 @@ class LivePageTest {
 
     @BeforeAll
     static void openBothPages(@TempDir Path data) throws IOException, InterruptedException {
-        boolean here = CHROMIUM.canExecute() && DRIVER.canExecute();
-        String missing = "The page is tested in a browser, and chromium and chromedriver are not both on the path";
-        if ("true".equals(System.getenv("CI"))) {
-            assertThat(here).as(missing).isTrue();
-        }
-        assumeTrue(here, "Skipped: " + missing);
+        Chromium.assumeInstalled();
         Files.createDirectories(SCREENSHOTS);
         cluster = new Cluster(data);
-        browser = new ChromeDriver(
-                new ChromeDriverService.Builder().usingDriverExecutable(DRIVER).build(), options());
+        browser = Chromium.start();
         await("all instances to be ready", () -> cluster.answers(0) && cluster.answers(1) && cluster.answers(2));
         resize(1280, 1470);
         browser.get(cluster.instance(0).url());
@@ -74,23 +62,6 @@ class LivePageTest {
         secondTab = browser.getWindowHandle();
         resize(1280, 1470);
         browser.get(cluster.instance(1).url());
-    }
-
-    private static File onPath(String name) {
-        return Stream.of(System.getenv("PATH").split(File.pathSeparator))
-                .map(folder -> new File(folder, name))
-                .filter(File::canExecute)
-                .findFirst()
-                .orElse(new File(name));
-    }
-
-    private static ChromeOptions options() {
-        ChromeOptions options = new ChromeOptions();
-        options.setBinary(CHROMIUM);
-        options.addArguments("--headless=new", "--no-sandbox", "--disable-dev-shm-usage", "--hide-scrollbars");
-        // Without a screen a tab may get no frame for a minute, and a card that fades in stays invisible.
-        options.addArguments("--force-prefers-reduced-motion");
-        return options;
     }
 
     @AfterAll
@@ -127,6 +98,10 @@ class LivePageTest {
         say("patient syrah", "I am! No Redis, no RabbitMQ, nothing between us.");
         browser.switchTo().window(firstTab);
         await("the answer", () -> lines().contains("I am! No Redis, no RabbitMQ, nothing between us."));
+
+        List<String> before = lines();
+        browser.navigate().refresh();
+        await("a new page to show the same lines", () -> lines().equals(before));
     }
 
     @Test
@@ -242,6 +217,9 @@ class LivePageTest {
         await("the page to notice", () -> linkState().equals("lost"));
         assertThat(browser.findElement(By.id("notice")).getText()).contains("is not responding");
         shoot("own-instance-killed", "dark");
+        browser.switchTo().window(firstTab);
+        say("quiet tannat", "Said while the second was down.");
+        browser.switchTo().window(secondTab);
 
         cluster.start(1);
         await(
@@ -254,6 +232,13 @@ class LivePageTest {
         await("a line from the instance that returned", () -> lines().contains("Here again."));
         browser.switchTo().window(secondTab);
         assertThat(browser.findElement(By.id("notice")).isDisplayed()).isFalse();
+        await("its own line and the missed one", () -> lines().containsAll(
+                        List.of("Here again.", "Said while the second was down.")));
+        assertThat(lines()).hasSize(5).doesNotHaveDuplicates();
+        assertThat(texts("#lines .gap"))
+                .as("the instance is younger than the page")
+                .isNotEmpty();
+        shoot("own-instance-back", "light");
     }
 
     @Test
