@@ -33,7 +33,7 @@ public class GrapevineAutoConfiguration {
 
     /**
      * The name of an optional {@code Scheduler} bean that replaces the threads and the clock used for application
-     * events, Spring Cloud Bus and caches.
+     * events, Spring Cloud Bus, caches and browser streams.
      */
     public static final String SCHEDULER = "grapevineScheduler";
 

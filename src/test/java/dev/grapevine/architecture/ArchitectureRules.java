@@ -94,8 +94,8 @@ final class ArchitectureRules {
                 .forEach(rule -> rules.put(rule.getDescription(), rule));
         Stream.of(
                         only("io.rsocket..", "transport.rsocket"),
-                        only("reactor.netty..", "transport.rsocket"),
-                        only("io.netty..", "wire", "transport", "simulation"),
+                        only("reactor.netty..", "transport.rsocket", "spring.web"),
+                        only("io.netty..", "wire", "transport", "simulation", "spring.web"),
                         only("org.springframework..", "spring"),
                         only("org.springframework.test..", "spring.test"),
                         only("org.junit..", "test"),

@@ -274,7 +274,7 @@ public final class DisseminationCore implements PublishCapacity {
      */
     public void replay(Input.OfReplay input, Time now, Effects out) {
         if (input instanceof Input.Replay replay) {
-            replays.begin(replay.subscription(), replay.topic());
+            replays.begin(replay.subscription(), replay.topic(), out);
         } else if (input instanceof Input.ReplayDemand room) {
             replays.demand(room.subscription(), room.messages());
         } else if (input instanceof Input.ReplayEnd end) {

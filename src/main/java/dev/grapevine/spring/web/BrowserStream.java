@@ -1,5 +1,6 @@
 package dev.grapevine.spring.web;
 
+import reactor.core.scheduler.Scheduler;
 import dev.grapevine.spring.web.StreamEvent.Kind;
 import java.time.Duration;
 import java.util.Locale;
@@ -31,22 +32,14 @@ public final class BrowserStream<T> {
     }
 
     private static final Pattern NAME = Pattern.compile("[^\\s\\p{Cntrl}]{1,128}");
-    private static final Pattern LEADING_SPACE = Pattern.compile("(?<![^\\r\\n]) ");
-    /** True from Spring Framework 7.1 on. */
-    private static final boolean SPRING_ADDS_SPACE =
-            ServerSentEvent.builder("x").build().format().endsWith(" ");
-
-    private static final int REFUSAL_BACKOFF = 5;
-    private static final String REFUSED = "too many clients";
-
     private final Source<T> source;
-    private final Supplier<Duration> retry;
+    private final EventFormatter formatter; private final Scheduler timer;
     private final @Nullable String name;
     private final int recent;
 
-    BrowserStream(Source<T> source, Supplier<Duration> retry, @Nullable String name, int recent) {
+    BrowserStream(Source<T> source, EventFormatter formatter, Scheduler timer, @Nullable String name, int recent) {
         this.source = source;
-        this.retry = retry;
+        this.formatter = formatter; this.timer = timer;
         this.name = name;
         this.recent = recent;
     }
@@ -87,8 +80,7 @@ public final class BrowserStream<T> {
                         return source.open(cursor, recent, both);
                     }
                 },
-                retry,
-                name,
+                formatter, timer, name,
                 recent);
     }
 
@@ -103,7 +95,7 @@ public final class BrowserStream<T> {
         if (!NAME.matcher(event).matches()) {
             throw new IllegalArgumentException("An event name must have 1 to 128 characters and no white space");
         }
-        return new BrowserStream<>(source, retry, event, recent);
+        return new BrowserStream<>(source, formatter, timer, event, recent);
     }
 
     /**
@@ -117,7 +109,7 @@ public final class BrowserStream<T> {
         if (messages < 0) {
             throw new IllegalArgumentException("messages must not be negative, but was " + messages);
         }
-        return new BrowserStream<>(source, retry, name, messages);
+        return new BrowserStream<>(source, formatter, timer, name, messages);
     }
 
     /**
@@ -132,7 +124,7 @@ public final class BrowserStream<T> {
         response.setCacheControl("no-store, no-transform");
         ServerHttpRequest request = exchange.getRequest();
         String header = request.getHeaders().getFirst("Last-Event-ID");
-        return events(header != null ? header : request.getQueryParams().getFirst("lastEventId"));
+        return events(header != null ? header : request.getQueryParams().getFirst("lastEventId")).doOnComplete(() -> StalledResponseCloser.closeSoon(exchange.getResponse(), timer));
     }
 
     /**
@@ -144,12 +136,7 @@ public final class BrowserStream<T> {
      * @return the events. They complete when the instance leaves the cluster or has too many clients, so that the browser reconnects
      */
     public Flux<ServerSentEvent<T>> events(@Nullable String lastEventId) {
-        return resume(lastEventId)
-                .index((index, event) -> (index == 0 ? format(event).retry(retry.get()) : format(event)).build())
-                .switchIfEmpty(Mono.fromSupplier(() -> reconnect("leaving", retry.get())))
-                .onErrorResume(
-                        RejectedExecutionException.class,
-                        full -> Mono.just(reconnect(REFUSED, retry.get().multipliedBy(REFUSAL_BACKOFF))));
+return resume(lastEventId).index((index, event) -> formatter.format(event, name, index == 0)).switchIfEmpty(Mono.fromSupplier(formatter::leaving)).onErrorResume(RejectedExecutionException.class, full -> Mono.just(formatter.refusal()));
     }
 
     /**
@@ -165,37 +152,7 @@ public final class BrowserStream<T> {
                         shared -> Flux.<ServerSentEvent<?>>merge(
                                 1, shared, Flux.from(others).takeUntilOther(shared.then())),
                         1)
-                .takeUntil(event -> REFUSED.equals(event.comment()));
-    }
-
-    /** An error status would end an {@code EventSource} for good. */
-    private ServerSentEvent<T> reconnect(String reason, Duration delay) {
-        return ServerSentEvent.<T>builder().comment(reason).retry(delay).build();
-    }
-
-    @SuppressWarnings("unchecked") // Spring writes a string as it is, for any T
-    private ServerSentEvent.Builder<T> format(StreamEvent<T> event) {
-        Object data = event.value() == null ? "null" : event.value();
-        if (!SPRING_ADDS_SPACE && data instanceof String text) {
-            data = LEADING_SPACE.matcher(text).replaceAll("  ");
-        } // a client drops one space after "data:"
-        ServerSentEvent.Builder<T> builder = ServerSentEvent.builder((T) data);
-        String type = type(event.kind());
-        if (type != null) {
-            builder.event(type);
-        }
-        if (event.cursor() != null) {
-            builder.id(event.cursor());
-        }
-        return builder;
-    }
-
-    private @Nullable String type(Kind kind) {
-        if (kind == Kind.MESSAGE) {
-            return name;
-        }
-        String type = kind.name().toLowerCase(Locale.ROOT);
-        return name == null || kind == Kind.HEARTBEAT ? type : name + "-" + type;
+                .takeUntil(EventFormatter::isRefusal);
     }
 
     /**

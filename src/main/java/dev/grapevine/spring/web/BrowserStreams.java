@@ -1,5 +1,8 @@
 package dev.grapevine.spring.web;
 
+import dev.grapevine.codec.Codec;
+import java.util.Objects;
+import reactor.core.Exceptions;
 import dev.grapevine.Grapevine;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.replicated.ReplicatedMap;
@@ -46,7 +49,7 @@ public final class BrowserStreams {
     private final GrapevineStreamsProperties settings;
     private final Scheduler scheduler;
     private final StreamCounts counts;
-    private final RandomGenerator random = new SecureRandom();
+    private final EventFormatter formatter;
     private final Map<FeedRegistry.Key, Topic<?>> declared = new LinkedHashMap<>();
     private boolean hasStarted;
     private Disposable running = Disposables.disposed();
@@ -59,9 +62,9 @@ public final class BrowserStreams {
      * @param grapevine the node
      * @param settings the settings
      * @param scheduler provides the wall clock and the timers, and runs the clients of topics. It is not disposed
+ * @param json a codec that encodes values as the web server does, to find line breaks in raw JSON; null for none
      */
-    public BrowserStreams(Grapevine grapevine, GrapevineStreamsProperties settings, Scheduler scheduler) {
-        this.grapevine = grapevine;
+    public BrowserStreams(Grapevine grapevine, GrapevineStreamsProperties settings, Scheduler scheduler, @Nullable Codec<Object> json) { this.formatter = new EventFormatter(settings.retry(), json); this.grapevine = grapevine;
         this.settings = settings;
         this.scheduler = scheduler;
         this.counts = new StreamCounts(() -> scheduler.now(TimeUnit.MILLISECONDS));
@@ -93,13 +96,14 @@ public final class BrowserStreams {
                                 FluxSink.OverflowStrategy.ERROR));
                     }
                 },
-                this::retry,
+                formatter, scheduler,
                 null,
                 0);
     }
 
     private synchronized void declare(Topic<?> topic) {
-        if (!hasStarted && !Mocks.isMock(grapevine)) {
+        if (!hasStarted && !Mocks.isMock(grapevine) && Objects.nonNull(topic.codec())) { // a mocked topic has no codec
+
             declared.put(FeedRegistry.Key.of(topic), topic);
         }
     }
@@ -118,11 +122,10 @@ public final class BrowserStreams {
                     @Override
                     public <R> Flux<StreamEvent<R>> open(
                             @Nullable String cursor, int recent, Function<MapEntry<K, V>, @Nullable R> select) {
-                        return admit(registry -> Flux.<StreamEvent<R>>merge(1, entries(map, select), heartbeats())
-                                .takeUntilOther(registry.onClose()));
+                        return admit(registry -> Flux.<StreamEvent<R>>merge(1, entries(map, select), heartbeats()).onErrorComplete(Exceptions::isOverflow).takeUntilOther(registry.onClose()));
                     }
                 },
-                this::retry,
+                formatter, scheduler,
                 null,
                 0);
     }
@@ -150,8 +153,9 @@ public final class BrowserStreams {
                 .startWith(List.of(BrowserStreams.<R>signal(Kind.SNAPSHOT)));
     }
 
-    private <R> Flux<StreamEvent<R>> heartbeats() {
-        return Mono.delay(settings.heartbeat(), scheduler).repeat().map(tick -> signal(Kind.HEARTBEAT));
+    /** Overflows if the client stops reading. That ends its stream, which would otherwise hold each changed key. */
+private <R> Flux<StreamEvent<R>> heartbeats() {
+        return Flux.interval(settings.heartbeat(), scheduler).map(tick -> signal(Kind.HEARTBEAT));
     }
 
     private static <R> StreamEvent<R> signal(Kind kind) {
@@ -171,10 +175,7 @@ public final class BrowserStreams {
                 .doFinally(signal -> counts.clients.decrementAndGet());
     }
 
-    private Duration retry() {
-        long average = settings.retry().toMillis();
-        return Duration.ofMillis(average / 2 + random.nextLong(average + 1));
-    }
+    
 
     /** Serves clients from the node's initial sync until it leaves. Spring Boot calls this. */
     public synchronized void start() {
@@ -186,21 +187,12 @@ public final class BrowserStreams {
         }
         hasStarted = true;
         Sinks.One<FeedRegistry> opened = feeds;
-        Mono<Void> serving = Mono.using(
-                () -> new FeedRegistry(grapevine.cluster(), settings, scheduler, counts.bufferedBytes),
-                registry -> {
-                    registry.start(grapevine, declared);
-                    Sinks.EmitResult unused = opened.tryEmitValue(registry);
-                    return Mono.never();
-                },
-                FeedRegistry::close);
-        running = grapevine
-                .ready()
-                .onErrorResume(stopped -> Mono.never())
-                .then(serving)
-                .takeUntilOther(grapevine.joinState().filter(JoinState.LEFT::equals))
+FeedRegistry registry = new FeedRegistry(grapevine, settings, scheduler, counts.bufferedBytes);
+registry.followMembers();
+running = grapevine.ready().doOnSuccess(ready -> { registry.open(declared); Sinks.EmitResult unused = opened.tryEmitValue(registry); })
+.onErrorResume(IllegalStateException.class, stopped -> Mono.empty()).then(Mono.never()).takeUntilOther(grapevine.joinState().filter(JoinState.LEFT::equals))
                 .doFinally(signal -> {
-                    Sinks.EmitResult unused = opened.tryEmitEmpty();
+                    registry.close(); Sinks.EmitResult unused = opened.tryEmitEmpty();
                 })
                 .subscribe();
     }

@@ -1,5 +1,7 @@
 package dev.grapevine.spring.web;
 
+import java.util.ArrayList;
+import java.util.List;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.topic.Priority;
 import java.nio.BufferUnderflowException;
@@ -16,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * A client's position in a topic. Instances interleave publishers differently, so it has one sequence number per
  * publisher and priority.
  *
- * <p>Format, in base64url: the time; for each stream a 6-byte digest of the publisher, flags, the sequence number and,
+ * <p>Format, in base64url: the time; a list of 3-byte fingerprints; for each stream a 6-byte digest of the publisher, flags, the sequence number and,
  * if the publisher has departed, the seconds since; a CRC-32 that also covers the format version and the topic.
  */
 final class Cursor {
@@ -47,7 +49,10 @@ final class Cursor {
     /** The client has passed everything that its instance had received by this time. */
     long time;
 
-    Cursor(long time) {
+    /** The fingerprints of the young members that the instance had seen by then; see {@link MemberHistory}. */
+List<Integer> witnessed = List.of();
+
+Cursor(long time) {
         this.time = time;
     }
 
@@ -57,7 +62,9 @@ final class Cursor {
         return ((digest >>> 16) << 1) | (priority == Priority.CRITICAL ? CRITICAL : 0);
     }
 
-    /** The finalizer of SplitMix64. */
+    static int fingerprint(Origin member) { return (int) (key(member, Priority.NORMAL) >>> 25); }
+
+/** The finalizer of SplitMix64. */
     private static long mix(long bits) {
         long z = (bits ^ (bits >>> 30)) * 0xbf58476d1ce4e5b9L;
         z = (z ^ (z >>> 27)) * 0x94d049bb133111ebL;
@@ -74,8 +81,8 @@ final class Cursor {
     }
 
     String encode(byte[] scope) {
-        ByteBuffer out = ByteBuffer.allocate(14 + positions.size() * MAX_STREAM_BYTES);
-        putNumber(out, time);
+        ByteBuffer out = ByteBuffer.allocate(15 + 3 * witnessed.size() +  positions.size() * MAX_STREAM_BYTES);
+        putNumber(out, time); out.put((byte) witnessed.size()); witnessed.forEach(member -> out.put((byte) (member >>> 16)).putShort(member.shortValue()));
         positions.forEach((key, position) -> {
             int flags = (position.departedAt != 0 ? DEPARTED : 0) | (position.lostAt != 0 ? LOST : 0);
             if (flags != 0 || position.sequence > 0) {
@@ -109,7 +116,7 @@ final class Cursor {
     }
 
     private static Cursor read(ByteBuffer in) {
-        Cursor cursor = new Cursor(getNumber(in));
+        Cursor cursor = new Cursor(getNumber(in)); cursor.witnessed = new ArrayList<>(); for (int count = in.get(); count > 0; count--) { cursor.witnessed.add((Byte.toUnsignedInt(in.get()) << 16) | Short.toUnsignedInt(in.getShort())); }
         while (in.hasRemaining()) {
             long digest = (Short.toUnsignedLong(in.getShort()) << 32) | Integer.toUnsignedLong(in.getInt());
             int flags = in.get();

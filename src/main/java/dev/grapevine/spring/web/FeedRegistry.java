@@ -26,14 +26,17 @@ final class FeedRegistry {
 
     private static final Duration SWEEP_INTERVAL = Duration.ofSeconds(10);
 
-    /** Identifies a feed. A topic and its envelope view have the same name and codec name. */
+    /** Messages this young are evicted last, since prompt clients may still be reading them. */
+private static final long UNREAD_MILLIS = 1_000;
+
+/** Identifies a feed. A topic and its envelope view have the same name and codec name. */
     record Key(String topic, String codec, Class<?> codecType) {
         static Key of(Topic<?> topic) {
             return new Key(topic.name(), topic.codec().name(), topic.codec().getClass());
         }
     }
 
-    private final String cluster;
+    private final Grapevine grapevine;
     private final GrapevineStreamsProperties settings;
     private final Scheduler scheduler;
     private final AtomicLong bytes;
@@ -42,39 +45,38 @@ final class FeedRegistry {
     private final AtomicBoolean isTrimming = new AtomicBoolean();
     private final Disposable.Composite tasks = Disposables.composite();
     private final Sinks.Empty<Void> closed = Sinks.empty();
-    private final long startedAt;
-    /** The members, each with the time at which it joined, or 0 if that was before the start. */
-    private Map<Origin, Long> members = new HashMap<>();
+    private long openedAt;
+    private MemberHistory members = new MemberHistory(Map.of());
 
     private long lastDeparture;
 
-    FeedRegistry(String cluster, GrapevineStreamsProperties settings, Scheduler scheduler, AtomicLong bytes) {
-        this.cluster = cluster;
+    FeedRegistry(Grapevine grapevine, GrapevineStreamsProperties settings, Scheduler scheduler, AtomicLong bytes) {
+        this.grapevine = grapevine;
         this.settings = settings;
         this.scheduler = scheduler;
         this.bytes = bytes;
-        this.startedAt = now();
+        
     }
 
     private long now() {
         return scheduler.now(TimeUnit.MILLISECONDS);
     }
 
-    /** Follows the membership, and opens the feeds that stay open without clients. */
-    synchronized void start(Grapevine grapevine, Map<Key, Topic<?>> declared) {
-        grapevine.members().forEach(member -> members.put(member.origin(), 0L));
+    /** Called before the join, since a member that leaves before the feeds are open takes its messages along. */
+void followMembers() { tasks.add(grapevine.views().subscribe(view -> onView())); }
+
+/** Opens the feeds that stay open without clients. */
+synchronized void open(Map<Key, Topic<?>> declared) { members = members.next(grapevine.members(), now()); openedAt = now();
         permanent.addAll(declared.keySet());
         declared.values().forEach(this::feed);
-        tasks.add(grapevine.views().subscribe(this::onView));
         long interval = SWEEP_INTERVAL.toMillis();
         tasks.add(scheduler.schedulePeriodically(this::sweep, interval, interval, TimeUnit.MILLISECONDS));
     }
 
-    private synchronized void onView(List<Member> view) {
+    /** Reads the latest view, because the one that was emitted may be older than the one that {@link #open} read. */
+private synchronized void onView() {
         long now = now();
-        Map<Origin, Long> current = new HashMap<>();
-        view.forEach(member -> current.put(member.origin(), members.getOrDefault(member.origin(), now)));
-        if (!current.keySet().containsAll(members.keySet())) {
+        MemberHistory current = members.next(grapevine.members(), now); if (!current.containsAll(members)) {
             lastDeparture = now;
         }
         members = current;
@@ -105,8 +107,8 @@ final class FeedRegistry {
                 closeIdle(now());
             }
             long retention = settings.retention().toMillis();
-            ReplayBuffer<T> buffer = new ReplayBuffer<>(retention, horizon(topic, key), members);
-            feed = new TopicFeed<>(topic, Cursor.scope(cluster, topic.name()), buffer, this::now, this::resized);
+            ReplayBuffer<T> buffer = new ReplayBuffer<>(retention, new ReplayBuffer.Owner(grapevine.self().origin(), openedAt), horizon(topic, key), members);
+            feed = new TopicFeed<>(topic, Cursor.scope(grapevine.cluster(), topic.name()), buffer, this::now, this::resized);
             if (tasks.isDisposed()) {
                 feed.close();
             } else {
@@ -123,9 +125,10 @@ final class FeedRegistry {
         if (TopicFeed.isCausal(topic) && !permanent.contains(key)) {
             return now();
         }
-        return lastDeparture == 0
-                ? startedAt
-                : Math.min(now(), lastDeparture + settings.retention().toMillis() / 2);
+        long margin = settings.retention().toMillis() / 2;
+long afterDeparture = lastDeparture == 0 ? 0 : Math.min(now(), lastDeparture + margin);
+// A node remembers only so many of a publisher's idle topics.
+return permanent.contains(key) ? afterDeparture : Math.max(afterDeparture, now() - margin);
     }
 
     /** Over budget, trims the largest buffers, so that a busy topic does not evict the messages of quiet ones. */
@@ -136,7 +139,8 @@ final class FeedRegistry {
                 long[] sizes =
                         feeds.values().stream().mapToLong(TopicFeed::bytes).toArray();
                 long cap = fairShare(sizes, budget - budget / 8); // the slack amortises this scan
-                feeds.values().forEach(feed -> feed.trim(cap));
+                feeds.values().forEach(feed -> feed.trim(cap, now() - UNREAD_MILLIS));
+if (bytes.get() > budget - budget / 16) { feeds.values().forEach(feed -> feed.trim(cap, Long.MAX_VALUE)); }
             } finally {
                 isTrimming.set(false);
             }

@@ -1,5 +1,7 @@
 package dev.grapevine.spring.web;
 
+import dev.grapevine.spring.GrapevineJson;
+import org.springframework.boot.autoconfigure.condition.SearchStrategy;
 import dev.grapevine.Grapevine;
 import dev.grapevine.spring.GrapevineAutoConfiguration;
 import dev.grapevine.spring.GrapevineLifecycle;
@@ -25,7 +27,7 @@ import reactor.core.scheduler.Schedulers;
 @Conditional(OnEnabled.class)
 @ConditionalOnBean(value = Grapevine.class)
 @ConditionalOnClass(ServerSentEvent.class)
-@ConditionalOnMissingBean(BrowserStreams.class)
+@ConditionalOnMissingBean(value = BrowserStreams.class, search = SearchStrategy.CURRENT)
 @EnableConfigurationProperties(GrapevineStreamsProperties.class)
 public class GrapevineStreamsAutoConfiguration {
 
@@ -44,9 +46,9 @@ public class GrapevineStreamsAutoConfiguration {
     BrowserStreams grapevineBrowserStreams(
             Grapevine grapevine,
             GrapevineStreamsProperties properties,
-            @Qualifier(THREADS) Scheduler threads,
+            ObjectProvider<GrapevineJson> json, @Qualifier(THREADS) Scheduler threads,
             @Qualifier(GrapevineAutoConfiguration.SCHEDULER) ObjectProvider<Scheduler> application) {
-        return new BrowserStreams(grapevine, properties, application.getIfAvailable(() -> threads));
+        GrapevineJson codecs = json.getIfUnique(); return new BrowserStreams(grapevine, properties, application.getIfAvailable(() -> threads), codecs == null ? null : codecs.codec(Object.class));
     }
 
     @Bean

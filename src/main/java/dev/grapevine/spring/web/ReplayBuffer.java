@@ -26,6 +26,8 @@ final class ReplayBuffer<T> {
     /** How long a loss outlives a view that lists the publisher, since views and gaps arrive on different threads. */
     private static final long VIEW_LAG = 10_000;
 
+private static final int MAX_FORGOTTEN = 256;
+
     /**
      * A message, or a gap if there is no value.
      *
@@ -34,7 +36,10 @@ final class ReplayBuffer<T> {
      */
     record Entry<T>(Stream stream, long sequence, @Nullable T value, long previous, long arrival, int weight) {}
 
-    /** The messages of one publisher and priority. */
+    /** The instance that holds a buffer, and the time since which it serves clients. */
+record Owner(Origin member, long since) {}
+
+/** The messages of one publisher and priority. */
     static final class Stream {
         final Origin publisher;
         final long key;
@@ -60,7 +65,11 @@ final class ReplayBuffer<T> {
     private final long retention;
     private final Map<Long, Stream> streams = new LinkedHashMap<>();
     private final List<@Nullable Entry<T>> entries = new ArrayList<>();
-    private Map<Origin, Long> members;
+    private final Owner owner;
+/** Lost streams whose retention has ended, in case their publisher was only partitioned. */
+private final Map<Long, Stream> forgotten = new LinkedHashMap<>();
+/** Volatile, because clients read it without the lock. */
+private volatile MemberHistory members;
     /** The index of the first slot of {@link #entries}. Slots before {@link #first} are empty. */
     private long offset;
 
@@ -73,15 +82,19 @@ final class ReplayBuffer<T> {
      * Creates an empty buffer.
      *
      * @param horizon see {@link #horizon()}
-     * @param members the members, each with the time at which it joined
+     
      */
-    ReplayBuffer(long retention, long horizon, Map<Origin, Long> members) {
+    ReplayBuffer(long retention, Owner owner, long horizon, MemberHistory members) { this.owner = owner;
         this.retention = retention;
         this.horizon = horizon;
         this.members = members;
     }
 
-    long retention() {
+    Owner owner() { return owner; }
+
+MemberHistory members() { return members; }
+
+long retention() {
         return retention;
     }
 
@@ -122,7 +135,7 @@ final class ReplayBuffer<T> {
     void start(ReplayStart start, long now) {
         Stream stream = stream(start.publisher(), start.priority(), now);
         stream.history = Math.max(stream.history, start.live() - 1);
-        stream.memberSince = members.getOrDefault(start.publisher(), now);
+        stream.memberSince = members.joinedAt(start.publisher(), now);
         if (stream.head == 0) {
             stream.head = start.first() - 1;
             stream.evicted = stream.head;
@@ -139,7 +152,7 @@ final class ReplayBuffer<T> {
         append(stream, sequence - 1, null, 0, now);
         append(stream, sequence, message.value(), size, now);
         if (stream.departedAt != 0) { // a member publishes until it stops, which is after it has left
-            stream.departedAt = members.containsKey(stream.publisher) ? 0 : now;
+            stream.departedAt = members.contains(stream.publisher) ? 0 : now;
             stream.lostAt = 0;
             version++;
         }
@@ -157,9 +170,12 @@ final class ReplayBuffer<T> {
     }
 
     private Stream stream(Origin publisher, Priority priority, long now) {
-        return streams.computeIfAbsent(Cursor.key(publisher, priority), key -> {
+        long key = Cursor.key(publisher, priority);
+Stream returned = forgotten.get(key);
+if (returned != null) { restore(returned); }
+return streams.computeIfAbsent(key, absent -> {
             Stream stream = new Stream(publisher, key);
-            stream.departedAt = members.containsKey(publisher) ? 0 : now;
+            stream.departedAt = members.contains(publisher) ? 0 : now;
             version++;
             return stream;
         });
@@ -176,14 +192,14 @@ final class ReplayBuffer<T> {
     }
 
     /** Applies the current view, and drops the messages and departed publishers whose retention has ended. */
-    void update(Map<Origin, Long> view, long now) {
-        members = view;
+    void update(MemberHistory view, long now) { members = view;
+for (Stream stream : List.copyOf(forgotten.values())) { if (view.contains(stream.publisher)) { restore(stream); } }
         while (first < end() && get(first).arrival() <= now - retention) {
             evict();
         }
         for (Iterator<Stream> all = streams.values().iterator(); all.hasNext(); ) {
             Stream stream = all.next();
-            boolean isMember = view.containsKey(stream.publisher);
+            boolean isMember = view.contains(stream.publisher);
             if (isMember && stream.departedAt != 0 && (stream.lostAt == 0 || stream.lostAt <= now - VIEW_LAG)) {
                 stream.departedAt = 0;
                 stream.lostAt = 0;
@@ -193,15 +209,19 @@ final class ReplayBuffer<T> {
                 version++;
             } else if (!isMember && stream.departedAt <= now - retention && stream.lastIndex < first) {
                 horizon = Math.max(horizon, stream.departedAt + retention / 2);
-                all.remove();
-                version++;
+                all.remove(); remember(stream); version++;
             }
         }
     }
 
-    /** Evicts the oldest entries until at most the given size remains. */
-    void trim(long maxBytes) {
-        while (bytes > maxBytes) {
+    private void remember(Stream stream) {
+ if (stream.lostAt != 0 && stream.head > 0) { forgotten.put(stream.key, stream); }
+ if (forgotten.size() > MAX_FORGOTTEN) { forgotten.remove(forgotten.keySet().iterator().next()); } }
+
+/** Cursors have dropped the stream. They must name it again, or another instance would repeat its messages. */
+private void restore(Stream stream) { forgotten.remove(stream.key); stream.departedAt = 0; stream.lostAt = 0; streams.put(stream.key, stream); version++; }
+
+/** Evicts the oldest entries that arrived before a time, until at most the given size remains. */ void trim(long maxBytes, long before) { while (bytes > maxBytes && get(first).arrival() < before) {
             evict();
         }
     }

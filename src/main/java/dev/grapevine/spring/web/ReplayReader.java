@@ -19,7 +19,10 @@ final class ReplayReader<T> {
     /** How long the buffer may take to learn of a publisher that a resumed cursor names. */
     static final long DISCOVERY_MILLIS = 5_000;
 
-    private static final long NEVER = Long.MAX_VALUE;
+    /** Instances detect one loss within this time of each other. */
+private static final long SAME_LOSS_MILLIS = 10_000;
+
+private static final long NEVER = Long.MAX_VALUE;
 
     private final ReplayBuffer<T> buffer;
     private final Cursor cursor;
@@ -68,7 +71,9 @@ final class ReplayReader<T> {
     static <T> ReplayReader<T> resume(ReplayBuffer<T> buffer, Cursor cursor, long now) {
         ReplayReader<T> reader = new ReplayReader<>(buffer, cursor);
         reader.discoveryDeadline = now + DISCOVERY_MILLIS;
-        buffer.streams().forEach(reader::skipIfForgotten);
+        ReplayBuffer.Owner owner = buffer.owner();
+if (cursor.time < owner.since() + buffer.retention() / 2 && !cursor.witnessed.contains(Cursor.fingerprint(owner.member()))) { reader.reset(ResetReason.UNKNOWN_HISTORY); }
+buffer.streams().forEach(reader::skipIfForgotten);
         reader.seek(now);
         return reader;
     }
@@ -120,7 +125,7 @@ final class ReplayReader<T> {
                 position.sequence = unwanted(stream);
                 hasSkippedHistory = true;
             }
-            if (stream.lostAt != 0 && position.lostAt != stream.lostAt && position.lostAt != Cursor.TOLD) {
+            if (stream.lostAt != 0 && position.lostAt != stream.lostAt && !wasTold(position, stream)) {
                 reset(ResetReason.PUBLISHER_LOST);
             }
             position.lostAt = stream.lostAt;
@@ -137,7 +142,11 @@ final class ReplayReader<T> {
         }
     }
 
-    /** Returns the next message without consuming it, or null if there is none. A reset that is due precedes it. */
+    /** Returns whether another instance has reported this very loss, rather than an earlier one. */
+private static boolean wasTold(Position position, Stream stream) {
+ return position.lostAt == Cursor.TOLD && position.sequence >= stream.head && stream.lostAt <= position.departedAt + SAME_LOSS_MILLIS; }
+
+/** Returns the next message without consuming it, or null if there is none. A reset that is due precedes it. */
     @Nullable Entry<T> peek(long now) {
         if (version != buffer.version() || index < buffer.first()) {
             reconcile(now);
@@ -214,7 +223,5 @@ final class ReplayReader<T> {
         return hasSkipped;
     }
 
-    Cursor cursor() {
-        return cursor;
-    }
+    Cursor cursor() { cursor.witnessed = buffer.members().joinedBetween(cursor.time - buffer.retention(), cursor.time); return cursor; }
 }

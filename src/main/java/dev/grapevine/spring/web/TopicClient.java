@@ -28,7 +28,7 @@ final class TopicClient<T, R> {
     private final Scheduler.Worker worker;
     private final StreamCounts counts;
     private final AtomicBoolean isScheduled = new AtomicBoolean();
-    private boolean isHeartbeatDue = true;
+    private boolean isHeartbeatDue = true; private boolean hasEmitted;
 
     TopicClient(
             TopicFeed<T> feed,
@@ -130,7 +130,7 @@ final class TopicClient<T, R> {
 
     private void emit(Kind kind, @Nullable R value) {
 
-        sink.next(new StreamEvent<>(kind, reader.cursor().encode(feed.scope()), value));
+        hasEmitted = true; sink.next(new StreamEvent<>(kind, reader.cursor().encode(feed.scope()), value));
     }
 
     private void finish(long now) {
@@ -139,8 +139,8 @@ final class TopicClient<T, R> {
             sink.error(failure);
             return;
         }
-        // The next instance may be younger than the last heartbeat, and needs a cursor that is younger still.
-        if (sink.requestedFromDownstream() > 0 && feed.peek(reader, now) == null && reader.takeReset() == null) {
+        // The next instance may have joined since the last heartbeat, and needs a cursor that says so.
+        if (hasEmitted && sink.requestedFromDownstream() > 0 && feed.peek(reader, now) == null && reader.takeReset() == null) {
             emit(Kind.HEARTBEAT, null);
         }
         sink.complete();

@@ -88,13 +88,11 @@ final class TopicFeed<T> {
         }
     }
 
-    void update(Map<Origin, Long> members) {
+    void update(MemberHistory members) {
         change(() -> buffer.update(members, clock.getAsLong()));
     }
 
-    void trim(long maxBytes) {
-        change(() -> buffer.trim(maxBytes));
-    }
+    void trim(long maxBytes, long before) { change(() -> buffer.trim(maxBytes, before)); }
 
     private void change(Runnable change) {
         long growth;
@@ -104,7 +102,7 @@ final class TopicFeed<T> {
             long state = buffer.version() + buffer.end();
             change.run();
             if (isClosed) {
-                buffer.trim(0);
+                buffer.trim(0, Long.MAX_VALUE);
             }
             growth = buffer.bytes() - bytes;
             isNews = buffer.version() + buffer.end() != state;
@@ -168,8 +166,7 @@ final class TopicFeed<T> {
     /** Ends the subscription and all clients, and empties the buffer. */
     void close() {
         isClosed = true;
-        subscription.dispose();
-        trim(0);
+        subscription.dispose(); trim(0, Long.MAX_VALUE);
         clients.forEach(TopicClient::wake);
     }
 

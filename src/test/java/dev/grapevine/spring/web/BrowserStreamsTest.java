@@ -1,5 +1,7 @@
 package dev.grapevine.spring.web;
 
+import dev.grapevine.simulation.Partition;
+import java.util.Set;
 import static dev.grapevine.spring.web.StreamCluster.LONG;
 import static dev.grapevine.spring.web.StreamCluster.SOON;
 import static dev.grapevine.spring.web.StreamEvent.Kind.RESET;
@@ -282,4 +284,91 @@ class BrowserStreamsTest {
                         .seen())
                 .containsExactly("y", "z");
     }
+
+@Test void aNewClientOfAnInstanceThatHasLeftStartsFromNowElsewhere() {
+        site.publish(1, "old1", "old2", "old3");
+        cluster.await(cluster.node(0).leave(), LONG);
+        cluster.advance(SOON);
+        Browser<String> browser = site.open(site.news(0));
+        site.connect(browser, site.news(1));
+        assertThat(browser.seen()).isEmpty();
+    }
+
+@Test void aPublisherThatReturnsFromALongPartitionIsNotRepeated() {
+        Browser<String> browser = site.open(room(0));
+        Topic<String> room = site.topic(2, "room");
+        site.publish(room, "a", "b");
+        Partition partition = cluster.partition(Set.of(2), Set.of(0, 1));
+        cluster.advance(Duration.ofMinutes(7));
+        partition.heal();
+        cluster.awaitMembership(LONG);
+        cluster.advance(Duration.ofMinutes(4));
+        site.connect(browser, room(1));
+        cluster.advance(LONG);
+        assertThat(browser.seen()).containsExactly("a", "b", RESET, RESET);
+        
+    }
+
+@Test void aClockThatIsThirtySecondsBehindHidesNoLoss() {
+        StreamCluster skewed =
+                new StreamCluster(SimulatedCluster.builder().members(3).start(), node -> node == 2 ? -30_000 : 0);
+        skewed.cluster.advance(LONG);
+        Browser<String> browser = skewed.open(skewed.news(0));
+        browser.disconnect();
+        skewed.publish(2, "a");
+        skewed.stop(2);
+        skewed.restart(2);
+        skewed.connect(browser, skewed.news(2));
+        skewed.cluster.advance(LONG);
+        assertThat(browser.seen()).containsAnyOf("a", RESET);
+    }
+
+@Test void aSecondLossOfAPublisherIsReported() {
+        Browser<String> browser = site.open(site.news(0));
+        site.publish(2, "a");
+        Partition first = cluster.partition(Set.of(2), Set.of(0, 1));
+        cluster.advance(Duration.ofSeconds(30));
+        browser.disconnect();
+        first.heal();
+        cluster.awaitMembership(LONG);
+        site.publish(2, "b");
+        Partition unused = cluster.partition(Set.of(2), Set.of(0, 1));
+        site.publish(2, "lost");
+        site.crash(2);
+        cluster.advance(Duration.ofSeconds(30));
+        int before = browser.seen().size();
+        site.connect(browser, site.news(0));
+        cluster.advance(LONG);
+        assertThat(browser.seen().subList(before, browser.seen().size())).contains(RESET);
+    }
+
+@Test void aMessageOfATopicThatBecameIdleIsNotLostSilently() {
+        Browser<String> browser = site.open(room(0));
+        browser.disconnect();
+        site.publish(site.topic(2, "room"), "a");
+        makeRoomIdle();
+        site.connect(browser, room(1));
+        cluster.advance(LONG);
+        assertThat(browser.seen()).containsExactly(RESET);
+    }
+
+@Test void aCaughtUpClientOfAnIdleTopicMovesWithoutAReset() {
+        Browser<String> browser = site.open(room(0));
+        site.publish(site.topic(2, "room"), "a");
+        makeRoomIdle();
+        site.connect(browser, room(1));
+        cluster.advance(LONG);
+        assertThat(browser.seen()).containsExactly("a");
+    }
+
+
+@Test void aMapClientThatStopsReadingIsEnded() {
+ StepVerifier.create(site.streams(0).of(cluster.node(0).map("flags", Codecs.utf8())).resume(null), 2)
+  .then(() -> cluster.advance(SOON)).expectNextCount(2).then(() -> cluster.advance(Duration.ofSeconds(31))).expectComplete().verify(LONG); }
+
+private BrowserStream<String> room(int node) { return site.streams(node).of(site.topic(node, "room")); }
+
+private void makeRoomIdle() {
+ for (int user = 0; user < 1500; user++) { site.topic(2, "user." + user).publish("x").subscribe(); }
+ cluster.advance(Duration.ofSeconds(30)); }
 }

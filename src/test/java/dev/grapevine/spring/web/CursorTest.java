@@ -28,11 +28,13 @@ class CursorTest {
         lost.departedAt = NOW - 7_000;
         lost.lostAt = NOW - 7_000;
 
-        String text = cursor.encode(SCOPE);
+        cursor.witnessed = List.of(0xfedcba);
+
+String text = cursor.encode(SCOPE);
         Cursor read = Objects.requireNonNull(Cursor.decode(text, SCOPE));
 
-        assertThat(text).isEqualTo("gKDxwrE0eCkEmGyXAKwCpVvfN8CHBwAHxpzA3Q");
-        assertThat(read.time).isEqualTo(NOW);
+        assertThat(text).isEqualTo("gKDxwrE0Af7cungpBJhslwCsAqVb3zfAhwcAB5yw5NM");
+        assertThat(read.witnessed).containsExactly(0xfedcba); assertThat(read.time).isEqualTo(NOW);
         assertThat(read.positions.keySet()).containsExactlyElementsOf(cursor.positions.keySet());
         assertThat(read.positions.values())
                 .map(at -> List.of(at.sequence, at.departedAt, at.lostAt))
@@ -41,10 +43,10 @@ class CursorTest {
 
     @Test
     void aFullMeshFitsAndMoreBecomesUnreadable() {
-        assertThat(of(0, 0).encode(SCOPE)).hasSize(14);
+        assertThat(of(0, 0).encode(SCOPE)).hasSize(15);
         assertThat(of(8, 2_000_000).encode(SCOPE)).hasSizeLessThanOrEqualTo(128);
-        assertThat(Objects.requireNonNull(Cursor.decode(of(280, 2_000_000).encode(SCOPE), SCOPE)).positions)
-                .hasSize(280);
+        assertThat(Objects.requireNonNull(Cursor.decode(of(270, 2_000_000).encode(SCOPE), SCOPE)).positions)
+                .hasSize(270);
         assertThat(Cursor.decode(of(300, 2_000_000).encode(SCOPE), SCOPE)).isNull();
     }
 

@@ -20,9 +20,11 @@ class ReplayReaderTest {
     private static final long START = 1_000_000;
     private static final long LEFT = START + 10_000;
     private static final Origin ANN = new Origin(new MemberId(0, 1), 1);
-    private static final long KEY = Cursor.key(ANN, Priority.NORMAL);
+    private static final Origin SELF = new Origin(new MemberId(0, 2), 1);
+private static final MemberHistory NOBODY = new MemberHistory(Map.of());
+private static final long KEY = Cursor.key(ANN, Priority.NORMAL);
 
-    private final ReplayBuffer<String> buffer = new ReplayBuffer<>(RETENTION, START, Map.of(ANN, 0L));
+    private final ReplayBuffer<String> buffer = new ReplayBuffer<>(RETENTION, new ReplayBuffer.Owner(SELF, START - RETENTION), 0, new MemberHistory(Map.of(ANN, 0L)));
 
     private void receive(long sequence, long now) {
         buffer.add(new Message<>("news", ANN, Priority.NORMAL, sequence, "m" + sequence), 2, now);
@@ -48,7 +50,7 @@ class ReplayReaderTest {
     @Test
     void aDepartedPublisherThatTheCursorLacksIsOwedInDoubtOrForgotten() {
         receive(1, LEFT - 1);
-        buffer.update(Map.of(), LEFT);
+        buffer.update(NOBODY, LEFT);
         long now = LEFT + RETENTION - 1_000;
 
         assertThat(resume(new Cursor(LEFT - 1), now)).containsExactly("m1");
@@ -58,11 +60,11 @@ class ReplayReaderTest {
 
     @Test
     void aCursorOlderThanTheInstanceOrThanAForgottenPublisherIsReset() {
-        assertThat(resume(new Cursor(START - 1), LEFT)).containsExactly(ResetReason.UNKNOWN_HISTORY);
-        assertThat(resume(new Cursor(START), LEFT)).isEmpty();
+        assertThat(resume(new Cursor(START - RETENTION / 2 - 1), LEFT)).containsExactly(ResetReason.UNKNOWN_HISTORY); assertThat(resume(new Cursor(START - RETENTION / 2), LEFT)).isEmpty();
+Cursor witness = new Cursor(1); witness.witnessed = List.of(Cursor.fingerprint(SELF)); assertThat(resume(witness, LEFT)).isEmpty();
         receive(1, LEFT - 1);
-        buffer.update(Map.of(), LEFT);
-        buffer.update(Map.of(), LEFT + RETENTION);
+        buffer.update(NOBODY, LEFT);
+        buffer.update(NOBODY, LEFT + RETENTION);
 
         assertThat(buffer.streams()).isEmpty();
         assertThat(resume(new Cursor(START), LEFT + RETENTION)).containsExactly(ResetReason.UNKNOWN_HISTORY);
@@ -97,7 +99,7 @@ class ReplayReaderTest {
     @Test
     void theHistoryOfAPublisherThatJoinsAfterTheClientIsOwed() {
         ReplayReader<String> reader = ReplayReader.fromNow(buffer, 0, START);
-        buffer.update(Map.of(ANN, LEFT), LEFT);
+        buffer.update(new MemberHistory(Map.of(ANN, LEFT)), LEFT);
         buffer.start(new ReplayStart(ANN, Priority.NORMAL, 1, 2), LEFT);
         receive(1, LEFT);
 

@@ -72,7 +72,7 @@ public final class InboundSource {
     }
 
     /** Returns the last sequence of a stream evicted as idle, or 0. */
-    long idleLast(String topic) {
+    public long idleLast(String topic) {
         return idle == null ? 0 : idle.last(topic);
     }
 

@@ -43,11 +43,11 @@ public final class ReplayManager {
         this.sources = sources;
     }
 
-    public void begin(long subscription, String topic) {
+    public void begin(long subscription, String topic, Effects out) {
         ReplaySession replay = new ReplaySession(subscription, topic, sources);
         replays.put(subscription, replay);
         byTopic.computeIfAbsent(topic, key -> new ArrayList<>()).add(replay);
-        patterns.add(topic);
+        patterns.add(topic); if (!StreamName.isPattern(topic)) { sources.reportIdle(replay, out); }
         for (KnownStream stream : sources.begun(topic)) {
             replay.begin(stream.origin(), stream.topic(), stream.last() + 1);
         }
