@@ -107,8 +107,14 @@ final class Counterexamples {
 
     private void strangers() {
         breaks("io.rsocket.. only in transport.rsocket", "runtime", "io.rsocket.RSocket socket");
-        breaks("reactor.netty.. only in transport.rsocket, spring.web", "runtime", "reactor.netty.Connection connection");
-        breaks("io.netty.. only in wire, transport, simulation, spring.web", "runtime", "io.netty.buffer.ByteBuf buffer");
+        breaks(
+                "reactor.netty.. only in transport.rsocket, spring.web",
+                "runtime",
+                "reactor.netty.Connection connection");
+        breaks(
+                "io.netty.. only in wire, transport, simulation, spring.web",
+                "runtime",
+                "io.netty.buffer.ByteBuf buffer");
         breaks("org.springframework.. only in spring", "runtime", "org.springframework.core.env.Environment env");
         breaks(
                 "org.springframework.test.. only in spring.test",

@@ -19,7 +19,8 @@ public class BrowserStreamTckTest extends NodeTck<StreamEvent<String>> {
     public Publisher<StreamEvent<String>> createPublisher(long elements) {
         Grapevine node = node();
         Topic<String> topic = node.topic("t", Codecs.utf8());
-        BrowserStreams streams = new BrowserStreams(node, GrapevineStreamsProperties.DEFAULT, Schedulers.parallel(), null);
+        BrowserStreams streams =
+                new BrowserStreams(node, GrapevineStreamsProperties.DEFAULT, Schedulers.parallel(), null);
         BrowserStream<String> stream = streams.of(topic).withRecent(Integer.MAX_VALUE);
         streams.start();
         topic.publishAll(Flux.range(0, (int) Math.min(elements, 1000)).map(i -> "v" + i))

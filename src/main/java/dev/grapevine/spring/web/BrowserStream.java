@@ -1,14 +1,9 @@
 package dev.grapevine.spring.web;
 
-import reactor.core.scheduler.Scheduler;
-import dev.grapevine.spring.web.StreamEvent.Kind;
-import java.time.Duration;
-import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
@@ -18,6 +13,7 @@ import org.springframework.http.server.reactive.ServerHttpRequest;
 import org.springframework.web.server.ServerWebExchange;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Scheduler;
 
 /**
  * A topic or map as browsers receive it. Instances are immutable and cheap, so derive one per request to filter for its user. Obtain one from {@link BrowserStreams}.
@@ -33,13 +29,15 @@ public final class BrowserStream<T> {
 
     private static final Pattern NAME = Pattern.compile("[^\\s\\p{Cntrl}]{1,128}");
     private final Source<T> source;
-    private final EventFormatter formatter; private final Scheduler timer;
+    private final EventFormatter formatter;
+    private final Scheduler timer;
     private final @Nullable String name;
     private final int recent;
 
     BrowserStream(Source<T> source, EventFormatter formatter, Scheduler timer, @Nullable String name, int recent) {
         this.source = source;
-        this.formatter = formatter; this.timer = timer;
+        this.formatter = formatter;
+        this.timer = timer;
         this.name = name;
         this.recent = recent;
     }
@@ -80,7 +78,9 @@ public final class BrowserStream<T> {
                         return source.open(cursor, recent, both);
                     }
                 },
-                formatter, timer, name,
+                formatter,
+                timer,
+                name,
                 recent);
     }
 
@@ -124,7 +124,8 @@ public final class BrowserStream<T> {
         response.setCacheControl("no-store, no-transform");
         ServerHttpRequest request = exchange.getRequest();
         String header = request.getHeaders().getFirst("Last-Event-ID");
-        return events(header != null ? header : request.getQueryParams().getFirst("lastEventId")).doOnComplete(() -> StalledResponseCloser.closeSoon(exchange.getResponse(), timer));
+        return events(header != null ? header : request.getQueryParams().getFirst("lastEventId"))
+                .doOnComplete(() -> StalledResponseCloser.closeSoon(exchange.getResponse(), timer));
     }
 
     /**
@@ -136,7 +137,10 @@ public final class BrowserStream<T> {
      * @return the events. They complete when the instance leaves the cluster or has too many clients, so that the browser reconnects
      */
     public Flux<ServerSentEvent<T>> events(@Nullable String lastEventId) {
-return resume(lastEventId).index((index, event) -> formatter.format(event, name, index == 0)).switchIfEmpty(Mono.fromSupplier(formatter::leaving)).onErrorResume(RejectedExecutionException.class, full -> Mono.just(formatter.refusal()));
+        return resume(lastEventId)
+                .index((index, event) -> formatter.format(event, name, index == 0))
+                .switchIfEmpty(Mono.fromSupplier(formatter::leaving))
+                .onErrorResume(RejectedExecutionException.class, full -> Mono.just(formatter.refusal()));
     }
 
     /**

@@ -1,26 +1,23 @@
 package dev.grapevine.spring.web;
 
-import dev.grapevine.codec.Codec;
-import java.util.Objects;
-import reactor.core.Exceptions;
 import dev.grapevine.Grapevine;
+import dev.grapevine.codec.Codec;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.spring.support.Mocks;
 import dev.grapevine.spring.web.StreamEvent.Kind;
 import dev.grapevine.topic.Topic;
-import java.security.SecureRandom;
-import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import reactor.core.Disposable;
 import reactor.core.Disposables;
+import reactor.core.Exceptions;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.FluxSink;
 import reactor.core.publisher.Mono;
@@ -62,9 +59,15 @@ public final class BrowserStreams {
      * @param grapevine the node
      * @param settings the settings
      * @param scheduler provides the wall clock and the timers, and runs the clients of topics. It is not disposed
- * @param json a codec that encodes values as the web server does, to find line breaks in raw JSON; null for none
+     * @param json a codec that encodes values as the web server does, to find line breaks in raw JSON; null for none
      */
-    public BrowserStreams(Grapevine grapevine, GrapevineStreamsProperties settings, Scheduler scheduler, @Nullable Codec<Object> json) { this.formatter = new EventFormatter(settings.retry(), json); this.grapevine = grapevine;
+    public BrowserStreams(
+            Grapevine grapevine,
+            GrapevineStreamsProperties settings,
+            Scheduler scheduler,
+            @Nullable Codec<Object> json) {
+        this.formatter = new EventFormatter(settings.retry(), json);
+        this.grapevine = grapevine;
         this.settings = settings;
         this.scheduler = scheduler;
         this.counts = new StreamCounts(() -> scheduler.now(TimeUnit.MILLISECONDS));
@@ -96,7 +99,8 @@ public final class BrowserStreams {
                                 FluxSink.OverflowStrategy.ERROR));
                     }
                 },
-                formatter, scheduler,
+                formatter,
+                scheduler,
                 null,
                 0);
     }
@@ -122,10 +126,13 @@ public final class BrowserStreams {
                     @Override
                     public <R> Flux<StreamEvent<R>> open(
                             @Nullable String cursor, int recent, Function<MapEntry<K, V>, @Nullable R> select) {
-                        return admit(registry -> Flux.<StreamEvent<R>>merge(1, entries(map, select), heartbeats()).onErrorComplete(Exceptions::isOverflow).takeUntilOther(registry.onClose()));
+                        return admit(registry -> Flux.<StreamEvent<R>>merge(1, entries(map, select), heartbeats())
+                                .onErrorComplete(Exceptions::isOverflow)
+                                .takeUntilOther(registry.onClose()));
                     }
                 },
-                formatter, scheduler,
+                formatter,
+                scheduler,
                 null,
                 0);
     }
@@ -154,7 +161,7 @@ public final class BrowserStreams {
     }
 
     /** Overflows if the client stops reading. That ends its stream, which would otherwise hold each changed key. */
-private <R> Flux<StreamEvent<R>> heartbeats() {
+    private <R> Flux<StreamEvent<R>> heartbeats() {
         return Flux.interval(settings.heartbeat(), scheduler).map(tick -> signal(Kind.HEARTBEAT));
     }
 
@@ -175,8 +182,6 @@ private <R> Flux<StreamEvent<R>> heartbeats() {
                 .doFinally(signal -> counts.clients.decrementAndGet());
     }
 
-    
-
     /** Serves clients from the node's initial sync until it leaves. Spring Boot calls this. */
     public synchronized void start() {
         if (!running.isDisposed() || Mocks.isMock(grapevine)) {
@@ -187,12 +192,20 @@ private <R> Flux<StreamEvent<R>> heartbeats() {
         }
         hasStarted = true;
         Sinks.One<FeedRegistry> opened = feeds;
-FeedRegistry registry = new FeedRegistry(grapevine, settings, scheduler, counts.bufferedBytes);
-registry.followMembers();
-running = grapevine.ready().doOnSuccess(ready -> { registry.open(declared); Sinks.EmitResult unused = opened.tryEmitValue(registry); })
-.onErrorResume(IllegalStateException.class, stopped -> Mono.empty()).then(Mono.never()).takeUntilOther(grapevine.joinState().filter(JoinState.LEFT::equals))
+        FeedRegistry registry = new FeedRegistry(grapevine, settings, scheduler, counts.bufferedBytes);
+        registry.followMembers();
+        running = grapevine
+                .ready()
+                .doOnSuccess(ready -> {
+                    registry.open(declared);
+                    Sinks.EmitResult unused = opened.tryEmitValue(registry);
+                })
+                .onErrorResume(IllegalStateException.class, stopped -> Mono.empty())
+                .then(Mono.never())
+                .takeUntilOther(grapevine.joinState().filter(JoinState.LEFT::equals))
                 .doFinally(signal -> {
-                    registry.close(); Sinks.EmitResult unused = opened.tryEmitEmpty();
+                    registry.close();
+                    Sinks.EmitResult unused = opened.tryEmitEmpty();
                 })
                 .subscribe();
     }

@@ -1,15 +1,15 @@
 package dev.grapevine.spring.web;
 
-import java.util.ArrayList;
-import java.util.List;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.topic.Priority;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
@@ -50,9 +50,9 @@ final class Cursor {
     long time;
 
     /** The fingerprints of the young members that the instance had seen by then; see {@link MemberHistory}. */
-List<Integer> witnessed = List.of();
+    List<Integer> witnessed = List.of();
 
-Cursor(long time) {
+    Cursor(long time) {
         this.time = time;
     }
 
@@ -62,9 +62,11 @@ Cursor(long time) {
         return ((digest >>> 16) << 1) | (priority == Priority.CRITICAL ? CRITICAL : 0);
     }
 
-    static int fingerprint(Origin member) { return (int) (key(member, Priority.NORMAL) >>> 25); }
+    static int fingerprint(Origin member) {
+        return (int) (key(member, Priority.NORMAL) >>> 25);
+    }
 
-/** The finalizer of SplitMix64. */
+    /** The finalizer of SplitMix64. */
     private static long mix(long bits) {
         long z = (bits ^ (bits >>> 30)) * 0xbf58476d1ce4e5b9L;
         z = (z ^ (z >>> 27)) * 0x94d049bb133111ebL;
@@ -81,8 +83,10 @@ Cursor(long time) {
     }
 
     String encode(byte[] scope) {
-        ByteBuffer out = ByteBuffer.allocate(15 + 3 * witnessed.size() +  positions.size() * MAX_STREAM_BYTES);
-        putNumber(out, time); out.put((byte) witnessed.size()); witnessed.forEach(member -> out.put((byte) (member >>> 16)).putShort(member.shortValue()));
+        ByteBuffer out = ByteBuffer.allocate(15 + 3 * witnessed.size() + positions.size() * MAX_STREAM_BYTES);
+        putNumber(out, time);
+        out.put((byte) witnessed.size());
+        witnessed.forEach(member -> out.put((byte) (member >>> 16)).putShort(member.shortValue()));
         positions.forEach((key, position) -> {
             int flags = (position.departedAt != 0 ? DEPARTED : 0) | (position.lostAt != 0 ? LOST : 0);
             if (flags != 0 || position.sequence > 0) {
@@ -116,7 +120,11 @@ Cursor(long time) {
     }
 
     private static Cursor read(ByteBuffer in) {
-        Cursor cursor = new Cursor(getNumber(in)); cursor.witnessed = new ArrayList<>(); for (int count = in.get(); count > 0; count--) { cursor.witnessed.add((Byte.toUnsignedInt(in.get()) << 16) | Short.toUnsignedInt(in.getShort())); }
+        Cursor cursor = new Cursor(getNumber(in));
+        cursor.witnessed = new ArrayList<>();
+        for (int count = in.get(); count > 0; count--) {
+            cursor.witnessed.add((Byte.toUnsignedInt(in.get()) << 16) | Short.toUnsignedInt(in.getShort()));
+        }
         while (in.hasRemaining()) {
             long digest = (Short.toUnsignedLong(in.getShort()) << 32) | Integer.toUnsignedLong(in.getInt());
             int flags = in.get();

@@ -1,61 +1,90 @@
 package dev.grapevine.spring.web;
 
 import dev.grapevine.codec.Codec;
+import dev.grapevine.spring.web.StreamEvent.Kind;
 import java.nio.charset.StandardCharsets;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
-import dev.grapevine.spring.web.StreamEvent.Kind;
 import org.springframework.http.codec.ServerSentEvent;
-import java.util.regex.Pattern;
-import java.security.SecureRandom;
 
 /** Builds server-sent events that a browser reads as they were meant. */
 final class EventFormatter {
 
-/** True from Spring Framework 7.1 on. */
-private static final boolean SPRING_ADDS_SPACE = ServerSentEvent.builder("x").build().format().endsWith(" ");
+    /** True from Spring Framework 7.1 on. */
+    private static final boolean SPRING_ADDS_SPACE =
+            ServerSentEvent.builder("x").build().format().endsWith(" ");
 
-private static final String REFUSED = "too many clients";
-private static final int REFUSAL_BACKOFF = 5;
+    private static final String REFUSED = "too many clients";
+    private static final int REFUSAL_BACKOFF = 5;
 
-private final RandomGenerator random = new SecureRandom();
-private final long averageRetry;
-private final @Nullable Codec<Object> json;
+    private final RandomGenerator random = new SecureRandom();
+    private final long averageRetry;
+    private final @Nullable Codec<Object> json;
 
-EventFormatter(Duration retry, @Nullable Codec<Object> json) { this.averageRetry = retry.toMillis(); this.json = json; }
+    EventFormatter(Duration retry, @Nullable Codec<Object> json) {
+        this.averageRetry = retry.toMillis();
+        this.json = json;
+    }
 
-@SuppressWarnings("unchecked") // Spring writes a string as it is, for any T
-<T> ServerSentEvent<T> format(StreamEvent<T> event, @Nullable String name, boolean isFirst) {
- Object data = event.value() == null ? "null" : asTextIfMultiline(event.value());
- if (!SPRING_ADDS_SPACE && data instanceof String text) { data = padLines(text); }
- ServerSentEvent.Builder<T> builder = ServerSentEvent.builder((T) data);
- String type = type(event.kind(), name);
- if (type != null) { builder.event(type); }
- if (event.cursor() != null) { builder.id(event.cursor()); }
- return (isFirst ? builder.retry(retry()) : builder).build(); }
+    @SuppressWarnings("unchecked") // Spring writes a string as it is, for any T
+    <T> ServerSentEvent<T> format(StreamEvent<T> event, @Nullable String name, boolean isFirst) {
+        Object data = event.value() == null ? "null" : asTextIfMultiline(event.value());
+        if (!SPRING_ADDS_SPACE && data instanceof String text) {
+            data = padLines(text);
+        }
+        ServerSentEvent.Builder<T> builder = ServerSentEvent.builder((T) data);
+        String type = type(event.kind(), name);
+        if (type != null) {
+            builder.event(type);
+        }
+        if (event.cursor() != null) {
+            builder.id(event.cursor());
+        }
+        return (isFirst ? builder.retry(retry()) : builder).build();
+    }
 
-/** Spring escapes line breaks in strings, but not those that a raw value puts into JSON. */
-private Object asTextIfMultiline(Object value) {
- if (json == null || value instanceof String) { return value; }
- String text = new String(json.encode(value).toArray(), StandardCharsets.UTF_8);
- return text.indexOf('\n') < 0 && text.indexOf('\r') < 0 ? value : text; }
+    /** Spring escapes line breaks in strings, but not those that a raw value puts into JSON. */
+    private Object asTextIfMultiline(Object value) {
+        if (json == null || value instanceof String) {
+            return value;
+        }
+        String text = new String(json.encode(value).toArray(), StandardCharsets.UTF_8);
+        return text.indexOf('\n') < 0 && text.indexOf('\r') < 0 ? value : text;
+    }
 
-/** A client drops one space after "data:". */
-private static String padLines(String text) { return (text.startsWith(" ") ? " " + text : text).replace("\n ", "\n  ").replace("\r ", "\r  "); }
+    /** A client drops one space after "data:". */
+    private static String padLines(String text) {
+        return (text.startsWith(" ") ? " " + text : text).replace("\n ", "\n  ").replace("\r ", "\r  ");
+    }
 
-private static @Nullable String type(Kind kind, @Nullable String name) {
- if (kind == Kind.MESSAGE) { return name; }
- String type = kind.name().toLowerCase(Locale.ROOT);
- return name == null || kind == Kind.HEARTBEAT ? type : name + "-" + type; }
+    private static @Nullable String type(Kind kind, @Nullable String name) {
+        if (kind == Kind.MESSAGE) {
+            return name;
+        }
+        String type = kind.name().toLowerCase(Locale.ROOT);
+        return name == null || kind == Kind.HEARTBEAT ? type : name + "-" + type;
+    }
 
-<T> ServerSentEvent<T> leaving() { return ServerSentEvent.<T>builder().comment("leaving").retry(retry()).build(); }
+    <T> ServerSentEvent<T> leaving() {
+        return ServerSentEvent.<T>builder().comment("leaving").retry(retry()).build();
+    }
 
-/** An error status would end an {@code EventSource} for good. */
-<T> ServerSentEvent<T> refusal() { return ServerSentEvent.<T>builder().comment(REFUSED).retry(retry().multipliedBy(REFUSAL_BACKOFF)).build(); }
+    /** An error status would end an {@code EventSource} for good. */
+    <T> ServerSentEvent<T> refusal() {
+        return ServerSentEvent.<T>builder()
+                .comment(REFUSED)
+                .retry(retry().multipliedBy(REFUSAL_BACKOFF))
+                .build();
+    }
 
-static boolean isRefusal(ServerSentEvent<?> event) { return REFUSED.equals(event.comment()); }
+    static boolean isRefusal(ServerSentEvent<?> event) {
+        return REFUSED.equals(event.comment());
+    }
 
-private Duration retry() { return Duration.ofMillis(averageRetry / 2 + random.nextLong(averageRetry + 1)); }
+    private Duration retry() {
+        return Duration.ofMillis(averageRetry / 2 + random.nextLong(averageRetry + 1));
+    }
 }

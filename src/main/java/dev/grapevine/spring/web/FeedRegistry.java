@@ -1,14 +1,10 @@
 package dev.grapevine.spring.web;
 
 import dev.grapevine.Grapevine;
-import dev.grapevine.membership.Member;
-import dev.grapevine.membership.Origin;
 import dev.grapevine.topic.Topic;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -27,9 +23,9 @@ final class FeedRegistry {
     private static final Duration SWEEP_INTERVAL = Duration.ofSeconds(10);
 
     /** Messages this young are evicted last, since prompt clients may still be reading them. */
-private static final long UNREAD_MILLIS = 1_000;
+    private static final long UNREAD_MILLIS = 1_000;
 
-/** Identifies a feed. A topic and its envelope view have the same name and codec name. */
+    /** Identifies a feed. A topic and its envelope view have the same name and codec name. */
     record Key(String topic, String codec, Class<?> codecType) {
         static Key of(Topic<?> topic) {
             return new Key(topic.name(), topic.codec().name(), topic.codec().getClass());
@@ -55,7 +51,6 @@ private static final long UNREAD_MILLIS = 1_000;
         this.settings = settings;
         this.scheduler = scheduler;
         this.bytes = bytes;
-        
     }
 
     private long now() {
@@ -63,10 +58,14 @@ private static final long UNREAD_MILLIS = 1_000;
     }
 
     /** Called before the join, since a member that leaves before the feeds are open takes its messages along. */
-void followMembers() { tasks.add(grapevine.views().subscribe(view -> onView())); }
+    void followMembers() {
+        tasks.add(grapevine.views().subscribe(view -> onView()));
+    }
 
-/** Opens the feeds that stay open without clients. */
-synchronized void open(Map<Key, Topic<?>> declared) { members = members.next(grapevine.members(), now()); openedAt = now();
+    /** Opens the feeds that stay open without clients. */
+    synchronized void open(Map<Key, Topic<?>> declared) {
+        members = members.next(grapevine.members(), now());
+        openedAt = now();
         permanent.addAll(declared.keySet());
         declared.values().forEach(this::feed);
         long interval = SWEEP_INTERVAL.toMillis();
@@ -74,9 +73,10 @@ synchronized void open(Map<Key, Topic<?>> declared) { members = members.next(gra
     }
 
     /** Reads the latest view, because the one that was emitted may be older than the one that {@link #open} read. */
-private synchronized void onView() {
+    private synchronized void onView() {
         long now = now();
-        MemberHistory current = members.next(grapevine.members(), now); if (!current.containsAll(members)) {
+        MemberHistory current = members.next(grapevine.members(), now);
+        if (!current.containsAll(members)) {
             lastDeparture = now;
         }
         members = current;
@@ -107,8 +107,13 @@ private synchronized void onView() {
                 closeIdle(now());
             }
             long retention = settings.retention().toMillis();
-            ReplayBuffer<T> buffer = new ReplayBuffer<>(retention, new ReplayBuffer.Owner(grapevine.self().origin(), openedAt), horizon(topic, key), members);
-            feed = new TopicFeed<>(topic, Cursor.scope(grapevine.cluster(), topic.name()), buffer, this::now, this::resized);
+            ReplayBuffer<T> buffer = new ReplayBuffer<>(
+                    retention,
+                    new ReplayBuffer.Owner(grapevine.self().origin(), openedAt),
+                    horizon(topic, key),
+                    members);
+            feed = new TopicFeed<>(
+                    topic, Cursor.scope(grapevine.cluster(), topic.name()), buffer, this::now, this::resized);
             if (tasks.isDisposed()) {
                 feed.close();
             } else {
@@ -126,9 +131,9 @@ private synchronized void onView() {
             return now();
         }
         long margin = settings.retention().toMillis() / 2;
-long afterDeparture = lastDeparture == 0 ? 0 : Math.min(now(), lastDeparture + margin);
-// A node remembers only so many of a publisher's idle topics.
-return permanent.contains(key) ? afterDeparture : Math.max(afterDeparture, now() - margin);
+        long afterDeparture = lastDeparture == 0 ? 0 : Math.min(now(), lastDeparture + margin);
+        // A node remembers only so many of a publisher's idle topics.
+        return permanent.contains(key) ? afterDeparture : Math.max(afterDeparture, now() - margin);
     }
 
     /** Over budget, trims the largest buffers, so that a busy topic does not evict the messages of quiet ones. */
@@ -140,7 +145,9 @@ return permanent.contains(key) ? afterDeparture : Math.max(afterDeparture, now()
                         feeds.values().stream().mapToLong(TopicFeed::bytes).toArray();
                 long cap = fairShare(sizes, budget - budget / 8); // the slack amortises this scan
                 feeds.values().forEach(feed -> feed.trim(cap, now() - UNREAD_MILLIS));
-if (bytes.get() > budget - budget / 16) { feeds.values().forEach(feed -> feed.trim(cap, Long.MAX_VALUE)); }
+                if (bytes.get() > budget - budget / 16) {
+                    feeds.values().forEach(feed -> feed.trim(cap, Long.MAX_VALUE));
+                }
             } finally {
                 isTrimming.set(false);
             }

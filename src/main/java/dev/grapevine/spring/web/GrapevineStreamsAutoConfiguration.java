@@ -1,9 +1,8 @@
 package dev.grapevine.spring.web;
 
-import dev.grapevine.spring.GrapevineJson;
-import org.springframework.boot.autoconfigure.condition.SearchStrategy;
 import dev.grapevine.Grapevine;
 import dev.grapevine.spring.GrapevineAutoConfiguration;
+import dev.grapevine.spring.GrapevineJson;
 import dev.grapevine.spring.GrapevineLifecycle;
 import dev.grapevine.spring.support.OnEnabled;
 import org.springframework.beans.factory.ObjectProvider;
@@ -13,6 +12,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.autoconfigure.condition.SearchStrategy;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
@@ -46,9 +46,15 @@ public class GrapevineStreamsAutoConfiguration {
     BrowserStreams grapevineBrowserStreams(
             Grapevine grapevine,
             GrapevineStreamsProperties properties,
-            ObjectProvider<GrapevineJson> json, @Qualifier(THREADS) Scheduler threads,
+            ObjectProvider<GrapevineJson> json,
+            @Qualifier(THREADS) Scheduler threads,
             @Qualifier(GrapevineAutoConfiguration.SCHEDULER) ObjectProvider<Scheduler> application) {
-        GrapevineJson codecs = json.getIfUnique(); return new BrowserStreams(grapevine, properties, application.getIfAvailable(() -> threads), codecs == null ? null : codecs.codec(Object.class));
+        GrapevineJson codecs = json.getIfUnique();
+        return new BrowserStreams(
+                grapevine,
+                properties,
+                application.getIfAvailable(() -> threads),
+                codecs == null ? null : codecs.codec(Object.class));
     }
 
     @Bean

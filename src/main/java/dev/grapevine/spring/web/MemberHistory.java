@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+
 /**
  * The members of a view, and when this instance first saw each. Immutable.
  *
@@ -13,30 +14,49 @@ import java.util.Map;
  */
 final class MemberHistory {
 
-private static final int MAX_WITNESSED = 32;
+    private static final int MAX_WITNESSED = 32;
 
-private final Map<Origin, Long> joinedAt;
-private final List<Map.Entry<Origin, Long>> youngest;
+    private final Map<Origin, Long> joinedAt;
+    private final List<Map.Entry<Origin, Long>> youngest;
 
-MemberHistory(Map<Origin, Long> joinedAt) {
- this.joinedAt = joinedAt;
- this.youngest = joinedAt.entrySet().stream().sorted(Map.Entry.<Origin, Long>comparingByValue().thenComparing(Map.Entry.comparingByKey()).reversed()).limit(MAX_WITNESSED).toList(); }
+    MemberHistory(Map<Origin, Long> joinedAt) {
+        this.joinedAt = joinedAt;
+        this.youngest = joinedAt.entrySet().stream()
+                .sorted(Map.Entry.<Origin, Long>comparingByValue()
+                        .thenComparing(Map.Entry.comparingByKey())
+                        .reversed())
+                .limit(MAX_WITNESSED)
+                .toList();
+    }
 
-MemberHistory next(List<Member> view, long now) {
- Map<Origin, Long> current = new HashMap<>();
- view.forEach(member -> current.put(member.origin(), joinedAt(member.origin(), now)));
- return new MemberHistory(current); }
+    MemberHistory next(List<Member> view, long now) {
+        Map<Origin, Long> current = new HashMap<>();
+        view.forEach(member -> current.put(member.origin(), joinedAt(member.origin(), now)));
+        return new MemberHistory(current);
+    }
 
-boolean contains(Origin member) { return joinedAt.containsKey(member); }
+    boolean contains(Origin member) {
+        return joinedAt.containsKey(member);
+    }
 
-boolean containsAll(MemberHistory other) { return joinedAt.keySet().containsAll(other.joinedAt.keySet()); }
+    boolean containsAll(MemberHistory other) {
+        return joinedAt.keySet().containsAll(other.joinedAt.keySet());
+    }
 
-long joinedAt(Origin member, long ifUnknown) { return joinedAt.getOrDefault(member, ifUnknown); }
+    long joinedAt(Origin member, long ifUnknown) {
+        return joinedAt.getOrDefault(member, ifUnknown);
+    }
 
-/** Returns the fingerprints of the members that joined within a period. */
-List<Integer> joinedBetween(long after, long until) {
- List<Integer> young = new ArrayList<>();
- for (Map.Entry<Origin, Long> member : youngest) {
-  if (member.getValue() <= after) { break; } else if (member.getValue() <= until) { young.add(Cursor.fingerprint(member.getKey())); } }
- return young; }
+    /** Returns the fingerprints of the members that joined within a period. */
+    List<Integer> joinedBetween(long after, long until) {
+        List<Integer> young = new ArrayList<>();
+        for (Map.Entry<Origin, Long> member : youngest) {
+            if (member.getValue() <= after) {
+                break;
+            } else if (member.getValue() <= until) {
+                young.add(Cursor.fingerprint(member.getKey()));
+            }
+        }
+        return young;
+    }
 }

@@ -26,7 +26,7 @@ final class ReplayBuffer<T> {
     /** How long a loss outlives a view that lists the publisher, since views and gaps arrive on different threads. */
     private static final long VIEW_LAG = 10_000;
 
-private static final int MAX_FORGOTTEN = 256;
+    private static final int MAX_FORGOTTEN = 256;
 
     /**
      * A message, or a gap if there is no value.
@@ -37,9 +37,9 @@ private static final int MAX_FORGOTTEN = 256;
     record Entry<T>(Stream stream, long sequence, @Nullable T value, long previous, long arrival, int weight) {}
 
     /** The instance that holds a buffer, and the time since which it serves clients. */
-record Owner(Origin member, long since) {}
+    record Owner(Origin member, long since) {}
 
-/** The messages of one publisher and priority. */
+    /** The messages of one publisher and priority. */
     static final class Stream {
         final Origin publisher;
         final long key;
@@ -66,10 +66,10 @@ record Owner(Origin member, long since) {}
     private final Map<Long, Stream> streams = new LinkedHashMap<>();
     private final List<@Nullable Entry<T>> entries = new ArrayList<>();
     private final Owner owner;
-/** Lost streams whose retention has ended, in case their publisher was only partitioned. */
-private final Map<Long, Stream> forgotten = new LinkedHashMap<>();
-/** Volatile, because clients read it without the lock. */
-private volatile MemberHistory members;
+    /** Lost streams whose retention has ended, in case their publisher was only partitioned. */
+    private final Map<Long, Stream> forgotten = new LinkedHashMap<>();
+    /** Volatile, because clients read it without the lock. */
+    private volatile MemberHistory members;
     /** The index of the first slot of {@link #entries}. Slots before {@link #first} are empty. */
     private long offset;
 
@@ -82,19 +82,24 @@ private volatile MemberHistory members;
      * Creates an empty buffer.
      *
      * @param horizon see {@link #horizon()}
-     
+     *
      */
-    ReplayBuffer(long retention, Owner owner, long horizon, MemberHistory members) { this.owner = owner;
+    ReplayBuffer(long retention, Owner owner, long horizon, MemberHistory members) {
+        this.owner = owner;
         this.retention = retention;
         this.horizon = horizon;
         this.members = members;
     }
 
-    Owner owner() { return owner; }
+    Owner owner() {
+        return owner;
+    }
 
-MemberHistory members() { return members; }
+    MemberHistory members() {
+        return members;
+    }
 
-long retention() {
+    long retention() {
         return retention;
     }
 
@@ -171,9 +176,11 @@ long retention() {
 
     private Stream stream(Origin publisher, Priority priority, long now) {
         long key = Cursor.key(publisher, priority);
-Stream returned = forgotten.get(key);
-if (returned != null) { restore(returned); }
-return streams.computeIfAbsent(key, absent -> {
+        Stream returned = forgotten.get(key);
+        if (returned != null) {
+            restore(returned);
+        }
+        return streams.computeIfAbsent(key, absent -> {
             Stream stream = new Stream(publisher, key);
             stream.departedAt = members.contains(publisher) ? 0 : now;
             version++;
@@ -192,8 +199,13 @@ return streams.computeIfAbsent(key, absent -> {
     }
 
     /** Applies the current view, and drops the messages and departed publishers whose retention has ended. */
-    void update(MemberHistory view, long now) { members = view;
-for (Stream stream : List.copyOf(forgotten.values())) { if (view.contains(stream.publisher)) { restore(stream); } }
+    void update(MemberHistory view, long now) {
+        members = view;
+        for (Stream stream : List.copyOf(forgotten.values())) {
+            if (view.contains(stream.publisher)) {
+                restore(stream);
+            }
+        }
         while (first < end() && get(first).arrival() <= now - retention) {
             evict();
         }
@@ -209,19 +221,34 @@ for (Stream stream : List.copyOf(forgotten.values())) { if (view.contains(stream
                 version++;
             } else if (!isMember && stream.departedAt <= now - retention && stream.lastIndex < first) {
                 horizon = Math.max(horizon, stream.departedAt + retention / 2);
-                all.remove(); remember(stream); version++;
+                all.remove();
+                remember(stream);
+                version++;
             }
         }
     }
 
     private void remember(Stream stream) {
- if (stream.lostAt != 0 && stream.head > 0) { forgotten.put(stream.key, stream); }
- if (forgotten.size() > MAX_FORGOTTEN) { forgotten.remove(forgotten.keySet().iterator().next()); } }
+        if (stream.lostAt != 0 && stream.head > 0) {
+            forgotten.put(stream.key, stream);
+        }
+        if (forgotten.size() > MAX_FORGOTTEN) {
+            forgotten.remove(forgotten.keySet().iterator().next());
+        }
+    }
 
-/** Cursors have dropped the stream. They must name it again, or another instance would repeat its messages. */
-private void restore(Stream stream) { forgotten.remove(stream.key); stream.departedAt = 0; stream.lostAt = 0; streams.put(stream.key, stream); version++; }
+    /** Cursors have dropped the stream. They must name it again, or another instance would repeat its messages. */
+    private void restore(Stream stream) {
+        forgotten.remove(stream.key);
+        stream.departedAt = 0;
+        stream.lostAt = 0;
+        streams.put(stream.key, stream);
+        version++;
+    }
 
-/** Evicts the oldest entries that arrived before a time, until at most the given size remains. */ void trim(long maxBytes, long before) { while (bytes > maxBytes && get(first).arrival() < before) {
+    /** Evicts the oldest entries that arrived before a time, until at most the given size remains. */
+    void trim(long maxBytes, long before) {
+        while (bytes > maxBytes && get(first).arrival() < before) {
             evict();
         }
     }

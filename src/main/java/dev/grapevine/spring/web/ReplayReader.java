@@ -20,9 +20,9 @@ final class ReplayReader<T> {
     static final long DISCOVERY_MILLIS = 5_000;
 
     /** Instances detect one loss within this time of each other. */
-private static final long SAME_LOSS_MILLIS = 10_000;
+    private static final long SAME_LOSS_MILLIS = 10_000;
 
-private static final long NEVER = Long.MAX_VALUE;
+    private static final long NEVER = Long.MAX_VALUE;
 
     private final ReplayBuffer<T> buffer;
     private final Cursor cursor;
@@ -72,8 +72,11 @@ private static final long NEVER = Long.MAX_VALUE;
         ReplayReader<T> reader = new ReplayReader<>(buffer, cursor);
         reader.discoveryDeadline = now + DISCOVERY_MILLIS;
         ReplayBuffer.Owner owner = buffer.owner();
-if (cursor.time < owner.since() + buffer.retention() / 2 && !cursor.witnessed.contains(Cursor.fingerprint(owner.member()))) { reader.reset(ResetReason.UNKNOWN_HISTORY); }
-buffer.streams().forEach(reader::skipIfForgotten);
+        if (cursor.time < owner.since() + buffer.retention() / 2
+                && !cursor.witnessed.contains(Cursor.fingerprint(owner.member()))) {
+            reader.reset(ResetReason.UNKNOWN_HISTORY);
+        }
+        buffer.streams().forEach(reader::skipIfForgotten);
         reader.seek(now);
         return reader;
     }
@@ -143,10 +146,13 @@ buffer.streams().forEach(reader::skipIfForgotten);
     }
 
     /** Returns whether another instance has reported this very loss, rather than an earlier one. */
-private static boolean wasTold(Position position, Stream stream) {
- return position.lostAt == Cursor.TOLD && position.sequence >= stream.head && stream.lostAt <= position.departedAt + SAME_LOSS_MILLIS; }
+    private static boolean wasTold(Position position, Stream stream) {
+        return position.lostAt == Cursor.TOLD
+                && position.sequence >= stream.head
+                && stream.lostAt <= position.departedAt + SAME_LOSS_MILLIS;
+    }
 
-/** Returns the next message without consuming it, or null if there is none. A reset that is due precedes it. */
+    /** Returns the next message without consuming it, or null if there is none. A reset that is due precedes it. */
     @Nullable Entry<T> peek(long now) {
         if (version != buffer.version() || index < buffer.first()) {
             reconcile(now);
@@ -223,5 +229,8 @@ private static boolean wasTold(Position position, Stream stream) {
         return hasSkipped;
     }
 
-    Cursor cursor() { cursor.witnessed = buffer.members().joinedBetween(cursor.time - buffer.retention(), cursor.time); return cursor; }
+    Cursor cursor() {
+        cursor.witnessed = buffer.members().joinedBetween(cursor.time - buffer.retention(), cursor.time);
+        return cursor;
+    }
 }

@@ -28,7 +28,8 @@ final class TopicClient<T, R> {
     private final Scheduler.Worker worker;
     private final StreamCounts counts;
     private final AtomicBoolean isScheduled = new AtomicBoolean();
-    private boolean isHeartbeatDue = true; private boolean hasEmitted;
+    private boolean isHeartbeatDue = true;
+    private boolean hasEmitted;
 
     TopicClient(
             TopicFeed<T> feed,
@@ -130,7 +131,8 @@ final class TopicClient<T, R> {
 
     private void emit(Kind kind, @Nullable R value) {
 
-        hasEmitted = true; sink.next(new StreamEvent<>(kind, reader.cursor().encode(feed.scope()), value));
+        hasEmitted = true;
+        sink.next(new StreamEvent<>(kind, reader.cursor().encode(feed.scope()), value));
     }
 
     private void finish(long now) {
@@ -140,7 +142,10 @@ final class TopicClient<T, R> {
             return;
         }
         // The next instance may have joined since the last heartbeat, and needs a cursor that says so.
-        if (hasEmitted && sink.requestedFromDownstream() > 0 && feed.peek(reader, now) == null && reader.takeReset() == null) {
+        if (hasEmitted
+                && sink.requestedFromDownstream() > 0
+                && feed.peek(reader, now) == null
+                && reader.takeReset() == null) {
             emit(Kind.HEARTBEAT, null);
         }
         sink.complete();

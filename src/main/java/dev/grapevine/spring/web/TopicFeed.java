@@ -1,14 +1,12 @@
 package dev.grapevine.spring.web;
 
 import dev.grapevine.codec.Codec;
-import dev.grapevine.membership.Origin;
 import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Start;
 import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongConsumer;
@@ -92,7 +90,9 @@ final class TopicFeed<T> {
         change(() -> buffer.update(members, clock.getAsLong()));
     }
 
-    void trim(long maxBytes, long before) { change(() -> buffer.trim(maxBytes, before)); }
+    void trim(long maxBytes, long before) {
+        change(() -> buffer.trim(maxBytes, before));
+    }
 
     private void change(Runnable change) {
         long growth;
@@ -166,7 +166,8 @@ final class TopicFeed<T> {
     /** Ends the subscription and all clients, and empties the buffer. */
     void close() {
         isClosed = true;
-        subscription.dispose(); trim(0, Long.MAX_VALUE);
+        subscription.dispose();
+        trim(0, Long.MAX_VALUE);
         clients.forEach(TopicClient::wake);
     }
 

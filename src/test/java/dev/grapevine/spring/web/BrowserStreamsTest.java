@@ -1,7 +1,5 @@
 package dev.grapevine.spring.web;
 
-import dev.grapevine.simulation.Partition;
-import java.util.Set;
 import static dev.grapevine.spring.web.StreamCluster.LONG;
 import static dev.grapevine.spring.web.StreamCluster.SOON;
 import static dev.grapevine.spring.web.StreamEvent.Kind.RESET;
@@ -12,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.header.Headers;
 import dev.grapevine.replicated.ReplicatedMap;
+import dev.grapevine.simulation.Partition;
 import dev.grapevine.simulation.SimulatedCluster;
 import dev.grapevine.topic.Priority;
 import dev.grapevine.topic.Topic;
@@ -20,6 +19,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -285,7 +285,8 @@ class BrowserStreamsTest {
                 .containsExactly("y", "z");
     }
 
-@Test void aNewClientOfAnInstanceThatHasLeftStartsFromNowElsewhere() {
+    @Test
+    void aNewClientOfAnInstanceThatHasLeftStartsFromNowElsewhere() {
         site.publish(1, "old1", "old2", "old3");
         cluster.await(cluster.node(0).leave(), LONG);
         cluster.advance(SOON);
@@ -294,7 +295,8 @@ class BrowserStreamsTest {
         assertThat(browser.seen()).isEmpty();
     }
 
-@Test void aPublisherThatReturnsFromALongPartitionIsNotRepeated() {
+    @Test
+    void aPublisherThatReturnsFromALongPartitionIsNotRepeated() {
         Browser<String> browser = site.open(room(0));
         Topic<String> room = site.topic(2, "room");
         site.publish(room, "a", "b");
@@ -306,10 +308,10 @@ class BrowserStreamsTest {
         site.connect(browser, room(1));
         cluster.advance(LONG);
         assertThat(browser.seen()).containsExactly("a", "b", RESET, RESET);
-        
     }
 
-@Test void aClockThatIsThirtySecondsBehindHidesNoLoss() {
+    @Test
+    void aClockThatIsThirtySecondsBehindHidesNoLoss() {
         StreamCluster skewed =
                 new StreamCluster(SimulatedCluster.builder().members(3).start(), node -> node == 2 ? -30_000 : 0);
         skewed.cluster.advance(LONG);
@@ -323,7 +325,8 @@ class BrowserStreamsTest {
         assertThat(browser.seen()).containsAnyOf("a", RESET);
     }
 
-@Test void aSecondLossOfAPublisherIsReported() {
+    @Test
+    void aSecondLossOfAPublisherIsReported() {
         Browser<String> browser = site.open(site.news(0));
         site.publish(2, "a");
         Partition first = cluster.partition(Set.of(2), Set.of(0, 1));
@@ -342,7 +345,8 @@ class BrowserStreamsTest {
         assertThat(browser.seen().subList(before, browser.seen().size())).contains(RESET);
     }
 
-@Test void aMessageOfATopicThatBecameIdleIsNotLostSilently() {
+    @Test
+    void aMessageOfATopicThatBecameIdleIsNotLostSilently() {
         Browser<String> browser = site.open(room(0));
         browser.disconnect();
         site.publish(site.topic(2, "room"), "a");
@@ -352,7 +356,8 @@ class BrowserStreamsTest {
         assertThat(browser.seen()).containsExactly(RESET);
     }
 
-@Test void aCaughtUpClientOfAnIdleTopicMovesWithoutAReset() {
+    @Test
+    void aCaughtUpClientOfAnIdleTopicMovesWithoutAReset() {
         Browser<String> browser = site.open(room(0));
         site.publish(site.topic(2, "room"), "a");
         makeRoomIdle();
@@ -361,14 +366,28 @@ class BrowserStreamsTest {
         assertThat(browser.seen()).containsExactly("a");
     }
 
+    @Test
+    void aMapClientThatStopsReadingIsEnded() {
+        StepVerifier.create(
+                        site.streams(0)
+                                .of(cluster.node(0).map("flags", Codecs.utf8()))
+                                .resume(null),
+                        2)
+                .then(() -> cluster.advance(SOON))
+                .expectNextCount(2)
+                .then(() -> cluster.advance(Duration.ofSeconds(31)))
+                .expectComplete()
+                .verify(LONG);
+    }
 
-@Test void aMapClientThatStopsReadingIsEnded() {
- StepVerifier.create(site.streams(0).of(cluster.node(0).map("flags", Codecs.utf8())).resume(null), 2)
-  .then(() -> cluster.advance(SOON)).expectNextCount(2).then(() -> cluster.advance(Duration.ofSeconds(31))).expectComplete().verify(LONG); }
+    private BrowserStream<String> room(int node) {
+        return site.streams(node).of(site.topic(node, "room"));
+    }
 
-private BrowserStream<String> room(int node) { return site.streams(node).of(site.topic(node, "room")); }
-
-private void makeRoomIdle() {
- for (int user = 0; user < 1500; user++) { site.topic(2, "user." + user).publish("x").subscribe(); }
- cluster.advance(Duration.ofSeconds(30)); }
+    private void makeRoomIdle() {
+        for (int user = 0; user < 1500; user++) {
+            site.topic(2, "user." + user).publish("x").subscribe();
+        }
+        cluster.advance(Duration.ofSeconds(30));
+    }
 }

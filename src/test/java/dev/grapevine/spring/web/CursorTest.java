@@ -30,11 +30,12 @@ class CursorTest {
 
         cursor.witnessed = List.of(0xfedcba);
 
-String text = cursor.encode(SCOPE);
+        String text = cursor.encode(SCOPE);
         Cursor read = Objects.requireNonNull(Cursor.decode(text, SCOPE));
 
         assertThat(text).isEqualTo("gKDxwrE0Af7cungpBJhslwCsAqVb3zfAhwcAB5yw5NM");
-        assertThat(read.witnessed).containsExactly(0xfedcba); assertThat(read.time).isEqualTo(NOW);
+        assertThat(read.witnessed).containsExactly(0xfedcba);
+        assertThat(read.time).isEqualTo(NOW);
         assertThat(read.positions.keySet()).containsExactlyElementsOf(cursor.positions.keySet());
         assertThat(read.positions.values())
                 .map(at -> List.of(at.sequence, at.departedAt, at.lostAt))

@@ -21,10 +21,11 @@ class ReplayReaderTest {
     private static final long LEFT = START + 10_000;
     private static final Origin ANN = new Origin(new MemberId(0, 1), 1);
     private static final Origin SELF = new Origin(new MemberId(0, 2), 1);
-private static final MemberHistory NOBODY = new MemberHistory(Map.of());
-private static final long KEY = Cursor.key(ANN, Priority.NORMAL);
+    private static final MemberHistory NOBODY = new MemberHistory(Map.of());
+    private static final long KEY = Cursor.key(ANN, Priority.NORMAL);
 
-    private final ReplayBuffer<String> buffer = new ReplayBuffer<>(RETENTION, new ReplayBuffer.Owner(SELF, START - RETENTION), 0, new MemberHistory(Map.of(ANN, 0L)));
+    private final ReplayBuffer<String> buffer = new ReplayBuffer<>(
+            RETENTION, new ReplayBuffer.Owner(SELF, START - RETENTION), 0, new MemberHistory(Map.of(ANN, 0L)));
 
     private void receive(long sequence, long now) {
         buffer.add(new Message<>("news", ANN, Priority.NORMAL, sequence, "m" + sequence), 2, now);
@@ -60,8 +61,11 @@ private static final long KEY = Cursor.key(ANN, Priority.NORMAL);
 
     @Test
     void aCursorOlderThanTheInstanceOrThanAForgottenPublisherIsReset() {
-        assertThat(resume(new Cursor(START - RETENTION / 2 - 1), LEFT)).containsExactly(ResetReason.UNKNOWN_HISTORY); assertThat(resume(new Cursor(START - RETENTION / 2), LEFT)).isEmpty();
-Cursor witness = new Cursor(1); witness.witnessed = List.of(Cursor.fingerprint(SELF)); assertThat(resume(witness, LEFT)).isEmpty();
+        assertThat(resume(new Cursor(START - RETENTION / 2 - 1), LEFT)).containsExactly(ResetReason.UNKNOWN_HISTORY);
+        assertThat(resume(new Cursor(START - RETENTION / 2), LEFT)).isEmpty();
+        Cursor witness = new Cursor(1);
+        witness.witnessed = List.of(Cursor.fingerprint(SELF));
+        assertThat(resume(witness, LEFT)).isEmpty();
         receive(1, LEFT - 1);
         buffer.update(NOBODY, LEFT);
         buffer.update(NOBODY, LEFT + RETENTION);

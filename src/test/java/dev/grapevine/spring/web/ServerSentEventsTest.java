@@ -1,21 +1,21 @@
 package dev.grapevine.spring.web;
 
-import java.nio.charset.StandardCharsets;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
+import com.fasterxml.jackson.annotation.JsonRawValue;
 import dev.grapevine.Grapevine;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.spring.GrapevineJson;
 import dev.grapevine.test.LoopbackCluster;
 import dev.grapevine.topic.Topic;
-import com.fasterxml.jackson.annotation.JsonRawValue;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -54,7 +54,7 @@ class ServerSentEventsTest {
 
     record Price(String item, long cents) {}
 
-record Raw(@JsonRawValue String json) {}
+    record Raw(@JsonRawValue String json) {}
 
     private final HttpClient http = HttpClient.newHttpClient();
 
@@ -151,28 +151,37 @@ record Raw(@JsonRawValue String json) {}
         }
     }
 
-    @Test void lineBreaksInRawJsonCannotForgeAnEvent() throws Exception {
- try (ConfigurableApplicationContext app = start()) {
-  Iterator<String> lines = get(app, "/raw").body().iterator();
-  assertThat(next(lines)).contains("event:heartbeat");
+    @Test
+    void lineBreaksInRawJsonCannotForgeAnEvent() throws Exception {
+        try (ConfigurableApplicationContext app = start()) {
+            Iterator<String> lines = get(app, "/raw").body().iterator();
+            assertThat(next(lines)).contains("event:heartbeat");
 
-  publish(app, new Price("1\r\revent:x\n", 1));
+            publish(app, new Price("1\r\revent:x\n", 1));
 
-  assertThat(next(lines)).hasSize(5).endsWith("data:{\"json\":1", "data:", "data:event:x", "data:}"); } }
+            assertThat(next(lines)).hasSize(5).endsWith("data:{\"json\":1", "data:", "data:event:x", "data:}");
+        }
+    }
 
-@Test void aClientThatNeverReadsDelaysNeitherOthersNorTheShutdown() throws Exception {
- try (ConfigurableApplicationContext app = start("spring.lifecycle.timeout-per-shutdown-phase=5m"); Socket stalled = new Socket("127.0.0.1", uri(app, "http", "").getPort())) {
-  stalled.getOutputStream().write("GET /items HTTP/1.1\r\nHost: shop\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
-  assertThat(stalled.getInputStream().read()).isEqualTo('H');
-  Iterator<String> reading = get(app, "/items").body().iterator();
-  assertThat(next(reading)).contains("event:heartbeat");
-  for (int i = 0; i < 200; i++) {
-   publish(app, new Price("x".repeat(100_000), i));
-   assertThat(next(reading)).contains("event:item"); }
+    @Test
+    void aClientThatNeverReadsDelaysNeitherOthersNorTheShutdown() throws Exception {
+        try (ConfigurableApplicationContext app = start("spring.lifecycle.timeout-per-shutdown-phase=5m");
+                Socket stalled = new Socket("127.0.0.1", uri(app, "http", "").getPort())) {
+            stalled.getOutputStream()
+                    .write("GET /items HTTP/1.1\r\nHost: shop\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+            assertThat(stalled.getInputStream().read()).isEqualTo('H');
+            Iterator<String> reading = get(app, "/items").body().iterator();
+            assertThat(next(reading)).contains("event:heartbeat");
+            for (int i = 0; i < 200; i++) {
+                publish(app, new Price("x".repeat(100_000), i));
+                assertThat(next(reading)).contains("event:item");
+            }
 
-  assertTimeoutPreemptively(PATIENCE, app::stop); } }
+            assertTimeoutPreemptively(PATIENCE, app::stop);
+        }
+    }
 
-@Test
+    @Test
     void aClientBeyondTheLimitIsToldToReconnectLater() throws Exception {
         try (ConfigurableApplicationContext app = start("grapevine.streams.max-clients=1")) {
             assertThat(next(get(app, "/prices").body().iterator())).contains("event:heartbeat");
@@ -275,9 +284,12 @@ record Raw(@JsonRawValue String json) {}
             return prices.events(exchange, Flux.merge(stock.events(exchange), Flux.never()));
         }
 
-        @GetMapping("/raw") Flux<ServerSentEvent<Raw>> raw(ServerWebExchange exchange) { return prices.map(price -> new Raw(price.item())).events(exchange); }
+        @GetMapping("/raw")
+        Flux<ServerSentEvent<Raw>> raw(ServerWebExchange exchange) {
+            return prices.map(price -> new Raw(price.item())).events(exchange);
+        }
 
-@Bean
+        @Bean
         HandlerMapping priceSocket(JsonMapper json) {
             WebSocketHandler handler = session -> {
                 String cursor = UriComponentsBuilder.fromUri(

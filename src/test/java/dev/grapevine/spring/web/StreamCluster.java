@@ -31,7 +31,8 @@ final class StreamCluster {
             BrowserStreams instance = new BrowserStreams(
                     node,
                     GrapevineStreamsProperties.DEFAULT,
-                    new WallClock(cluster.scheduler(), 1_800_000_000_000L + skewMillis.applyAsLong(index)), null);
+                    new WallClock(cluster.scheduler(), 1_800_000_000_000L + skewMillis.applyAsLong(index)),
+                    null);
             streams.put(index, instance);
             BrowserStream<String> unused = instance.of(node.topic("news", Codecs.utf8()));
             instance.start();

@@ -47,7 +47,10 @@ public final class ReplayManager {
         ReplaySession replay = new ReplaySession(subscription, topic, sources);
         replays.put(subscription, replay);
         byTopic.computeIfAbsent(topic, key -> new ArrayList<>()).add(replay);
-        patterns.add(topic); if (!StreamName.isPattern(topic)) { sources.reportIdle(replay, out); }
+        patterns.add(topic);
+        if (!StreamName.isPattern(topic)) {
+            sources.reportIdle(replay, out);
+        }
         for (KnownStream stream : sources.begun(topic)) {
             replay.begin(stream.origin(), stream.topic(), stream.last() + 1);
         }

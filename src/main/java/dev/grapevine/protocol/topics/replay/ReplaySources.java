@@ -1,8 +1,8 @@
 package dev.grapevine.protocol.topics.replay;
 
-import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.StreamName;
+import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.topics.inbound.InboundSource;
 import dev.grapevine.protocol.topics.inbound.InboundStream;
 import dev.grapevine.protocol.topics.inbound.InboundStreams;
@@ -103,16 +103,26 @@ public final class ReplaySources {
     }
 
     /** Reports the streams of a topic that were evicted as idle, of which nothing can be replayed. */
-void reportIdle(ReplaySession replay, Effects out) {
- for (String name : StreamName.priorities(replay.topic())) {
-  if (local.find(name) == null) { reportIdle(replay, self, name, local.last(name), out); }
-  for (InboundSource source : inbound.table().sources()) {
-   if (source.find(name) == null) { reportIdle(replay, source.origin(), name, source.idleLast(name), out); } } } }
+    void reportIdle(ReplaySession replay, Effects out) {
+        for (String name : StreamName.priorities(replay.topic())) {
+            if (local.find(name) == null) {
+                reportIdle(replay, self, name, local.last(name), out);
+            }
+            for (InboundSource source : inbound.table().sources()) {
+                if (source.find(name) == null) {
+                    reportIdle(replay, source.origin(), name, source.idleLast(name), out);
+                }
+            }
+        }
+    }
 
-private static void reportIdle(ReplaySession replay, Origin publisher, String name, long last, Effects out) {
- if (last > 0) { replay.started(publisher, name, last + 1, last + 1, out); } }
+    private static void reportIdle(ReplaySession replay, Origin publisher, String name, long last, Effects out) {
+        if (last > 0) {
+            replay.started(publisher, name, last + 1, last + 1, out);
+        }
+    }
 
-/** Returns a new set of all known publishers, including this member. */
+    /** Returns a new set of all known publishers, including this member. */
     Set<Origin> publishers() {
         Set<Origin> known = new HashSet<>();
         known.add(self);
