@@ -1332,6 +1332,12 @@
           <scope>test</scope>
         </dependency>
         <dependency>
+          <groupId>io.vertx</groupId>
+          <artifactId>vertx-hazelcast</artifactId>
+          <version>${vertx.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
           <groupId>org.infinispan</groupId>
           <artifactId>infinispan-core</artifactId>
           <scope>test</scope>

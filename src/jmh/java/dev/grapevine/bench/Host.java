@@ -72,6 +72,16 @@ final class Host implements AutoCloseable {
                 .sum();
     }
 
+    /** Freezes it with SIGSTOP, so that its connections stay open. */
+    void freeze() throws IOException, InterruptedException {
+        if (new ProcessBuilder("sh", "-c", "kill -STOP " + process.pid())
+                        .start()
+                        .waitFor()
+                != 0) {
+            throw new IOException("Cannot stop process " + process.pid());
+        }
+    }
+
     /** Ends it after its shutdown hooks have run, so that a profiler can write its recording. */
     void terminate() {
         process.toHandle().destroy(); // Process.destroy would also close its input, at which it halts
