@@ -130,6 +130,23 @@ class LargeMessagesSimulationTest {
         assertThat(stopsWithin(Duration.ofSeconds(7))).isTrue();
     }
 
+    @Test
+    void whoStopsWaitsForPeersToFetchWhatWasAcceptedDuringTheStop() {
+        begin();
+        cluster.faults().bandwidth(1_000_000);
+        List<Delivery<byte[]>> got = new ArrayList<>();
+        large(1).deliveries(4, Overflow.ERROR).subscribe(got::add, cluster::broken);
+        boolean[] published = new boolean[1];
+
+        cluster.stop(0);
+        large(0).publish(content).subscribe(nothing -> {}, cluster::broken, () -> published[0] = true);
+
+        assertThat(stopsWithin(Duration.ofSeconds(9))).isTrue();
+        cluster.advance(Duration.ofSeconds(2));
+        assertThat(published[0]).isTrue();
+        assertThat(got).singleElement().isInstanceOf(Message.class);
+    }
+
     private boolean stopsWithin(Duration time) {
         return cluster.runUntil(() -> cluster.node(0).state() == NodeState.STOPPED, time);
     }

@@ -108,10 +108,6 @@ final class NumberedStream {
         return count;
     }
 
-    boolean isLarge(long sequence) {
-        return value(sequence).value().length() > MAX_SMALL;
-    }
-
     /** Records that these members have been sent some of the stream while there were no faults. */
     void knownTo(List<MemberLife> members) {
         knownTo.addAll(members);

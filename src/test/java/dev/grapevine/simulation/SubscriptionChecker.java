@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -209,12 +208,9 @@ final class SubscriptionChecker {
                     : !publisher.retainsAll() && !isCalmSinceBefore();
         }
 
-        /** A stop waits neither for a pending call, nor for all peers to fetch a large message that one has fetched. */
+        /** A stop does not wait for the messages of a call that is still pending. */
         private boolean isCutOffByStop(Gap<?> gap) {
-            return publisher.hasEnded()
-                    && gap.from() > stream.acceptedBefore(world.now().minus(IN_FLIGHT))
-                    && LongStream.rangeClosed(gap.from(), gap.to())
-                            .allMatch(sequence -> sequence > stream.accepted() || stream.isLarge(sequence));
+            return publisher.hasEnded() && gap.from() > stream.accepted();
         }
 
         private void advance(long from, long to, String what) {

@@ -38,7 +38,8 @@ public interface PublishCapacity {
     long credit(PublishFlow flow);
 
     /**
-     * Returns whether no responsive peer may still need messages that it was not sent because it had muted their stream.
+     * Returns whether no responsive peer may still need messages that it was not sent because it had muted their stream,
+     * or is still fetching a recent large message, which may have been accepted during the stop.
      *
      * @param nanos the current {@link Time#nanos()}
      */

@@ -591,7 +591,7 @@ public final class DisseminationCore implements PublishCapacity {
 
     @Override
     public boolean isCaughtUp(long nanos) {
-        return local.interest().isCaughtUp(nanos);
+        return local.interest().isCaughtUp(nanos) && !local.isFetchingRecent(nanos);
     }
 
     /**

@@ -32,6 +32,9 @@ import org.jspecify.annotations.Nullable;
 /** The publishing side of topics: sends this member's streams, and serves the peers that read them. */
 public final class LocalStreams {
 
+    /** How long after announcing a large message a stopping member waits for peers to fetch it. */
+    private static final long RECENT_NANOS = 10_000_000_000L;
+
     private final Origin self;
     private final Topology topology;
     private final RetainedWindow window;
@@ -48,6 +51,7 @@ public final class LocalStreams {
     private long bytesSinceTick;
     private boolean isCheckingLag;
     private long lagCheckedAt;
+    private long announcedAt;
 
     /** Whether every peer has its full allowance and none is waiting, which is the common case. */
     private boolean isIdle;
@@ -179,6 +183,7 @@ public final class LocalStreams {
             isCheckingLag = true;
             lagCheckedAt = now;
         }
+        announcedAt = now;
         int length = run.payloads().get(0).length();
         Bytes headers = HeaderedBytes.headersOf(run.payloads().get(0));
         send(stream, new Announcement(self, stream.topic(), run.first(), length, PathMetrics.NONE, headers), now, out);
@@ -218,6 +223,11 @@ public final class LocalStreams {
             max = Math.max(max, peer.unfetched().bytes(now));
         }
         return max;
+    }
+
+    /** Returns whether a large message was announced recently, and a peer that is not lagging has some to fetch. */
+    public boolean isFetchingRecent(long now) {
+        return unfetched(now) > 0 && now - announcedAt < RECENT_NANOS;
     }
 
     private void send(LocalStream stream, Pushed run, long now, Effects out) {
