@@ -112,6 +112,7 @@ public final class StreamBenchmark {
         for (int round = 0; round < rounds; round++) {
             Host next = cluster.start(List.of());
             int port = Integer.parseInt(next.ask("port"));
+            Thread.sleep(2_000); // an instance resets cursors that are older than itself
             awaitCaughtUp(cluster, clients);
             current.close();
             StreamCluster.await(clients, StreamClient::isDisconnected);
@@ -122,6 +123,7 @@ public final class StreamBenchmark {
             connected.add((System.nanoTime() - start) / 1e9);
             awaitCaughtUp(cluster, clients);
             caughtUp.add((System.nanoTime() - start) / 1e9);
+            System.err.println("Resets: " + next.ask("resets"));
             current = next;
         }
         publishing.dispose();
@@ -134,7 +136,7 @@ public final class StreamBenchmark {
     private void awaitCaughtUp(StreamCluster cluster, List<StreamClient> clients) throws InterruptedException {
         for (int attempt = 0; attempt < 20; attempt++) {
             int newest = Math.max(0, cluster.published() - 1);
-            StreamCluster.await(clients, client -> client.has(newest) || client.resets() > 0);
+            StreamCluster.await(clients, client -> client.has(newest));
             if (cluster.published() - 1 - newest <= rate) {
                 return;
             }
@@ -143,7 +145,7 @@ public final class StreamBenchmark {
     }
 
     private static String verify(List<StreamClient> clients, int from, int to) throws InterruptedException {
-        StreamCluster.await(clients, client -> client.has(to - 1) || client.resets() > 0);
+        StreamCluster.await(clients, client -> client.has(to - 1));
         int missing = clients.stream().mapToInt(each -> each.missing(from, to)).sum();
         int repeats = clients.stream().mapToInt(StreamClient::repeats).sum();
         int resets = clients.stream().mapToInt(StreamClient::resets).sum();

@@ -105,6 +105,11 @@ class StreamHost {
                         .get("grapevine.streams.buffered")
                         .gauge()
                         .value());
+            case "resets" ->
+                context.getBean(MeterRegistry.class).get("grapevine.streams.resets").functionCounters().stream()
+                        .map(counter -> counter.getId().getTag("reason") + " " + (long) counter.count())
+                        .toList()
+                        .toString();
             case "heap" -> Long.toString(heap());
             case "direct" ->
                 Long.toString(((ByteBufAllocatorMetricProvider) ByteBufAllocator.DEFAULT)
