@@ -29,8 +29,8 @@ final class Cursor {
     /** Stands in for a cursor that is too long. It is unreadable, so resuming from it gives a reset. */
     static final String OVERFLOW = "overflow";
 
-    /** A loss that the client was told of by another instance. */
-    static final long TOLD = -1;
+    /** Marks a loss that was reported on an earlier connection. */
+    static final long REPORTED = -1;
 
     private static final int CRITICAL = 1;
     private static final int DEPARTED = 2;
@@ -131,7 +131,7 @@ final class Cursor {
             Position position = cursor.at((digest << 1) | (flags & CRITICAL));
             position.sequence = getNumber(in);
             position.departedAt = (flags & DEPARTED) != 0 ? Math.max(1, cursor.time - 1000 * getNumber(in)) : 0;
-            position.lostAt = (flags & LOST) != 0 ? TOLD : 0;
+            position.lostAt = (flags & LOST) != 0 ? REPORTED : 0;
         }
         return cursor;
     }

@@ -12,7 +12,7 @@ import org.springframework.util.unit.DataSize;
  * @param retry Average delay before a browser reconnects. Each client gets a random delay between half and one and a half times this value.
  * @param retention How long messages are kept for clients that reconnect; at least one minute.
  * @param bufferSize Total encoded size of the messages that are kept for all topics.
- * @param maxClients Maximum number of open streams. Further clients are told to reconnect later.
+ * @param maxClients Maximum number of open streams. Further clients are refused, and reconnect later.
  */
 @ConfigurationProperties("grapevine.streams")
 public record GrapevineStreamsProperties(

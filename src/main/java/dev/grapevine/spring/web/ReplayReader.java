@@ -53,7 +53,7 @@ final class ReplayReader<T> {
         return reader;
     }
 
-    /** Stops at a gap, which a new client need not be told of. */
+    /** Stops at a gap, so that a new client does not start with a reset. */
     private void rewind() {
         long oldest = Math.max(buffer.first(), index - recent);
         while (index > oldest && buffer.get(index - 1).value() != null) {
@@ -128,7 +128,7 @@ final class ReplayReader<T> {
                 position.sequence = unwanted(stream);
                 hasSkippedHistory = true;
             }
-            if (stream.lostAt != 0 && position.lostAt != stream.lostAt && !wasTold(position, stream)) {
+            if (stream.lostAt != 0 && position.lostAt != stream.lostAt && !wasReported(position, stream)) {
                 reset(ResetReason.PUBLISHER_LOST);
             }
             position.lostAt = stream.lostAt;
@@ -146,8 +146,8 @@ final class ReplayReader<T> {
     }
 
     /** Returns whether another instance has reported this very loss, rather than an earlier one. */
-    private static boolean wasTold(Position position, Stream stream) {
-        return position.lostAt == Cursor.TOLD
+    private static boolean wasReported(Position position, Stream stream) {
+        return position.lostAt == Cursor.REPORTED
                 && position.sequence >= stream.head
                 && stream.lostAt <= position.departedAt + SAME_LOSS_MILLIS;
     }

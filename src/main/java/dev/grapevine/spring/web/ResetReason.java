@@ -1,6 +1,6 @@
 package dev.grapevine.spring.web;
 
-/** Why a client is told that messages may be missing. */
+/** Why messages may be missing for a client. */
 enum ResetReason {
     /** The cursor is malformed, too long, or from another topic or cluster. */
     UNREADABLE,

@@ -39,7 +39,7 @@ class CursorTest {
         assertThat(read.positions.keySet()).containsExactlyElementsOf(cursor.positions.keySet());
         assertThat(read.positions.values())
                 .map(at -> List.of(at.sequence, at.departedAt, at.lostAt))
-                .containsExactly(List.of(300L, 0L, 0L), List.of(0L, NOW - 7_000, Cursor.TOLD));
+                .containsExactly(List.of(300L, 0L, 0L), List.of(0L, NOW - 7_000, Cursor.REPORTED));
     }
 
     @Test

@@ -182,7 +182,7 @@ class ServerSentEventsTest {
     }
 
     @Test
-    void aClientBeyondTheLimitIsToldToReconnectLater() throws Exception {
+    void aClientBeyondTheLimitIsRefusedWithALongerRetry() throws Exception {
         try (ConfigurableApplicationContext app = start("grapevine.streams.max-clients=1")) {
             assertThat(next(get(app, "/prices").body().iterator())).contains("event:heartbeat");
 
