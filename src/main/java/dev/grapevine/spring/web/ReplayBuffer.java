@@ -77,6 +77,8 @@ final class ReplayBuffer<T> {
     private long bytes;
     private long horizon;
     private long version;
+    /** When a lost publisher last returned, which shows that it was partitioned and had not crashed. */
+    private long healedAt;
 
     /**
      * Creates an empty buffer.
@@ -157,18 +159,15 @@ final class ReplayBuffer<T> {
         append(stream, sequence - 1, null, 0, now);
         append(stream, sequence, message.value(), size, now);
         if (stream.departedAt != 0) { // a member publishes until it stops, which is after it has left
+            returned(stream, now);
             stream.departedAt = members.contains(stream.publisher) ? 0 : now;
-            stream.lostAt = 0;
-            version++;
         }
     }
 
     void add(Gap<T> gap, long now) {
         Stream stream = stream(gap.publisher(), gap.priority(), now);
         if (gap.isOpenEnded()) {
-            stream.lostAt = now;
-            stream.departedAt = now;
-            version++;
+            lose(stream, now);
         } else {
             append(stream, gap.to(), null, 0, now);
         }
@@ -213,9 +212,9 @@ final class ReplayBuffer<T> {
             Stream stream = all.next();
             boolean isMember = view.contains(stream.publisher);
             if (isMember && stream.departedAt != 0 && (stream.lostAt == 0 || stream.lostAt <= now - VIEW_LAG)) {
-                stream.departedAt = 0;
-                stream.lostAt = 0;
-                version++;
+                returned(stream, now);
+            } else if (!isMember && stream.lostAt != 0 && stream.lostAt < healedAt && healedAt <= now - VIEW_LAG) {
+                lose(stream, now); // it may have published behind the partition long after the first reset
             } else if (!isMember && stream.departedAt == 0) {
                 stream.departedAt = now;
                 version++;
@@ -226,6 +225,21 @@ final class ReplayBuffer<T> {
                 version++;
             }
         }
+    }
+
+    private void lose(Stream stream, long now) {
+        stream.lostAt = now;
+        stream.departedAt = now;
+        version++;
+    }
+
+    private void returned(Stream stream, long now) {
+        if (stream.lostAt != 0) {
+            healedAt = now;
+        }
+        stream.departedAt = 0;
+        stream.lostAt = 0;
+        version++;
     }
 
     private void remember(Stream stream) {

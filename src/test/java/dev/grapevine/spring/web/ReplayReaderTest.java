@@ -109,4 +109,22 @@ class ReplayReaderTest {
 
         assertThat(read(reader, LEFT)).containsExactly("m1");
     }
+
+    @Test
+    void aPublisherThatStaysAwayAfterAPartitionHasHealedIsReportedOnceMore() {
+        ReplayReader<String> reader = ReplayReader.fromNow(buffer, 0, START);
+        Origin bob = new Origin(new MemberId(0, 3), 1);
+        buffer.update(NOBODY, LEFT);
+        buffer.add(new Gap<>("news", ANN, Priority.NORMAL, 1, 0, Gap.Reason.LOST), LEFT);
+        buffer.add(new Gap<>("news", bob, Priority.NORMAL, 1, 0, Gap.Reason.LOST), LEFT);
+        assertThat(read(reader, LEFT)).containsExactly(ResetReason.PUBLISHER_LOST);
+
+        List<List<Object>> afterHealing = new ArrayList<>();
+        for (long now = LEFT + 30_000; now <= LEFT + 60_000; now += 10_000) {
+            buffer.update(new MemberHistory(Map.of(bob, LEFT + 30_000)), now);
+            afterHealing.add(read(reader, now));
+        }
+
+        assertThat(afterHealing).containsExactly(List.of(), List.of(ResetReason.PUBLISHER_LOST), List.of(), List.of());
+    }
 }

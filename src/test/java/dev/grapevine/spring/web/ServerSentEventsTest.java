@@ -10,6 +10,7 @@ import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.spring.GrapevineJson;
 import dev.grapevine.test.LoopbackCluster;
 import dev.grapevine.topic.Topic;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -166,7 +167,8 @@ class ServerSentEventsTest {
     @Test
     void aClientThatNeverReadsDelaysNeitherOthersNorTheShutdown() throws Exception {
         try (ConfigurableApplicationContext app = start("spring.lifecycle.timeout-per-shutdown-phase=5m");
-                Socket stalled = new Socket("127.0.0.1", uri(app, "http", "").getPort())) {
+                Socket stalled = new Socket(
+                        InetAddress.getLoopbackAddress(), uri(app, "http", "").getPort())) {
             stalled.getOutputStream()
                     .write("GET /items HTTP/1.1\r\nHost: shop\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
             assertThat(stalled.getInputStream().read()).isEqualTo('H');
