@@ -4,6 +4,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.GrapevineBuilder;
 import io.vertx.core.Completable;
 import io.vertx.core.Context;
+import io.vertx.core.Timer;
 import io.vertx.core.Vertx;
 import io.vertx.core.shareddata.AsyncMap;
 import io.vertx.core.shareddata.Counter;
@@ -157,7 +158,12 @@ public final class GrapevineClusterManager implements ClusterManager {
 
     @Override
     public void getNodeInfo(String nodeId, Completable<NodeInfo> promise) {
-        complete(registry.info(nodeId), promise);
+        Mono<Void> deadline = Mono.create(sink -> {
+            Timer timer = vertx().timer(UpdateBarrier.TIMEOUT.toMillis());
+            sink.onCancel(timer::cancel);
+            timer.onComplete(ended -> sink.success());
+        });
+        complete(registry.info(nodeId, deadline), promise);
     }
 
     @Override

@@ -43,6 +43,12 @@ final class Registry {
     private static final Logger log = LoggerFactory.getLogger(Registry.class);
     private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(1);
 
+    /**
+     * An entry that keeps the store of consumers non-empty, so that the application's maps cannot take its place under
+     * {@code maxStores}. It is too long for an address.
+     */
+    private static final String PLACEHOLDER = "-".repeat(ConsumerTable.MAX_ADDRESS_LENGTH + 1);
+
     private final Grapevine grapevine;
     private final Presence<String, Bytes> nodes;
     private final Presence<String, ConsumerCount> counts;
@@ -161,10 +167,17 @@ final class Registry {
         return ownInfo;
     }
 
-    Mono<NodeInfo> info(String nodeId) {
+    /** Waits for an absent node until the deadline: one that resumes after a pause sends requests before it has rejoined. */
+    Mono<NodeInfo> info(String nodeId, Mono<Void> deadline) {
         Mono<NodeInfo> lookup =
                 Mono.defer(() -> Flux.fromIterable(nodes.get(nodeId)).next().map(Registry::decode));
+        Mono<NodeInfo> returned = Flux.defer(nodes::changes)
+                .filter(change -> change.key().equals(nodeId))
+                .concatMap(change -> lookup)
+                .takeUntilOther(deadline)
+                .next();
         return lookup.switchIfEmpty(catchUp(nodes).then(lookup))
+                .switchIfEmpty(returned)
                 .switchIfEmpty(Mono.error(() -> new VertxException("Node " + nodeId + " is not in the cluster", true)));
     }
 
@@ -281,11 +294,12 @@ final class Registry {
 
     private Mono<Void> write(@Nullable NodeInfo info) {
         if (info == null) {
-            return nodes.leave(nodeId());
+            return Mono.when(counts.leave(PLACEHOLDER), nodes.leave(nodeId()));
         }
         Buffer buffer = Buffer.buffer();
         info.writeToBuffer(buffer);
-        return nodes.enter(nodeId(), Bytes.wrap(buffer.getBytes()));
+        ConsumerCount one = new ConsumerCount(grapevine.self().origin().epoch(), 1);
+        return counts.enter(PLACEHOLDER, one).then(nodes.enter(nodeId(), Bytes.wrap(buffer.getBytes())));
     }
 
     private static NodeInfo decode(Present<String, Bytes> node) {

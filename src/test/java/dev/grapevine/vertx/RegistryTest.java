@@ -121,7 +121,7 @@ class RegistryTest {
             assertThat(node.events).containsExactlyInAnyOrder("left " + id(3), "left " + id(4));
             assertThat(node.registry.nodeIds()).containsExactlyInAnyOrder(id(0), id(1), id(2));
         });
-        assertThatThrownBy(() -> await(nodes.get(0).registry.info(id(3))))
+        assertThatThrownBy(() -> await(nodes.get(0).registry.info(id(3), Mono.empty())))
                 .hasMessageContaining(id(3) + " is not in the cluster");
     }
 
@@ -155,6 +155,33 @@ class RegistryTest {
         });
         assertThat(nodes.get(0).events).startsWith("left " + id(2)).endsWith("added " + id(2));
         assertThat(nodes.get(2).events).contains("left " + id(0), "added " + id(0), "added " + id(1));
+    }
+
+    @Test
+    void aReplyFindsANodeThatSendsBeforeItIsBackInTheCluster() {
+        start(3);
+        cluster.partition(Set.of(0, 1), Set.of(2));
+        cluster.advance(Duration.ofSeconds(30));
+        assertThat(nodes.get(0).registry.nodeIds()).doesNotContain(id(2));
+        List<NodeInfo> found = new ArrayList<>();
+
+        nodes.get(0).registry.info(id(2), Mono.never()).onErrorComplete().subscribe(found::add);
+        cluster.advance(Duration.ofSeconds(2));
+        cluster.heal();
+        cluster.advance(Duration.ofSeconds(30));
+
+        assertThat(found).containsExactly(nodes.get(2).registry.ownInfo());
+    }
+
+    @Test
+    void theFirstConsumerRegistersAlthoughTheApplicationHasReachedTheLimitOfMaps() {
+        start(2);
+        Mono<Void> fill = Flux.range(0, 1024)
+                .concatMap(i -> cluster.node(0).map("room." + i, Codecs.utf8()).put("k", "v"))
+                .then();
+        assertThatThrownBy(() -> await(fill)).hasMessageContaining("limit of 1024 non-empty maps");
+
+        assertThat(routesAfter(nodes.get(0).register("a"), "a")).containsOnly(List.of(id(0)));
     }
 
     @Test
