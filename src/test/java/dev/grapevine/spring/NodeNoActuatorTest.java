@@ -49,8 +49,6 @@ class NodeNoActuatorTest {
                     .containsExactlyInAnyOrder(
                             "grapevine",
                             "grapevineBrowserStreams",
-                            "grapevineStreamsLifecycle",
-                            "grapevineStreamThreads",
                             "grapevineCachesLifecycle",
                             "grapevineCachesReadiness",
                             "grapevineConnectionDetails",
@@ -65,9 +63,12 @@ class NodeNoActuatorTest {
                             "grapevineScannedTypes",
                             "grapevineSharedEvents",
                             "grapevineSharedTypes",
+                            "grapevineStreamsLifecycle",
+                            "grapevineStreamThreads",
                             "grapevineTracing",
                             "grapevineTransportLifecycle",
                             "grapevine-dev.grapevine.spring.GrapevineProperties",
+                            "grapevine.streams-dev.grapevine.spring.web.GrapevineStreamsProperties",
                             "grapevine.tls-dev.grapevine.spring.GrapevineTlsProperties");
         }
         assertThat(grapevine.state()).isEqualTo(NodeState.STOPPED);
