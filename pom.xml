@@ -1051,6 +1051,10 @@
               <include>dev.grapevine.transport.rsocket.RSocketTransport</include>
               <include>dev.grapevine.wire.Hello</include>
             </includes>
+            <excludes>
+              <!-- In no release yet. japicmp takes a default method of Vert.x's ClusterManager for an abstract one. -->
+              <exclude>dev.grapevine.vertx.GrapevineClusterManager</exclude>
+            </excludes>
             <includeExclusively>true</includeExclusively>
             <onlyModified>true</onlyModified>
             <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>

@@ -3,6 +3,7 @@ package dev.grapevine.spring.restart;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.codec.Codec;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.replicated.KeyedCounters;
@@ -63,6 +64,7 @@ class RestartableTest {
                 .flatMap(RestartableTest::instanceMethods)
                 .<Class<?>>map(Method::getReturnType)
                 .filter(type -> type.isInterface() && type.getName().startsWith("dev.grapevine."))
+                .filter(type -> type != Codec.class) // belongs to no node
                 .distinct()
                 .toList();
 
