@@ -76,7 +76,7 @@
     <errorprone.tests>-XepDisableAllWarnings</errorprone.tests>
     <javadoc.doclint>all</javadoc.doclint>
     <!-- Without C2, which takes a second core to compile what runs for seconds only. -->
-    <test.jvm>-Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC --enable-native-access=ALL-UNNAMED</test.jvm>
+    <test.jvm>-Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MarkSweepDeadRatio=0 --enable-native-access=ALL-UNNAMED</test.jvm>
 
     <!-- The oldest that is supported. Reactor, Netty, RSocket, Jackson and Micrometer are the ones that it manages, for
          consumers too. .ci/run tests the newest one besides: -Dspring-boot.version=4.2.0 -->
