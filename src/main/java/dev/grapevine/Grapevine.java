@@ -10,6 +10,7 @@ import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.Tuning;
 import dev.grapevine.queue.QueueOptions;
+import dev.grapevine.queue.QueueStats;
 import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.replicated.Comparison;
 import dev.grapevine.replicated.KeyedCounters;
@@ -389,6 +390,11 @@ public interface Grapevine {
      */
     default <T> WorkQueue<T> queue(String name, Codec<T> codec, QueueOptions<T> options) {
         throw new UnsupportedOperationException(getClass().getName() + " does not support work queues");
+    }
+
+    /** {@return the counts of each queue that holds enqueued jobs or dead letters, open here or not, sorted by name} */
+    default List<QueueStats> queueStats() {
+        return List.of();
     }
 
     /**

@@ -10,6 +10,7 @@ import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Tuning;
+import dev.grapevine.queue.QueueStats;
 import dev.grapevine.replicated.Comparison;
 import dev.grapevine.request.CallOutcome;
 import dev.grapevine.storage.StorageStatus;
@@ -168,6 +169,11 @@ final class CompositeObserver implements GrapevineObserver {
     @Override
     public void jobBacklogChanged(String queue, long jobs, long bytes) {
         each(observer -> observer.jobBacklogChanged(queue, jobs, bytes));
+    }
+
+    @Override
+    public void storedJobsChanged(QueueStats stats) {
+        each(observer -> observer.storedJobsChanged(stats));
     }
 
     @Override

@@ -9,6 +9,7 @@ import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Tuning;
+import dev.grapevine.queue.QueueStats;
 import dev.grapevine.replicated.Comparison;
 import dev.grapevine.request.CallOutcome;
 import dev.grapevine.storage.StorageStatus;
@@ -221,6 +222,13 @@ public interface GrapevineObserver {
      * @param bytes their size, as counted against the limit of the backlog
      */
     default void jobBacklogChanged(String queue, long jobs, long bytes) {}
+
+    /**
+     * Reports the enqueued jobs of a queue in the whole cluster, within a second of a change. Every member reports them.
+     *
+     * @param stats the counts, which are all 0 after the last job has ended
+     */
+    default void storedJobsChanged(QueueStats stats) {}
 
     /**
      * Called when the stored state has been loaded, during the bind.

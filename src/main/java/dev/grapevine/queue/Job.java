@@ -15,7 +15,7 @@ public interface Job<T> {
     /** {@return the decoded job} */
     T value();
 
-    /** {@return the member that sent the job} */
+    /** {@return the member that sent this attempt; for an enqueued job, that may be another than the one that enqueued it} */
     Member sender();
 
     /** {@return the headers that the sender set, which are the same for every attempt} */
@@ -23,13 +23,13 @@ public interface Job<T> {
         return Headers.EMPTY;
     }
 
-    /** {@return a number that increases with each job of the sender, not necessarily by one} */
+    /** {@return a number that increases with each job of the sender, and with each attempt of an enqueued one} */
     long sequence();
 
     /** {@return the number of this attempt, starting at 1} */
     int attempt();
 
-    /** {@return an id that is unique in the cluster and the same for every attempt, for use as an idempotency key} */
+    /** {@return an id that is the same for every attempt, for use as an idempotency key; the one that {@code enqueue} emitted} */
     default String id() {
         MemberId sender = sender().id();
         return String.format(

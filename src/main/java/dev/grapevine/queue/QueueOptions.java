@@ -6,7 +6,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The order, retries and limits of the jobs that are sent through a {@link WorkQueue}. They apply at the sender;
+ * The order, retries and limits of the jobs that are enqueued or sent through a {@link WorkQueue}. They apply at the sender;
  * workers need no options. Immutable.
  *
  * <pre>{@code
@@ -20,42 +20,57 @@ public final class QueueOptions<T> {
     /** The number of bytes that each job counts in the backlog, in addition to its payload. */
     public static final int JOB_OVERHEAD_BYTES = 256;
 
+    private static final int SEND_ATTEMPTS = 5;
+    private static final int ENQUEUE_ATTEMPTS = 100;
+    private static final Duration SEND_MAX_BACKOFF = Duration.ofMinutes(1);
+    private static final Duration ENQUEUE_MAX_BACKOFF = Duration.ofMinutes(15);
+
     private final @Nullable Function<? super T, ?> key;
-    private final int maxAttempts;
+
+    /** Null unless it was set, because the default depends on the kind of job; likewise {@link #maxBackoff}. */
+    private final @Nullable Integer maxAttempts;
+
     private final Duration minBackoff;
-    private final Duration maxBackoff;
+    private final @Nullable Duration maxBackoff;
     private final Duration timeout;
     private final long backlogBytes;
+    private final long capacityBytes;
+    private final Duration deadLetterRetention;
 
     private QueueOptions(
             @Nullable Function<? super T, ?> key,
-            int maxAttempts,
+            @Nullable Integer maxAttempts,
             Duration minBackoff,
-            Duration maxBackoff,
+            @Nullable Duration maxBackoff,
             Duration timeout,
-            long backlogBytes) {
+            long backlogBytes,
+            long capacityBytes,
+            Duration deadLetterRetention) {
         this.key = key;
         this.maxAttempts = maxAttempts;
         this.minBackoff = minBackoff;
         this.maxBackoff = maxBackoff;
         this.timeout = timeout;
         this.backlogBytes = backlogBytes;
+        this.capacityBytes = capacityBytes;
+        this.deadLetterRetention = deadLetterRetention;
     }
 
     /**
-     * Returns the default options: no order, 5 attempts with a backoff from 1 s to 1 min, a timeout of 2 h per attempt,
-     * and a backlog of 64 MiB.
+     * Returns the default options, which each method states.
      *
      * @param <T> the job type
      * @return the default options
      */
     public static <T> QueueOptions<T> defaults() {
-        return new QueueOptions<>(null, 5, Duration.ofSeconds(1), Duration.ofMinutes(1), Duration.ofHours(2), 64 << 20);
+        return new QueueOptions<>(
+                null, null, Duration.ofSeconds(1), null, Duration.ofHours(2), 64 << 20, 128 << 20, Duration.ofDays(14));
     }
 
     /**
-     * Returns a copy that orders jobs by key: of one sender's jobs with equal keys, each starts only after the previous
-     * one has succeeded or become a dead letter.
+     * Returns a copy that orders jobs by key: of the jobs with equal keys, each starts only after the previous one has
+     * succeeded or become a dead letter. Enqueued jobs are ordered in the whole cluster, by the {@code toString()} of
+     * their keys, and a delayed one takes its place when it is due. Jobs that are sent are ordered per sender.
      *
      * @param key returns an immutable key with value equality, such as a string or a number, or null for a job that
      *     needs no order
@@ -63,34 +78,43 @@ public final class QueueOptions<T> {
      */
     public QueueOptions<T> withKey(Function<? super T, ? extends @Nullable Object> key) {
         return new QueueOptions<>(
-                Objects.requireNonNull(key, "key"), maxAttempts, minBackoff, maxBackoff, timeout, backlogBytes);
+                Objects.requireNonNull(key, "key"),
+                maxAttempts,
+                minBackoff,
+                maxBackoff,
+                timeout,
+                backlogBytes,
+                capacityBytes,
+                deadLetterRetention);
     }
 
     /**
      * Returns a copy with the number of attempts after which a job becomes a dead letter. An attempt also counts if
      * its worker is lost, so a job that crashes its workers ends too.
      *
-     * @param maxAttempts at least 1; default 5
+     * @param maxAttempts at least 1; default 100 for {@code enqueue}, which last about a day, and 5 for {@code send}
      * @return the modified copy
      * @throws IllegalArgumentException if the number is out of range
      */
     public QueueOptions<T> withMaxAttempts(int maxAttempts) {
         check(maxAttempts >= 1, "maxAttempts must be at least 1", maxAttempts);
-        return new QueueOptions<>(key, maxAttempts, minBackoff, maxBackoff, timeout, backlogBytes);
+        return new QueueOptions<>(
+                key, maxAttempts, minBackoff, maxBackoff, timeout, backlogBytes, capacityBytes, deadLetterRetention);
     }
 
     /**
      * Returns a copy with the delay before a retry. It doubles with each attempt, and jitter adds up to a quarter.
      *
      * @param min the delay after the first attempt, which may be zero; default 1 s
-     * @param max the limit of the doubling; default 1 min
+     * @param max the limit of the doubling; default 15 min for {@code enqueue}, and 1 min for {@code send}
      * @return the modified copy
      * @throws IllegalArgumentException if {@code min} is negative or exceeds {@code max}
      */
     public QueueOptions<T> withBackoff(Duration min, Duration max) {
         check(!min.isNegative(), "The minimum backoff must not be negative", min);
         check(max.compareTo(min) >= 0, "The maximum backoff must be at least the minimum of " + min, max);
-        return new QueueOptions<>(key, maxAttempts, min, max, timeout, backlogBytes);
+        return new QueueOptions<>(
+                key, maxAttempts, min, max, timeout, backlogBytes, capacityBytes, deadLetterRetention);
     }
 
     /**
@@ -103,7 +127,8 @@ public final class QueueOptions<T> {
      */
     public QueueOptions<T> withTimeout(Duration timeout) {
         check(timeout.compareTo(Duration.ofMillis(1)) >= 0, "timeout must be at least 1 ms", timeout);
-        return new QueueOptions<>(key, maxAttempts, minBackoff, maxBackoff, timeout, backlogBytes);
+        return new QueueOptions<>(
+                key, maxAttempts, minBackoff, maxBackoff, timeout, backlogBytes, capacityBytes, deadLetterRetention);
     }
 
     /**
@@ -116,7 +141,35 @@ public final class QueueOptions<T> {
      */
     public QueueOptions<T> withBacklogBytes(long backlogBytes) {
         check(backlogBytes >= 1, "backlogBytes must be at least 1", backlogBytes);
-        return new QueueOptions<>(key, maxAttempts, minBackoff, maxBackoff, timeout, backlogBytes);
+        return new QueueOptions<>(
+                key, maxAttempts, minBackoff, maxBackoff, timeout, backlogBytes, capacityBytes, deadLetterRetention);
+    }
+
+    /**
+     * Returns a copy with the limit for the enqueued jobs and dead letters of the queue in the whole cluster. Each counts
+     * the heap that it takes on a member. All queues together are also limited to a quarter of the maximum heap.
+     *
+     * @param capacityBytes at least 1; default 128 MiB
+     * @return the modified copy
+     * @throws IllegalArgumentException if the limit is out of range
+     */
+    public QueueOptions<T> withCapacityBytes(long capacityBytes) {
+        check(capacityBytes >= 1, "capacityBytes must be at least 1", capacityBytes);
+        return new QueueOptions<>(
+                key, maxAttempts, minBackoff, maxBackoff, timeout, backlogBytes, capacityBytes, deadLetterRetention);
+    }
+
+    /**
+     * Returns a copy with the time for which the dead letter of an enqueued job is stored.
+     *
+     * @param retention zero or more; default 14 days
+     * @return the modified copy
+     * @throws IllegalArgumentException if the time is negative
+     */
+    public QueueOptions<T> withDeadLetterRetention(Duration retention) {
+        check(!retention.isNegative(), "The retention of dead letters must not be negative", retention);
+        return new QueueOptions<>(
+                key, maxAttempts, minBackoff, maxBackoff, timeout, backlogBytes, capacityBytes, retention);
     }
 
     private static void check(boolean holds, String requirement, Object value) {
@@ -130,9 +183,14 @@ public final class QueueOptions<T> {
         return key;
     }
 
-    /** {@return the number of attempts after which a job becomes a dead letter} */
+    /** {@return the number of attempts after which a job that is sent becomes a dead letter} */
     public int maxAttempts() {
-        return maxAttempts;
+        return Objects.requireNonNullElse(maxAttempts, SEND_ATTEMPTS);
+    }
+
+    /** {@return the number of attempts after which an enqueued job becomes a dead letter} */
+    public int enqueueMaxAttempts() {
+        return Objects.requireNonNullElse(maxAttempts, ENQUEUE_ATTEMPTS);
     }
 
     /** {@return the delay after the first attempt} */
@@ -140,9 +198,14 @@ public final class QueueOptions<T> {
         return minBackoff;
     }
 
-    /** {@return the longest delay between two attempts, before jitter} */
+    /** {@return the longest delay between two attempts of a job that is sent, before jitter} */
     public Duration maxBackoff() {
-        return maxBackoff;
+        return Objects.requireNonNullElse(maxBackoff, SEND_MAX_BACKOFF);
+    }
+
+    /** {@return the longest delay between two attempts of an enqueued job, before jitter} */
+    public Duration enqueueMaxBackoff() {
+        return Objects.requireNonNullElse(maxBackoff, ENQUEUE_MAX_BACKOFF);
     }
 
     /** {@return the timeout of one attempt} */
@@ -155,9 +218,20 @@ public final class QueueOptions<T> {
         return backlogBytes;
     }
 
+    /** {@return the limit of the queue's enqueued jobs and dead letters in bytes} */
+    public long capacityBytes() {
+        return capacityBytes;
+    }
+
+    /** {@return the time for which the dead letter of an enqueued job is stored} */
+    public Duration deadLetterRetention() {
+        return deadLetterRetention;
+    }
+
     @Override
     public String toString() {
-        return "QueueOptions[ordered=" + (key != null) + ", maxAttempts=" + maxAttempts + ", minBackoff=" + minBackoff
-                + ", maxBackoff=" + maxBackoff + ", timeout=" + timeout + ", backlogBytes=" + backlogBytes + "]";
+        return "QueueOptions[ordered=" + (key != null) + ", maxAttempts=" + maxAttempts() + ", minBackoff=" + minBackoff
+                + ", maxBackoff=" + maxBackoff() + ", timeout=" + timeout + ", backlogBytes=" + backlogBytes
+                + ", capacityBytes=" + capacityBytes + ", deadLetterRetention=" + deadLetterRetention + "]";
     }
 }

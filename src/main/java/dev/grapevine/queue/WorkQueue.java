@@ -10,13 +10,14 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * A named queue whose jobs are each run by one worker, <b>at least once while their sender lives</b>. The sender keeps
- * a job in memory until a worker has finished it, so jobs end with their sender.
+ * A named queue whose jobs are each run by one worker. An {@linkplain #enqueue(Object) enqueued} job is stored in the
+ * cluster, and <b>runs at least once or is kept as a dead letter</b>, whatever happens to its sender. A job that is
+ * {@linkplain #send(Object) sent} is a call whose sender waits for the result, and ends with that sender.
  *
  * <pre>{@code
  * WorkQueue<String> mails = grapevine.queue("mails", Codecs.utf8());
  * mails.work(job -> mailer.send(job.value())).block();
- * mails.send("ada@example.com").subscribe();
+ * String id = mails.enqueue("ada@example.com").block();
  * }</pre>
  *
  * <p>A job is repeated if its handler fails or its worker is lost, so handlers must be idempotent; {@link Job#id()}
@@ -58,7 +59,133 @@ public interface WorkQueue<T> {
     Mono<Serving> work(int concurrency, Function<? super Job<T>, ? extends Publisher<?>> handler);
 
     /**
-     * Enqueues a job on subscription. The job waits for as long as no worker has capacity, also before the node starts.
+     * Stores a job in the cluster on subscription. It is retried for about a day by default, and then kept as a
+     * {@linkplain #deadJobs() dead letter}. A node that is starting first waits until it is ready.
+     *
+     * <p>Cancelling the subscription does not withdraw the job; {@link #cancel} does.
+     *
+     * @param job the job
+     * @return a {@code Mono} that emits the job's id once a second member has the job, or this one if it is alone. It
+     *     fails with {@link BacklogFullException} if the queue is full, with {@link IllegalArgumentException} if the job
+     *     is too large or cannot be encoded, and with {@link IllegalStateException} if the node is not bound or has
+     *     stopped. After a {@link dev.grapevine.replicated.NotConfirmedException}, the job may still run
+     */
+    default Mono<String> enqueue(T job) {
+        return enqueue(job, JobOptions.defaults());
+    }
+
+    /**
+     * Stores a job with an id, a delay or headers.
+     *
+     * @param job the job
+     * @param options the options
+     * @return a {@code Mono}, as for {@link #enqueue(Object)}
+     */
+    default Mono<String> enqueue(T job, JobOptions options) {
+        return Mono.defer(() -> prepare(job, options).enqueue());
+    }
+
+    /**
+     * Encodes a job and checks it against all limits, so that it can be enqueued after a transaction has committed. The
+     * queues of Spring's {@code Grapevine} bean do that themselves.
+     *
+     * @param job the job
+     * @param options the options
+     * @return the job, which holds no resources
+     * @throws BacklogFullException if the queue is full
+     * @throws IllegalArgumentException if the job is too large or cannot be encoded
+     * @throws IllegalStateException if the node is not bound or has stopped
+     */
+    default PreparedJob prepare(T job, JobOptions options) {
+        throw unsupported();
+    }
+
+    /**
+     * Stores the jobs of a source in order, with backpressure. They take turns with single jobs and with other bulks.
+     *
+     * <p>A bulk leaves a tenth of the queue's capacity to single jobs. At that limit it waits, and fails with
+     * {@link BacklogFullException} if no capacity becomes free within a minute.
+     *
+     * @param jobs the source
+     * @return the ids of the accepted jobs, in order. An error, as for {@link #enqueue(Object)} or from the source,
+     *     follows the ids of the jobs that were accepted before it
+     */
+    default Flux<String> enqueueAll(Publisher<? extends T> jobs) {
+        return enqueueAll(jobs, job -> JobOptions.defaults());
+    }
+
+    /**
+     * Stores the jobs of a source, each with its own options.
+     *
+     * @param jobs the source
+     * @param options returns the options of a job
+     * @return a {@code Flux}, as for {@link #enqueueAll(Publisher)}
+     */
+    default Flux<String> enqueueAll(Publisher<? extends T> jobs, Function<? super T, JobOptions> options) {
+        throw unsupported();
+    }
+
+    /**
+     * Withdraws an enqueued job, on any member. An attempt that has started finishes, but is not retried.
+     *
+     * @param id the id of the job
+     * @return a {@code Mono} that emits whether there was such a job, other than a dead letter, once the other members
+     *     know that it is withdrawn
+     */
+    default Mono<Boolean> cancel(String id) {
+        throw unsupported();
+    }
+
+    /**
+     * Lists the stored dead letters of the enqueued jobs, on any member.
+     *
+     * @return the dead letters at the time of the subscription, oldest first
+     */
+    default Flux<DeadJob<T>> deadJobs() {
+        throw unsupported();
+    }
+
+    /**
+     * Streams the enqueued jobs that this member gives up. Each is emitted on one member, which need not be its sender,
+     * and is stored whether or not that member has a subscriber.
+     *
+     * @return a hot stream, as for {@link #deadLetters()}
+     */
+    default Flux<DeadJob<T>> newDeadJobs() {
+        throw unsupported();
+    }
+
+    /**
+     * Enqueues a stored dead letter again, with the same id and a new count of attempts.
+     *
+     * @param id the id of the job
+     * @return a {@code Mono} that emits whether there was such a dead letter, once a second member has the job
+     */
+    default Mono<Boolean> retry(String id) {
+        throw unsupported();
+    }
+
+    /**
+     * Deletes a stored dead letter.
+     *
+     * @param id the id of the job
+     * @return a {@code Mono} that emits whether there was such a dead letter
+     */
+    default Mono<Boolean> drop(String id) {
+        throw unsupported();
+    }
+
+    /** {@return the counts of the enqueued jobs in the whole cluster} */
+    default QueueStats stats() {
+        throw unsupported();
+    }
+
+    private UnsupportedOperationException unsupported() {
+        return new UnsupportedOperationException(getClass().getName() + " does not support stored jobs");
+    }
+
+    /**
+     * Sends a job on subscription, and waits for its result. <b>The job ends with this member.</b> It waits for as long as no worker has capacity, also before the node starts.
      *
      * <p>Cancelling withdraws a job that is waiting. A job that a worker has received finishes, but is not retried.
      *
@@ -70,7 +197,7 @@ public interface WorkQueue<T> {
     Mono<Void> send(T job);
 
     /**
-     * Enqueues a job with headers, which the worker reads with {@link Job#headers()}.
+     * Sends a job with headers, which the worker reads with {@link Job#headers()}.
      *
      * @param job the job
      * @param headers the headers
@@ -81,7 +208,7 @@ public interface WorkQueue<T> {
     }
 
     /**
-     * Enqueues the jobs of a source in order, and requests only as many as fit in the backlog.
+     * Sends the jobs of a source in order, and requests only as many as fit in the backlog.
      *
      * <p>If the source fails or the node stops, the error follows once the jobs already taken have ended. Cancelling
      * cancels each job as for {@link #send}.
@@ -92,7 +219,7 @@ public interface WorkQueue<T> {
     Flux<DeadLetter<T>> sendAll(Publisher<? extends T> jobs);
 
     /**
-     * Enqueues the jobs of a source, each with its own headers.
+     * Sends the jobs of a source, each with its own headers.
      *
      * @param jobs the source
      * @param headers returns the headers of a job; if it fails, the job is treated as one that could not be encoded
@@ -104,14 +231,14 @@ public interface WorkQueue<T> {
 
     /**
      * Streams the jobs that this member sent to the queue and gave up, including those that are unfinished when the
-     * node stops.
+     * node stops, and the {@linkplain #newDeadJobs() enqueued jobs that it gives up}.
      *
      * @return a hot stream that completes when the node stops. It fails if its subscriber falls behind by more jobs
      *     than fit in the backlog
      */
     Flux<DeadLetter<T>> deadLetters();
 
-    /** {@return the number of jobs that this member has sent to the queue and that have not ended} */
+    /** {@return the number of jobs that this member has {@linkplain #send(Object) sent} and that have not ended} */
     long backlog();
 
     /** {@return the members that are known to work on this queue, sorted by member id} */

@@ -157,7 +157,7 @@ final class JobDispatcher {
             case VALUE, LAST -> step.reject(RejectReason.UNREQUESTED_CHUNK, session, "a value in reply to a job");
             case COMPLETED -> succeeded(job, worker);
             case FAILED -> failed(job, worker, Cause.HANDLER_FAILED, reply.payload(), true);
-            case FAILED_PERMANENTLY -> failed(job, worker, Cause.HANDLER_FAILED, reply.payload(), false);
+            case FAILED_PERMANENTLY -> failed(job, worker, Cause.NOT_RETRYABLE, reply.payload(), false);
             case TIMED_OUT -> failed(job, worker, Cause.TIMED_OUT, Bytes.EMPTY, true);
             case ABANDONED -> failed(job, worker, Cause.ABANDONED, Bytes.EMPTY, true);
             case BUSY, NOT_SERVED -> refused(job, worker, reply.status());

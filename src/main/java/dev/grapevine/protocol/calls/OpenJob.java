@@ -29,6 +29,7 @@ final class OpenJob {
     OpenJob(CallCommand.Submit submit, JobBacklog backlog) {
         this.submit = submit;
         this.backlog = backlog;
+        this.attempts = submit.history().attempts();
     }
 
     long id() {

@@ -2,8 +2,10 @@ package dev.grapevine.protocol.step;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.MemberId;
+import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.CallMessage;
 import dev.grapevine.protocol.frame.CallName;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,9 +48,33 @@ public sealed interface CallCommand {
      * Enqueues a job.
      *
      * @param key jobs with equal keys run one after the other; null for no order
+     * @param bulk identifies the bulk call that the job belongs to, or 0 for a single job
      */
-    record Submit(long id, CallName name, @Nullable Object key, JobPolicy policy, Bytes payload)
-            implements CallCommand {}
+    record Submit(
+            long id,
+            CallName name,
+            @Nullable Object key,
+            JobPolicy policy,
+            Bytes payload,
+            long bulk,
+            JobHistory history)
+            implements CallCommand {
+
+        /** Submits a single job that has had no attempt. */
+        public Submit(long id, CallName name, @Nullable Object key, JobPolicy policy, Bytes payload) {
+            this(id, name, key, policy, payload, 0, JobHistory.NONE);
+        }
+    }
+
+    /**
+     * The earlier attempts of a stored job, which is submitted again for each attempt.
+     *
+     * @param attempts their number, which counts toward {@link JobPolicy#maxAttempts}
+     * @param failedWorkers the workers on which the latest of them failed, the most recent one last
+     */
+    record JobHistory(int attempts, List<Origin> failedWorkers) {
+        public static final JobHistory NONE = new JobHistory(0, List.of());
+    }
 
     /** The retries and the timeout of a job. */
     record JobPolicy(int maxAttempts, long minBackoff, long maxBackoff, long timeout) {}

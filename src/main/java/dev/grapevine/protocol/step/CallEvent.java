@@ -46,6 +46,8 @@ public sealed interface CallEvent {
         OVERLOADED,
         /** The handler failed, or the responder violated the protocol. */
         HANDLER_FAILED,
+        /** The handler of a job failed, and ruled out another attempt. */
+        NOT_RETRYABLE,
         /** The call was sent, and its timeout passed. */
         TIMED_OUT,
         /** The session with the responder ended. */

@@ -61,7 +61,7 @@ final class CallErrors {
         }
         String call = callTo(name, responder);
         return switch (failed.cause()) {
-            case HANDLER_FAILED ->
+            case HANDLER_FAILED, NOT_RETRYABLE ->
                 new RemoteFailureException(
                         call + " failed", responder, printable(failed.detail().utf8()), null);
             case TIMED_OUT ->
