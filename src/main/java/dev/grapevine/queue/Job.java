@@ -29,6 +29,16 @@ public interface Job<T> {
     /** {@return the number of this attempt, starting at 1} */
     int attempt();
 
+    /**
+     * Returns whether this attempt has been cancelled: by its sender, at its timeout, or because this worker is stopping.
+     * A handler that blocks should check this between its steps and return early.
+     *
+     * @return true if the result of this attempt will be ignored
+     */
+    default boolean isCancelled() {
+        return false;
+    }
+
     /** {@return an id that is the same for every attempt, for use as an idempotency key; the one that {@code enqueue} emitted} */
     default String id() {
         MemberId sender = sender().id();

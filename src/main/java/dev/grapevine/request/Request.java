@@ -30,4 +30,14 @@ public interface Request<Q> {
      * @return the remaining time, which is never negative; empty for a stream without a timeout
      */
     Optional<Duration> timeLeft();
+
+    /**
+     * Returns whether the call has been cancelled: by its caller, at its deadline, or because the caller is gone or this
+     * responder is stopping. A handler that blocks should check this between its steps and return early.
+     *
+     * @return true if nobody will receive the reply
+     */
+    default boolean isCancelled() {
+        return false;
+    }
 }

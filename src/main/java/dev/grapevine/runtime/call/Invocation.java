@@ -92,8 +92,8 @@ final class Invocation implements CoreSubscriber<Object>, Runnable {
     private void invoke() {
         TraceSpan.Scope scope = span.open();
         try {
-            Publisher<?> result =
-                    Objects.requireNonNull(registration.handler.apply(execute), "The handler returned null");
+            Publisher<?> result = Objects.requireNonNull(
+                    registration.handler.apply(execute, () -> isAborted), "The handler returned null");
             isMono = result instanceof Mono;
             if (execute.call().isStream()) {
                 credit.addAndGet(execute.call().demand());

@@ -16,6 +16,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
@@ -57,6 +58,12 @@ final class LocalHandlers {
         this.threads = threads;
     }
 
+    /** Decodes a call, passes it to the user's handler, and returns the replies. */
+    @FunctionalInterface
+    interface CallHandler {
+        @Nullable Publisher<?> apply(CallEvent.Execute execute, BooleanSupplier isCancelled);
+    }
+
     boolean isEmpty() {
         return registrations.isEmpty();
     }
@@ -64,14 +71,13 @@ final class LocalHandlers {
     /**
      * Returns a {@code Mono} that registers a handler.
      *
-     * @param handler decodes a call and returns its replies
      * @param encoder encodes a reply; null for a worker, whose values are ignored
      * @param spans starts the span of an invocation
      */
     Mono<Serving> serve(
             CallName name,
             int concurrency,
-            Function<CallEvent.Execute, @Nullable Publisher<?>> handler,
+            CallHandler handler,
             @Nullable Function<Object, Bytes> encoder,
             Function<CallEvent.Execute, TraceSpan> spans) {
         if (concurrency < 1 || concurrency > Serving.MAX_CONCURRENCY) {
@@ -181,7 +187,7 @@ final class LocalHandlers {
     final class Registration implements Serving {
 
         final CallName name;
-        final Function<CallEvent.Execute, @Nullable Publisher<?>> handler;
+        final CallHandler handler;
         final @Nullable Function<Object, Bytes> encoder;
         final Function<CallEvent.Execute, TraceSpan> spans;
         final LogThrottle failures = new LogThrottle();
@@ -195,7 +201,7 @@ final class LocalHandlers {
         private Registration(
                 CallName name,
                 int concurrency,
-                Function<CallEvent.Execute, @Nullable Publisher<?>> handler,
+                CallHandler handler,
                 @Nullable Function<Object, Bytes> encoder,
                 Function<CallEvent.Execute, TraceSpan> spans) {
             this.name = name;

@@ -19,6 +19,7 @@ import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.request.Serving;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
@@ -76,12 +77,12 @@ final class QueueView<T> implements WorkQueue<T> {
         return handlers.serve(
                 state.name,
                 concurrency,
-                execute -> handler.apply(jobOf(execute)),
+                (execute, isCancelled) -> handler.apply(jobOf(execute, isCancelled)),
                 null,
                 CallContext.spans(tracing, destination));
     }
 
-    private Job<T> jobOf(CallEvent.Execute execute) {
+    private Job<T> jobOf(CallEvent.Execute execute, BooleanSupplier isCancelled) {
         CallMessage.Call call = execute.call();
         T value = context.decode(codec, call.payload(), state.name);
         return new ReceivedJob<>(
@@ -89,11 +90,23 @@ final class QueueView<T> implements WorkQueue<T> {
                 Headers.fromBytes(HeaderedBytes.headersOf(call.payload())),
                 execute.sender(),
                 call.id(),
-                call.attempt());
+                call.attempt(),
+                isCancelled);
     }
 
-    private record ReceivedJob<T>(T value, Headers headers, Member sender, long sequence, int attempt)
-            implements Job<T> {}
+    private record ReceivedJob<T>(
+            T value, Headers headers, Member sender, long sequence, int attempt, BooleanSupplier cancellation)
+            implements Job<T> {
+        @Override
+        public boolean isCancelled() {
+            return cancellation.getAsBoolean();
+        }
+
+        @Override
+        public String toString() {
+            return "Job[value=" + value + ", sender=" + sender + ", attempt=" + attempt + "]";
+        }
+    }
 
     @Override
     public Mono<Void> send(T job) {

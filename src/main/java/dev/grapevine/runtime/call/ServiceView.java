@@ -28,6 +28,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -60,8 +61,11 @@ record ServiceView<Q, R>(
         return handlers.serve(
                 callName,
                 concurrency,
-                execute -> handler.apply(new ReceivedRequest<>(
-                        context.decode(requests, execute.call().payload(), callName), execute, context.nanos())),
+                (execute, isCancelled) -> handler.apply(new ReceivedRequest<>(
+                        context.decode(requests, execute.call().payload(), callName),
+                        execute,
+                        context.nanos(),
+                        isCancelled)),
                 reply -> context.encode(replies, (R) reply, callName),
                 CallContext.spans(tracing, destination()));
     }
@@ -70,7 +74,14 @@ record ServiceView<Q, R>(
         return new Destination(Destination.Kind.SERVICE, name());
     }
 
-    private record ReceivedRequest<Q>(Q value, CallEvent.Execute execute, LongSupplier nanos) implements Request<Q> {
+    private record ReceivedRequest<Q>(
+            Q value, CallEvent.Execute execute, LongSupplier nanos, BooleanSupplier cancellation)
+            implements Request<Q> {
+        @Override
+        public boolean isCancelled() {
+            return cancellation.getAsBoolean();
+        }
+
         @Override
         public Member sender() {
             return execute.sender();
