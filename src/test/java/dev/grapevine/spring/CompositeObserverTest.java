@@ -15,6 +15,7 @@ import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.TopicPace;
 import dev.grapevine.protocol.step.Tuning;
+import dev.grapevine.queue.FixedStats;
 import dev.grapevine.replicated.Comparison;
 import dev.grapevine.request.CallOutcome;
 import dev.grapevine.storage.StorageStatus;
@@ -94,6 +95,7 @@ class CompositeObserverTest {
         observer.jobEnded("mails", CallOutcome.SUCCESS, 1);
         observer.jobRetried("mails");
         observer.jobBacklogChanged("mails", 1, 300);
+        observer.storedJobsChanged(FixedStats.empty("mails"));
         observer.storageLoaded(1, 1);
         observer.storageChanged(new StorageStatus("/data", SyncPolicy.ALWAYS, 1, 0, null, List.of()));
         observer.storageSynced(1);

@@ -11,6 +11,7 @@ import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.Tuning;
 import dev.grapevine.queue.QueueOptions;
+import dev.grapevine.queue.QueueStats;
 import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.replicated.Comparison;
 import dev.grapevine.replicated.KeyedCounters;
@@ -224,6 +225,11 @@ public final class RestartableGrapevine implements Grapevine {
     @Override
     public <T> WorkQueue<T> queue(String name, Codec<T> codec, QueueOptions<T> options) {
         return new RestartableQueue<>(new NodeScoped<>(() -> node, now -> now.queue(name, codec, options)));
+    }
+
+    @Override
+    public List<QueueStats> queueStats() {
+        return node.queueStats();
     }
 
     @Override

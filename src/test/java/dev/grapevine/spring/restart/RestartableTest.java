@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.queue.PreparedJob;
+import dev.grapevine.queue.QueueStats;
 import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.replicated.KeyedCounters;
 import dev.grapevine.replicated.Presence;
@@ -64,7 +66,8 @@ class RestartableTest {
                 .flatMap(RestartableTest::instanceMethods)
                 .<Class<?>>map(Method::getReturnType)
                 .filter(type -> type.isInterface() && type.getName().startsWith("dev.grapevine."))
-                .filter(type -> type != Codec.class) // belongs to no node
+                .filter(type -> !List.of(Codec.class, QueueStats.class, PreparedJob.class)
+                        .contains(type)) // values, not handles
                 .distinct()
                 .toList();
 

@@ -1,0 +1,14 @@
+package dev.grapevine.queue;
+
+import java.time.Instant;
+import java.util.Optional;
+
+/** The counts of a queue, as a test states them. */
+public record FixedStats(
+        String queue, long waiting, long delayed, long retrying, long dead, long bytes, Optional<Instant> waitingSince)
+        implements QueueStats {
+
+    public static FixedStats empty(String queue) {
+        return new FixedStats(queue, 0, 0, 0, 0, 0, Optional.empty());
+    }
+}
