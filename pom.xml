@@ -5,7 +5,7 @@
 
   <groupId>dev.grapevine</groupId>
   <artifactId>grapevine</artifactId>
-  <version>0.3.0-SNAPSHOT</version>
+  <version>0.4.0-SNAPSHOT</version>
   <packaging>jar</packaging>
 
   <name>Grapevine</name>
@@ -60,12 +60,9 @@
     <sample.main/>
     <sample.arguments/>
     <sample.jvm/>
-    <!-- The latest release (0.2.0) and the oldest supported one (0.1.0), built from the git history for the
-         API comparisons and the rolling-upgrade tests. -->
-    <grapevine.released>22d8f589ceeb</grapevine.released>
+    <!-- The latest release (0.3.0), built from the git history for the API comparison and the rolling-upgrade tests. -->
+    <grapevine.released>2a4c14c62cd7</grapevine.released>
     <grapevine.released.jars>${project.basedir}/target-released/${grapevine.released}</grapevine.released.jars>
-    <grapevine.oldest>33c9fbe59afe</grapevine.oldest>
-    <grapevine.oldest.jars>${project.basedir}/target-released/${grapevine.oldest}</grapevine.oldest.jars>
     <!-- Whether the build fails where that history is not there, rather than leave these comparisons out. -->
     <grapevine.released.required>false</grapevine.released.required>
     <!-- What it counts makes simulations slower by a third: -Djacoco.skip=false for the report. -->
@@ -661,7 +658,6 @@
           <systemPropertyVariables>
             <grapevine.full>${grapevine.full}</grapevine.full>
             <grapevine.released.jars>${grapevine.released.jars}</grapevine.released.jars>
-            <grapevine.oldest.jars>${grapevine.oldest.jars}</grapevine.oldest.jars>
             <!-- Otherwise every Spring web application waits two seconds when it closes. Nodes do not use this setting. -->
             <reactor.netty.ioShutdownQuietPeriod>0</reactor.netty.ioShutdownQuietPeriod>
           </systemPropertyVariables>
@@ -951,7 +947,7 @@
         <version>3.1.0</version>
         <executions>
           <execution>
-            <!-- Builds both releases once. If the git history lacks one, the API comparisons are skipped. -->
+            <!-- Builds the release once. If the git history lacks it, the API comparison is skipped. -->
             <id>released</id>
             <phase>process-test-classes</phase>
             <goals>
@@ -966,19 +962,9 @@
                   <arg value="${maven.home}/bin/mvn"/>
                   <arg value="-Dmaven.repo.local=${settings.localRepository}"/>
                 </exec>
-                <exec executable="${project.basedir}/.ci/released" osfamily="unix" failonerror="true">
-                  <arg value="${grapevine.oldest}"/>
-                  <arg value="${grapevine.oldest.jars}"/>
-                  <arg value="${grapevine.released.required}"/>
-                  <arg value="${maven.home}/bin/mvn"/>
-                  <arg value="-Dmaven.repo.local=${settings.localRepository}"/>
-                </exec>
                 <condition property="japicmp.skip">
                   <not>
-                    <and>
-                      <available file="${grapevine.released.jars}"/>
-                      <available file="${grapevine.oldest.jars}"/>
-                    </and>
+                    <available file="${grapevine.released.jars}"/>
                   </not>
                 </condition>
               </target>
@@ -1022,7 +1008,7 @@
               <include>dev.grapevine.tls</include>
               <include>dev.grapevine.topic</include>
               <include>dev.grapevine.transport</include>
-            <include>dev.grapevine.vertx</include>
+              <include>dev.grapevine.vertx</include>
               <!-- Types of other packages that those name in their signatures; PublicApiTest compares. -->
               <include>dev.grapevine.protocol.NodeSettings</include>
               <include>dev.grapevine.protocol.antientropy.AntiEntropySettings</include>
@@ -1051,10 +1037,6 @@
               <include>dev.grapevine.transport.rsocket.RSocketTransport</include>
               <include>dev.grapevine.wire.Hello</include>
             </includes>
-            <excludes>
-              <!-- In no release yet. japicmp takes a default method of Vert.x's ClusterManager for an abstract one. -->
-              <exclude>dev.grapevine.vertx.GrapevineClusterManager</exclude>
-            </excludes>
             <includeExclusively>true</includeExclusively>
             <onlyModified>true</onlyModified>
             <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
@@ -1072,20 +1054,6 @@
               <oldVersion>
                 <file>
                   <path>${grapevine.released.jars}/grapevine.jar</path>
-                </file>
-              </oldVersion>
-            </configuration>
-          </execution>
-          <execution>
-            <id>oldest-api</id>
-            <phase>verify</phase>
-            <goals>
-              <goal>cmp</goal>
-            </goals>
-            <configuration>
-              <oldVersion>
-                <file>
-                  <path>${grapevine.oldest.jars}/grapevine.jar</path>
                 </file>
               </oldVersion>
             </configuration>

@@ -50,32 +50,14 @@ class BurstProcessTest {
         assertArrivesWhole(128, "besideStuck 200000 1024 0");
     }
 
-    @Test
-    void backpressureFallsBackToTheBacklogForAPublisherOfRelease020AndLogsThatOnce() throws Exception {
-        String released = RollingUpgradeProcessTest.classPath(RollingUpgradeProcessTest.RELEASED);
-
-        assertThat(assertArrivesWhole(512, "backpressure 100000 100 10", released))
-                .filteredOn(line -> line.contains("does not reach all publishers"))
-                .singleElement()
-                .asString()
-                .contains("before 0.3.0");
-    }
-
     private void assertArrivesWhole(int heapMebibytes, String burst) throws Exception {
-        assertArrivesWhole(heapMebibytes, burst, CLASS_PATH);
-    }
-
-    /** Returns the subscriber's output. */
-    private List<String> assertArrivesWhole(int heapMebibytes, String burst, String publisherClassPath)
-            throws Exception {
-        Process subscriber = member(CLASS_PATH, heapMebibytes, burst, ProcessBuilder.Redirect.PIPE);
+        Process subscriber = member(heapMebibytes, burst, ProcessBuilder.Redirect.PIPE);
         List<String> output = new ArrayList<>();
         try (BufferedReader lines = subscriber.inputReader(StandardCharsets.UTF_8)) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 output.add(line);
                 if (line.startsWith(BurstMember.ADDRESS) && !burst.startsWith(BurstMember.LOCAL)) {
                     member(
-                            publisherClassPath,
                             heapMebibytes,
                             burst + " " + line.substring(BurstMember.ADDRESS.length()),
                             ProcessBuilder.Redirect.DISCARD);
@@ -83,17 +65,15 @@ class BurstProcessTest {
             }
         }
         assertThat(subscriber.waitFor()).as(String.join("\n", output)).isZero();
-        return output;
     }
 
-    private Process member(String classPath, int heapMebibytes, String arguments, ProcessBuilder.Redirect output)
-            throws IOException {
+    private Process member(int heapMebibytes, String arguments, ProcessBuilder.Redirect output) throws IOException {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx" + heapMebibytes + "m",
                 "-XX:+ExitOnOutOfMemoryError",
                 "-cp",
-                classPath,
+                CLASS_PATH,
                 BurstMember.class.getName()));
         command.addAll(List.of(arguments.split(" ", -1)));
         Process process = new ProcessBuilder(command)

@@ -24,7 +24,8 @@ import reactor.core.publisher.Mono;
 
 /**
  * A member with default settings that serves or calls one service and one queue, and keeps a {@link CallJournal}. It
- * reads commands from standard input and answers each with one line. {@code SIGTERM} stops it gracefully.
+ * reads commands from standard input and answers each with one line. {@code SIGTERM} stops it gracefully. It
+ * runs with the latest release too, so it may use only that release's API.
  */
 final class CallMember {
 
@@ -33,9 +34,6 @@ final class CallMember {
 
     /** Makes it a responder and a worker; answers with the milliseconds that this took. */
     static final String SERVE = "!serve";
-
-    /** Makes one request and sends one job; answers with the milliseconds that this took. */
-    static final String CALL = "!call";
 
     /** Starts a continuous load of requests and jobs. */
     static final String LOAD = "!load";
@@ -79,7 +77,7 @@ final class CallMember {
 
     /** Name, address to listen on, seeds. */
     public static void main(String[] args) throws IOException {
-        Grapevine node = Grapevine.builder("rolling") // the cluster of RollingMember
+        Grapevine node = Grapevine.builder("calls")
                 .name(args[0])
                 .bind(args[1])
                 .seeds(Arrays.asList(args).subList(2, args.length))
@@ -98,7 +96,6 @@ final class CallMember {
     private void execute(String command) {
         switch (command) {
             case SERVE -> answer(SERVE, millis(Mono.when(service.serve(this::reply), queue.work(this::run))));
-            case CALL -> answer(CALL, millis(Mono.when(request(0), send(0))));
             case LOAD -> load.subscribe();
             case REST -> {
                 resting = true;

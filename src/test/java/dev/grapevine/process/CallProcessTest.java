@@ -20,23 +20,23 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Requests and jobs between real processes with default settings. */
 @Timeout(240)
 class CallProcessTest {
 
     private static final Duration SETTLED = Duration.ofSeconds(60);
+    private static final String CURRENT = System.getProperty("java.class.path");
     private static final int SERVERS = TestScale.size(2, 3);
     private static final int CALLERS = TestScale.size(1, 2);
 
     /** The number of requests, and of jobs, that shows a server to be under load. */
     private static final int SHARE = 100;
 
-    /** The shortest time after which a member stops waiting for a peer that never answers. */
-    private static final long GIVE_UP_MILLIS = 2_000;
-
     private final ProcessCluster cluster = new ProcessCluster();
-    private final List<String> addresses = ProcessCluster.freeAddresses(SERVERS + CALLERS + 1);
+    private final List<String> addresses = ProcessCluster.freeAddresses(SERVERS + CALLERS);
     private final List<String> servers = new ArrayList<>();
     private final List<String> callers = new ArrayList<>();
 
@@ -61,13 +61,7 @@ class CallProcessTest {
         }
         endLoad();
 
-        assertThat(read(Event.FAILED, callers)).isEmpty();
-        assertEachOnce(read(Event.REQUESTED, callers), Event.HANDLED, servers);
-        assertEachOnce(read(Event.REQUESTED, callers), Event.ANSWERED, callers);
-        assertEachOnce(read(Event.SENT, callers), Event.STARTED, servers);
-        assertEachOnce(read(Event.SENT, callers), Event.FINISHED, servers);
-        assertEachOnce(read(Event.SENT, callers), Event.ACKNOWLEDGED, callers);
-        cluster.assertOnlyTheseDied();
+        assertNoneFailedAndEachRanOnce();
     }
 
     @Test
@@ -93,47 +87,47 @@ class CallProcessTest {
                 .allSatisfy(error -> assertThat(error).startsWith(OutcomeUnknownException.class.getName()));
     }
 
-    @Test
-    void membersOfTheLastReleaseAreNeverCalledAndDelayNobody() throws Exception {
-        String released = RollingUpgradeProcessTest.classPath(RollingUpgradeProcessTest.RELEASED);
-        MemberProcess old = cluster.launch(
-                "old",
-                addresses.get(0),
-                List.of(),
-                Map.of(MemberProcess.MAIN, RollingMember.class.getName(), MemberProcess.CLASS_PATH, released),
-                List.of());
-        MemberProcess server = launch(servers, "server", 1);
+    @ParameterizedTest(name = "the server is the release: {0}")
+    @ValueSource(booleans = {true, false})
+    void requestsAndJobsRunOnceBetweenThisVersionAndTheLatestRelease(boolean serverIsReleased) throws Exception {
+        String released = RollingUpgradeProcessTest.releasedClassPath();
+        MemberProcess server = launch(servers, "server", 0, serverIsReleased ? released : CURRENT);
+        MemberProcess caller = launch(callers, "caller", 1, serverIsReleased ? CURRENT : released);
         cluster.awaitAgreed(SETTLED);
-        assertThat(Long.parseLong(ask(server, CallMember.SERVE))).isLessThan(GIVE_UP_MILLIS);
-        MemberProcess caller = launch(callers, "caller", 2);
-        assertThat(Long.parseLong(ask(caller, CallMember.CALL))).isLessThan(GIVE_UP_MILLIS);
-        cluster.awaitAgreed(SETTLED);
+        ask(server, CallMember.SERVE);
         caller.say(CallMember.LOAD);
         awaitShare(server);
         endLoad();
 
+        assertNoneFailedAndEachRanOnce();
+        assertThat(ask(caller, CallMember.LIST)).isEqualTo("[[server], [server], [server]]");
+        assertThat(ask(caller, CallMember.ADDRESS)).isEqualTo("[server=reply]");
+    }
+
+    private void assertNoneFailedAndEachRanOnce() {
         assertThat(read(Event.FAILED, callers)).isEmpty();
         assertEachOnce(read(Event.REQUESTED, callers), Event.HANDLED, servers);
+        assertEachOnce(read(Event.REQUESTED, callers), Event.ANSWERED, callers);
         assertEachOnce(read(Event.SENT, callers), Event.STARTED, servers);
-        assertThat(ask(caller, CallMember.LIST)).isEqualTo("[[server], [server], [server]]");
-        assertThat(ask(caller, CallMember.ADDRESS)).isEqualTo("[old=NoResponderException, server=reply]");
-        // A frame of an unknown type would count as a rejection.
-        assertThat(RollingAccounts.ask(old, RollingMember.ACCOUNT))
-                .containsEntry(RollingMember.REJECTED, 0L)
-                .containsEntry(RollingMember.HEALTHY, 1L)
-                .containsEntry(RollingMember.WRONG, 0L);
-        cluster.awaitAgreed(SETTLED);
+        assertEachOnce(read(Event.SENT, callers), Event.FINISHED, servers);
+        assertEachOnce(read(Event.SENT, callers), Event.ACKNOWLEDGED, callers);
         cluster.assertOnlyTheseDied();
     }
 
     private MemberProcess launch(List<String> role, String name, int place) throws IOException {
+        return launch(role, name, place, CURRENT);
+    }
+
+    private MemberProcess launch(List<String> role, String name, int place, String classPath) throws IOException {
         role.add(name);
-        return cluster.launch(
-                name,
-                addresses.get(place),
-                addresses.subList(0, SERVERS),
-                Map.of(MemberProcess.MAIN, CallMember.class.getName(), CallMember.JOURNALS, journals.toString()),
-                List.of());
+        Map<String, String> properties = Map.of(
+                MemberProcess.MAIN,
+                CallMember.class.getName(),
+                MemberProcess.CLASS_PATH,
+                classPath,
+                CallMember.JOURNALS,
+                journals.toString());
+        return cluster.launch(name, addresses.get(place), addresses.subList(0, SERVERS), properties, List.of());
     }
 
     private void startUnderLoad() throws IOException, InterruptedException {

@@ -11,7 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 
 /**
- * A member that uses only the API of release 0.2.0. It subscribes to the topic that each line of its standard input
+ * A member that uses only the API of the latest release. It subscribes to the topic that each line of its standard input
  * names, and prints a summary of each delivery.
  */
 final class ReleasedSubscriber {

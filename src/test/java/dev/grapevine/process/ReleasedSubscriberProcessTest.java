@@ -16,14 +16,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import reactor.core.publisher.Flux;
 
-/** A member of release 0.2.0 knows neither headers nor muting, and still receives what this version publishes. */
+/** A member of the latest release mutes and resumes a stream that this version publishes. */
 @Timeout(120)
 class ReleasedSubscriberProcessTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final Headers TENANT = Headers.of("tenant", "acme");
 
-    /** Longer than a member of this version goes without a subscriber before it mutes a stream. */
+    /** Longer than a member goes without a subscriber before it mutes a stream. */
     private static final Duration BUSY = Duration.ofMillis(2_500);
 
     private final ProcessCluster cluster = new ProcessCluster();
@@ -66,7 +66,7 @@ class ReleasedSubscriberProcessTest {
     }
 
     private MemberProcess launch() throws Exception {
-        String classPath = RollingUpgradeProcessTest.classPath(RollingUpgradeProcessTest.RELEASED);
+        String classPath = RollingUpgradeProcessTest.releasedClassPath();
         publisher.start().block(PATIENCE);
         MemberProcess released = cluster.launch(
                 "released",

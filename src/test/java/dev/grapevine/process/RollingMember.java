@@ -37,7 +37,7 @@ import reactor.core.publisher.Mono;
 
 /**
  * A member that publishes and writes all the time and keeps account of what comes. It is compiled with this version and runs
- * with the releases too, so it may use only what 0.1.0 has.
+ * with the latest release too, so it may use only that release's API.
  *
  * <p>Accounts are {@code name=number} pairs. A stream is named by its topic, priority and publisher, and its number is the
  * last sequence that came or was announced as missing; {@code entries:} and a member's name stand for how many entries
@@ -71,7 +71,7 @@ final class RollingMember {
     /** Equal maps give equal numbers. */
     static final String CONTENT = "content";
 
-    /** How many members have started. Members of 0.1.0 neither count nor report it. */
+    /** How many members have started. */
     static final String LIVES = "lives";
 
     /** How often a link took the place of another to the same member, or a further one was opened. */
@@ -101,7 +101,7 @@ final class RollingMember {
     /** How many connections and frames it has rejected, except for the second link of a simultaneous dial. */
     static final String REJECTED = "rejected";
 
-    /** 1 if it reports no isolation, flapping or divergence, else 0. Members of 0.1.0 do not report it. */
+    /** 1 if it reports no isolation, flapping or divergence, else 0. */
     static final String HEALTHY = "healthy";
 
     private static final Duration PATIENCE = Duration.ofMinutes(1);
@@ -144,15 +144,13 @@ final class RollingMember {
                 .observer(seen);
         String folder = System.getProperty(TLS);
         if (folder != null) {
-            Later.secure(builder, Path.of(folder));
+            secure(builder, Path.of(folder));
         }
         Grapevine node = builder.build();
         node.membership().subscribe(event -> tell(event.type().toString(), event.member()));
         RollingMember member = new RollingMember(node, seen);
         node.start().block(PATIENCE);
-        if (Later.isHere()) {
-            Later.begin(node);
-        }
+        node.counter(LIVES).add(1).block(PATIENCE);
         member.run();
         Runtime.getRuntime().halt(0);
     }
@@ -187,49 +185,30 @@ final class RollingMember {
         }
     }
 
-    /** What 0.1.0 lacks, in a class that is not loaded there. */
-    private static final class Later {
+    private boolean isHealthy() {
+        NodeHealth health = node.currentHealth();
+        return !health.isolated()
+                && !health.linksFlapping()
+                && health.flapping().isEmpty()
+                && health.diverged().isEmpty();
+    }
 
-        static boolean isHere() {
-            return Arrays.stream(Grapevine.class.getMethods())
-                    .anyMatch(method -> method.getName().equals("counter"));
-        }
+    private static void secure(GrapevineBuilder builder, Path folder) {
+        builder.tls(Tls.files(folder.resolve("tls.crt"), folder.resolve("tls.key"), folder.resolve("ca.crt"))
+                .withMode(Tls.Mode.valueOf(System.getProperty(MODE, "REQUIRED"))));
+    }
 
-        static long lives(Grapevine node) {
-            return node.counter(LIVES).value();
-        }
-
-        static boolean isHealthy(Grapevine node) {
-            NodeHealth health = node.currentHealth();
-            return !health.isolated()
-                    && !health.linksFlapping()
-                    && health.flapping().isEmpty()
-                    && health.diverged().isEmpty();
-        }
-
-        static void secure(GrapevineBuilder builder, Path folder) {
-            builder.tls(Tls.files(folder.resolve("tls.crt"), folder.resolve("tls.key"), folder.resolve("ca.crt"))
-                    .withMode(Tls.Mode.valueOf(System.getProperty(MODE, "REQUIRED"))));
-        }
-
-        static Map<String, Long> links(Grapevine node) {
-            TlsStatus status = node.currentTls().orElseThrow();
-            return Map.of(
-                    READY,
-                    node.currentFilling().isReady() ? 1L : 0L,
-                    REFUSED,
-                    status.refused().values().stream()
-                            .mapToLong(Long::longValue)
-                            .sum(),
-                    PLAIN,
-                    (long) status.plainLinks(),
-                    SECURED,
-                    (long) status.peers().size());
-        }
-
-        static void begin(Grapevine node) {
-            node.counter(LIVES).add(1).block(PATIENCE);
-        }
+    private Map<String, Long> links() {
+        TlsStatus status = node.currentTls().orElseThrow();
+        return Map.of(
+                READY,
+                node.currentFilling().isReady() ? 1L : 0L,
+                REFUSED,
+                status.refused().values().stream().mapToLong(Long::longValue).sum(),
+                PLAIN,
+                (long) status.plainLinks(),
+                SECURED,
+                (long) status.peers().size());
     }
 
     /** Until it is told to stop, or the test that started it has ended. */
@@ -357,12 +336,10 @@ final class RollingMember {
                 .filter(key -> key.contains("/"))
                 .forEach(key -> account.merge(ENTRIES + key.substring(0, key.indexOf('/')), 1L, Long::sum));
         account.put(CONTENT, (long) entries.hashCode());
-        if (Later.isHere()) {
-            account.put(LIVES, Later.lives(node));
-            account.put(HEALTHY, Later.isHealthy(node) ? 1L : 0L);
-        }
+        account.put(LIVES, node.counter(LIVES).value());
+        account.put(HEALTHY, isHealthy() ? 1L : 0L);
         if (System.getProperty(TLS) != null) {
-            account.putAll(Later.links(node));
+            account.putAll(links());
         }
         account.put(WRONG, wrong.sum());
         account.putAll(missed);

@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -25,10 +24,7 @@ import org.junit.jupiter.api.Timeout;
 class RollingUpgradeProcessTest {
 
     /** The property that names the folder with the jars of the latest release. The build creates the folder. */
-    static final String RELEASED = "grapevine.released.jars";
-
-    /** The same for release 0.1.0. */
-    private static final String OLDEST = "grapevine.oldest.jars";
+    private static final String RELEASED = "grapevine.released.jars";
 
     private static final Duration SETTLED = Duration.ofSeconds(60);
     private static final int MEMBERS = 3;
@@ -46,37 +42,28 @@ class RollingUpgradeProcessTest {
 
     @Test
     void membersAreReplacedOneByOneByThisVersionAndBackAndNobodyDiesAndNothingIsLostUntold() throws Exception {
-        upgradeAndRollBack(classPath(RELEASED), this::stop);
+        upgradeAndRollBack();
         // Members of both versions increment the counter when they start.
         RollingAccounts.awaitAllHave(Map.of(RollingMember.LIVES, 3L * MEMBERS + 1), cluster.members.values(), SETTLED);
         assertAllHaveTheSameInTheEnd();
+        // A frame that the other version cannot read would count as a rejection.
+        for (MemberProcess member : cluster.members.values()) {
+            RollingAccounts.awaitAccount(
+                    member, Map.of(RollingMember.REJECTED, 0L, RollingMember.HEALTHY, 1L), SETTLED);
+        }
         cluster.assertOnlyTheseDied();
-    }
-
-    @Test
-    @Tag("full")
-    void membersOfTheOldestReleaseAreReplacedByThisVersionAndBack() throws Exception {
-        upgradeAndRollBack(classPath(OLDEST), this::drainAndStop);
-        // Release 0.1.0 has kept a counter for which it has no type.
-        RollingAccounts.awaitAllHave(
-                Map.of(RollingMember.LIVES, MEMBERS + 1L), List.of(cluster.members.get("last0")), SETTLED);
-        assertAllHaveTheSameInTheEnd();
-        cluster.assertOnlyTheseDied();
-    }
-
-    private interface Shutdown {
-        void stop(String name) throws InterruptedException;
     }
 
     /** Upgrades all members, rolls them all back, and upgrades one again so that the cluster ends with both versions. */
-    private void upgradeAndRollBack(String released, Shutdown releasedShutdown) throws Exception {
+    private void upgradeAndRollBack() throws Exception {
+        String released = releasedClassPath();
         String current = System.getProperty("java.class.path");
         for (int i = 0; i < MEMBERS; i++) {
             launch(released, "released", i);
         }
         awaitTogether();
         for (int i = 0; i < MEMBERS; i++) {
-            releasedShutdown.stop("released" + i);
+            stop("released" + i);
             launch(current, "current", i);
             awaitTogether();
         }
@@ -85,7 +72,7 @@ class RollingUpgradeProcessTest {
             launch(released, "returned", i);
             awaitTogether();
         }
-        releasedShutdown.stop("returned0");
+        stop("returned0");
         launch(current, "last", 0);
         awaitTogether();
     }
@@ -99,12 +86,6 @@ class RollingUpgradeProcessTest {
                 List.of());
     }
 
-    /** Release 0.1.0 hands nothing over when it stops, so the others must receive everything first. */
-    private void drainAndStop(String name) throws InterruptedException {
-        awaitAllHave(RollingAccounts.ask(cluster.members.get(name), RollingMember.REST));
-        stop(name);
-    }
-
     /** Stops a member amid its work; those that stay must get all that it published and wrote. */
     private void stop(String name) throws InterruptedException {
         MemberProcess leaving = cluster.members.remove(name);
@@ -115,10 +96,7 @@ class RollingUpgradeProcessTest {
         entries.put(written, published.get(written));
     }
 
-    /**
-     * Waits until everybody sees and hears everybody, and has what those wrote that have ended: release 0.1.0 hands
-     * nothing over when it stops, so the next may only go then.
-     */
+    /** Waits until everybody sees and hears everybody, and has what those wrote that have ended. */
     private void awaitTogether() throws InterruptedException {
         cluster.awaitAgreed(SETTLED);
         awaitAllHave(published(RollingMember.PUBLISHED));
@@ -148,10 +126,10 @@ class RollingUpgradeProcessTest {
         RollingAccounts.awaitAllHave(numbers, cluster.members.values(), SETTLED);
     }
 
-    /** The class path of a member of a released version. */
-    static String classPath(String property) throws URISyntaxException {
-        String jars = System.getProperty(property, "");
-        assumeTrue(Files.exists(Path.of(jars, "grapevine.jar")), "The released version was not built: no " + property);
+    /** The class path of a member of the latest release. */
+    static String releasedClassPath() throws URISyntaxException {
+        String jars = System.getProperty(RELEASED, "");
+        assumeTrue(Files.exists(Path.of(jars, "grapevine.jar")), "The released version was not built: no " + RELEASED);
         Path tests = Path.of(RollingMember.class
                 .getProtectionDomain()
                 .getCodeSource()

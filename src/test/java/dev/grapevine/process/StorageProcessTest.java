@@ -96,7 +96,7 @@ class StorageProcessTest {
     }
 
     private MemberProcess launchReleased(String name) throws Exception {
-        String classPath = RollingUpgradeProcessTest.classPath(RollingUpgradeProcessTest.RELEASED);
+        String classPath = RollingUpgradeProcessTest.releasedClassPath();
         MemberProcess member = cluster.launch(
                 name, addresses.get(0), List.of(), Map.of(MemberProcess.CLASS_PATH, classPath), List.of());
         member.awaitNews(MemberMain.STATE, 0);
