@@ -29,6 +29,7 @@ import java.util.function.Supplier;
  */
 record CallContext(
         CallGateway gateway,
+        DeadLetterDelivery deadLetters,
         GrapevineObserver observer,
         LongSupplier nanos,
         Supplier<String> node,

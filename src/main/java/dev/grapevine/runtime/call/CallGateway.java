@@ -4,6 +4,7 @@ import dev.grapevine.protocol.step.CallCommand;
 import dev.grapevine.protocol.step.CallEvent;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.runtime.support.CommandQueue;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -13,6 +14,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -144,6 +146,18 @@ final class CallGateway {
             action.run();
         } else {
             afterStep.add(action);
+        }
+    }
+
+    /** Runs an action on the event loop after a delay, unless the node is not bound yet or has stopped. */
+    void schedule(Runnable action, Duration delay) {
+        Scheduler loop = eventLoop;
+        try {
+            if (loop != null && !isClosed) {
+                loop.schedule(action, delay.toNanos(), TimeUnit.NANOSECONDS);
+            }
+        } catch (RejectedExecutionException stopped) {
+            isClosed = true;
         }
     }
 

@@ -64,7 +64,14 @@ public final class CallRuntime {
             int maxPayloadBytes) {
         this.threads = threads;
         this.gateway = new CallGateway(commands, new TaskDispatcher(threads, MAX_SIGNAL_THREADS));
-        this.context = new CallContext(gateway, observer, nanos, node, maxPayloadBytes, new ConcurrentHashMap<>());
+        this.context = new CallContext(
+                gateway,
+                new DeadLetterDelivery(gateway.signals, nanos),
+                observer,
+                nanos,
+                node,
+                maxPayloadBytes,
+                new ConcurrentHashMap<>());
         this.handlers = new LocalHandlers(context, threads);
     }
 
@@ -187,5 +194,15 @@ public final class CallRuntime {
         gateway.close();
         context.responders().clear();
         List.copyOf(queues.values()).forEach(QueueState::close);
+    }
+
+    /** Returns whether, after {@link #close}, a subscriber is still making progress with its dead letters. */
+    public boolean isDeliveringDeadLetters() {
+        return context.deadLetters().isBusy();
+    }
+
+    /** Returns the number of dead letters that subscribers have yet to take. */
+    public long unconsumedDeadLetters() {
+        return context.deadLetters().unconsumed();
     }
 }

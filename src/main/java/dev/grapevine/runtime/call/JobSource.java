@@ -46,7 +46,7 @@ final class JobSource<T> extends BaseSubscriber<T> implements JobCall.Listener<T
     }
 
     Flux<DeadLetter<T>> deadLetters() {
-        return deadLetters.asFlux();
+        return queue.context.deadLetters().deliver(deadLetters.asFlux(), Integer.MAX_VALUE); // bounded by MAX_OPEN
     }
 
     void start(Publisher<? extends T> jobs) {

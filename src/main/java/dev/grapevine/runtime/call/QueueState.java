@@ -3,36 +3,27 @@ package dev.grapevine.runtime.call;
 import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.queue.BacklogFullException;
 import dev.grapevine.queue.DeadLetter;
-import dev.grapevine.runtime.support.LogSanitizer;
 import dev.grapevine.runtime.support.StoppedErrors;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import reactor.core.publisher.Flux;
-import reactor.core.publisher.Sinks;
 
 /** The backlog and the dead letters of one queue at its sender, shared by all handles of the name. Thread-safe. */
 final class QueueState<T> {
-
-    private static final Logger log = LoggerFactory.getLogger(QueueState.class);
 
     final CallName name;
 
     /** The name of the codec. */
     final String format;
 
+    final DeadLetterStream<DeadLetter<T>> deadLetters;
+
     private final CallContext context;
     private final AtomicLong jobs = new AtomicLong();
     private final AtomicLong bytes = new AtomicLong();
     private final Runnable onChange = this::changed;
-    private final LogThrottle warnings = new LogThrottle();
-
-    /** Emissions are guarded by the sink itself. */
-    private final Sinks.Many<DeadLetter<T>> deadLetters =
-            Sinks.many().multicast().directBestEffort();
+    private final DeadLetterLog log;
 
     /** The sources of {@code sendAll}. Guarded by this object. */
     private final Set<JobSource<T>> sources = new LinkedHashSet<>();
@@ -41,6 +32,8 @@ final class QueueState<T> {
         this.context = context;
         this.name = name;
         this.format = format;
+        this.deadLetters = new DeadLetterStream<>(context.deadLetters());
+        this.log = new DeadLetterLog(context, name);
     }
 
     long jobs() {
@@ -98,29 +91,13 @@ final class QueueState<T> {
     }
 
     void giveUp(DeadLetter<T> letter) {
-        long count = warnings.occurred(context.now());
-        if (count > 0) {
-            log.warn(
-                    "{}: gave up a job of {} (attempts: {}, dead letters so far: {}): {}",
-                    context.node().get(),
-                    LogSanitizer.sanitize(name.toString()),
-                    letter.attempts(),
-                    count,
-                    CallErrors.describe(letter.error()));
-        }
-        synchronized (deadLetters) {
-            deadLetters.tryEmitNext(letter);
-        }
-    }
-
-    Flux<DeadLetter<T>> deadLetters() {
-        return deadLetters.asFlux();
+        log.add(letter);
+        deadLetters.emit(letter);
     }
 
     void close() {
-        synchronized (deadLetters) {
-            deadLetters.tryEmitComplete();
-        }
+        log.close();
+        deadLetters.complete();
         sources().forEach(source -> source.stop(StoppedErrors.create()));
     }
 }

@@ -26,14 +26,11 @@ import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.MonoSink;
-import reactor.core.scheduler.Schedulers;
 import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
 /** A work queue with its codec and options. */
 final class QueueView<T> implements WorkQueue<T> {
-
-    private static final int MIN_DEAD_LETTERS = 8_192;
 
     final CallContext context;
     final LocalHandlers handlers;
@@ -196,7 +193,7 @@ final class QueueView<T> implements WorkQueue<T> {
             ContextView parent = tracing.capture(subscriber);
             JobSource<T> source = new JobSource<>(
                     this, job -> tracing.create(destination, headers.apply(job), parent), Context.of(subscriber));
-            return onSignalThread(source.deadLetters())
+            return source.deadLetters()
                     .doOnNext(letter -> source.consumed())
                     .doOnCancel(source::withdraw)
                     .doOnSubscribe(subscription -> source.start(jobs));
@@ -205,12 +202,7 @@ final class QueueView<T> implements WorkQueue<T> {
 
     @Override
     public Flux<DeadLetter<T>> deadLetters() {
-        long fitting = Math.min(Integer.MAX_VALUE - 1, options.backlogBytes() / QueueOptions.JOB_OVERHEAD_BYTES);
-        return onSignalThread(state.deadLetters().onBackpressureBuffer((int) Math.max(MIN_DEAD_LETTERS, fitting)));
-    }
-
-    private Flux<DeadLetter<T>> onSignalThread(Flux<DeadLetter<T>> letters) {
-        return letters.publishOn(Schedulers.fromExecutor(context.gateway().signals));
+        return state.deadLetters.flux(options.backlogBytes());
     }
 
     @Override

@@ -2,6 +2,8 @@ package dev.grapevine.runtime.node;
 
 import dev.grapevine.runtime.UserThreads;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -75,7 +77,11 @@ public final class NodeShutdown {
             logged("end requests and jobs", node.calls()::close);
             logged("complete the streams", node.views()::complete);
             // A bind in flight notices the stop and releases its port.
-            return status.bindInFlight().then().onErrorComplete().then(releaseThreads(Mono.empty()));
+            return status.bindInFlight()
+                    .then()
+                    .onErrorComplete()
+                    .then(node.config().ownsThreads() ? onDedicatedThread(this::deadLettersHandled) : Mono.empty())
+                    .then(releaseThreads(Mono.empty()));
         }
         // Polled on the event loop, because a subscriber may be holding the delivery threads.
         Mono<Void> drained =
@@ -121,8 +127,32 @@ public final class NodeShutdown {
                 .subscribeOn(bound.scheduler())
                 .then(logged("close the links", bound.endpoint().close()))
                 .then(logged("close the storage", node.storage().close(bound.scheduler())))
+                .then(logged("deliver the dead letters", deadLettersHandled(bound.scheduler())))
                 .then(releaseThreads(
                         logged("dispose the transport", bound.transport().dispose())));
+    }
+
+    /** Comes after the handover and the storage, which a slow subscriber must not delay until the process is killed. */
+    private Mono<Void> deadLettersHandled(Scheduler timer) {
+        Duration limit = Collections.max(List.of(node.config().drainTimeout(), USERS_GRACE));
+        return Mono.defer(() -> node.calls().isDeliveringDeadLetters()
+                        ? Flux.interval(DRAIN_CHECK, timer)
+                                .takeUntil(check -> !node.calls().isDeliveringDeadLetters()
+                                        || DRAIN_CHECK.multipliedBy(check + 1).compareTo(limit) >= 0)
+                                .then()
+                        : Mono.<Void>empty())
+                .doOnTerminate(this::warnOfDeadLetters);
+    }
+
+    private void warnOfDeadLetters() {
+        long letters = node.calls().unconsumedDeadLetters();
+        if (letters > 0) {
+            log.warn(
+                    "{}: stopped with {} dead letters not yet consumed by subscribers; they are lost if the process"
+                            + " exits now",
+                    node.log().node(),
+                    letters);
+        }
     }
 
     private void logged(String what, Runnable end) {
