@@ -4,9 +4,12 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.discovery.SeedProvider;
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.observe.GrapevineTracing;
+import dev.grapevine.spring.restart.QueuePostProcessor;
 import dev.grapevine.spring.restart.RestartableGrapevine;
 import dev.grapevine.spring.support.Mocks;
 import dev.grapevine.spring.support.OnEnabled;
+import dev.grapevine.spring.support.TransactionTracker;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -18,6 +21,7 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Import;
 import org.springframework.core.env.Environment;
 
 /**
@@ -29,6 +33,7 @@ import org.springframework.core.env.Environment;
 @AutoConfiguration
 @Conditional(OnEnabled.class)
 @EnableConfigurationProperties({GrapevineProperties.class, GrapevineTlsProperties.class})
+@Import(TransactionTracker.class)
 public class GrapevineAutoConfiguration {
 
     /**
@@ -64,12 +69,20 @@ public class GrapevineAutoConfiguration {
         GrapevineObserver observer =
                 GrapevineObserver.composite(observers.orderedStream().toList());
         NodeFactory factory = new NodeFactory(properties, environment, tls.toTls(bundles, rules), registry);
-        return new RestartableGrapevine(() -> factory.build(
-                connection.getSeeds(),
-                seedProvider.getIfUnique(),
-                observer,
-                tracing.getIfAvailable(() -> GrapevineTracing.NONE),
-                customizers.orderedStream().toList()));
+        GrapevineTracing traces = tracing.getIfAvailable(() -> GrapevineTracing.NONE);
+        return new RestartableGrapevine(
+                () -> factory.build(
+                        connection.getSeeds(),
+                        seedProvider.getIfUnique(),
+                        observer,
+                        traces,
+                        customizers.orderedStream().toList()),
+                traces);
+    }
+
+    @Bean
+    static QueuePostProcessor grapevineQueuePostProcessor(BeanFactory beans) {
+        return new QueuePostProcessor(beans);
     }
 
     /** Binds the node early in startup and stops it late in shutdown. */

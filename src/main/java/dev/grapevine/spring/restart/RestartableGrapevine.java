@@ -6,6 +6,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.NodeHealth;
 import dev.grapevine.membership.Quorum;
+import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.observe.NodeState;
 import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
@@ -23,6 +24,7 @@ import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.replicated.ReplicatedRegister;
 import dev.grapevine.replicated.ReplicatedSet;
 import dev.grapevine.request.Service;
+import dev.grapevine.spring.support.JobTransactions;
 import dev.grapevine.storage.StorageStatus;
 import dev.grapevine.tls.TlsStatus;
 import dev.grapevine.topic.Order;
@@ -45,8 +47,10 @@ public final class RestartableGrapevine implements Grapevine {
     private final Supplier<Grapevine> nodes;
     private volatile Grapevine node;
     private final NodeScoped<Grapevine> streams;
+    private final JobTransactions transactions;
 
-    public RestartableGrapevine(Supplier<Grapevine> nodes) {
+    public RestartableGrapevine(Supplier<Grapevine> nodes, GrapevineTracing tracing) {
+        this.transactions = new JobTransactions(() -> tracing, JobTransactions.TIMEOUT);
         this.nodes = nodes;
         this.node = nodes.get();
         this.streams = new NodeScoped<>(() -> node, now -> now);
@@ -219,12 +223,13 @@ public final class RestartableGrapevine implements Grapevine {
 
     @Override
     public <T> WorkQueue<T> queue(String name, Codec<T> codec) {
-        return new RestartableQueue<>(new NodeScoped<>(() -> node, now -> now.queue(name, codec)));
+        return new RestartableQueue<>(new NodeScoped<>(() -> node, now -> now.queue(name, codec))::get, transactions);
     }
 
     @Override
     public <T> WorkQueue<T> queue(String name, Codec<T> codec, QueueOptions<T> options) {
-        return new RestartableQueue<>(new NodeScoped<>(() -> node, now -> now.queue(name, codec, options)));
+        return new RestartableQueue<>(
+                new NodeScoped<>(() -> node, now -> now.queue(name, codec, options))::get, transactions);
     }
 
     @Override

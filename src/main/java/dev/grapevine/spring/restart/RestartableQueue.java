@@ -10,14 +10,16 @@ import dev.grapevine.queue.PreparedJob;
 import dev.grapevine.queue.QueueStats;
 import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.request.Serving;
+import dev.grapevine.spring.support.JobTransactions;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** A work queue that forwards to the application's current node. */
-record RestartableQueue<T>(NodeScoped<WorkQueue<T>> queue) implements WorkQueue<T> {
+/** A work queue that forwards to the application's current node, and takes part in its transactions. */
+record RestartableQueue<T>(Supplier<WorkQueue<T>> queue, JobTransactions transactions) implements WorkQueue<T> {
 
     @Override
     public String name() {
@@ -36,12 +38,12 @@ record RestartableQueue<T>(NodeScoped<WorkQueue<T>> queue) implements WorkQueue<
 
     @Override
     public Mono<String> enqueue(T job) {
-        return queue.get().enqueue(job);
+        return enqueue(job, JobOptions.defaults());
     }
 
     @Override
     public Mono<String> enqueue(T job, JobOptions options) {
-        return queue.get().enqueue(job, options);
+        return transactions.enqueue(queue.get(), job, options);
     }
 
     @Override
@@ -51,37 +53,37 @@ record RestartableQueue<T>(NodeScoped<WorkQueue<T>> queue) implements WorkQueue<
 
     @Override
     public Flux<String> enqueueAll(Publisher<? extends T> jobs) {
-        return queue.stream(now -> now.enqueueAll(jobs));
+        return enqueueAll(jobs, job -> JobOptions.defaults());
     }
 
     @Override
     public Flux<String> enqueueAll(Publisher<? extends T> jobs, Function<? super T, JobOptions> options) {
-        return queue.stream(now -> now.enqueueAll(jobs, options));
+        return stream(now -> transactions.enqueueAll(now, jobs, options));
     }
 
     @Override
     public Mono<Boolean> cancel(String id) {
-        return queue.get().cancel(id);
+        return transactions.change("cancel", name(), id, queue.get().cancel(id));
     }
 
     @Override
     public Flux<DeadJob<T>> deadJobs() {
-        return queue.stream(WorkQueue::deadJobs);
+        return stream(WorkQueue::deadJobs);
     }
 
     @Override
     public Flux<DeadJob<T>> newDeadJobs() {
-        return queue.stream(WorkQueue::newDeadJobs);
+        return stream(WorkQueue::newDeadJobs);
     }
 
     @Override
     public Mono<Boolean> retry(String id) {
-        return queue.get().retry(id);
+        return transactions.change("retry", name(), id, queue.get().retry(id));
     }
 
     @Override
     public Mono<Boolean> drop(String id) {
-        return queue.get().drop(id);
+        return transactions.change("drop", name(), id, queue.get().drop(id));
     }
 
     @Override
@@ -101,17 +103,17 @@ record RestartableQueue<T>(NodeScoped<WorkQueue<T>> queue) implements WorkQueue<
 
     @Override
     public Flux<DeadLetter<T>> sendAll(Publisher<? extends T> jobs) {
-        return queue.stream(now -> now.sendAll(jobs));
+        return stream(now -> now.sendAll(jobs));
     }
 
     @Override
     public Flux<DeadLetter<T>> sendAll(Publisher<? extends T> jobs, Function<? super T, Headers> headers) {
-        return queue.stream(now -> now.sendAll(jobs, headers));
+        return stream(now -> now.sendAll(jobs, headers));
     }
 
     @Override
     public Flux<DeadLetter<T>> deadLetters() {
-        return queue.stream(WorkQueue::deadLetters);
+        return stream(WorkQueue::deadLetters);
     }
 
     @Override
@@ -122,5 +124,11 @@ record RestartableQueue<T>(NodeScoped<WorkQueue<T>> queue) implements WorkQueue<
     @Override
     public List<Member> workers() {
         return queue.get().workers();
+    }
+
+    /** Resolves the current node's queue for each subscriber. */
+    private <R> Flux<R> stream(Function<WorkQueue<T>, Flux<R>> stream) {
+        Flux<R> unused = stream.apply(queue.get()); // validates the arguments eagerly
+        return Flux.defer(() -> stream.apply(queue.get()));
     }
 }

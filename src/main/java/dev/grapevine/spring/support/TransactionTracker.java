@@ -160,6 +160,7 @@ public final class TransactionTracker implements BeanPostProcessor, BeanFactoryA
         public void afterRollback(TransactionExecution transaction, @Nullable Throwable failure) {
             if (transaction.isNested()) {
                 tracker.savepointRollbacks.incrementAndGet();
+                R2dbcSavepoints.rolledBack(transaction);
             }
             tracker.ended(transaction, failure == null ? End.ROLLED_BACK : End.UNKNOWN);
         }

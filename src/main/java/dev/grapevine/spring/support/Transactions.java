@@ -62,6 +62,14 @@ public final class Transactions {
         }
     }
 
+    static End end(int status) {
+        return switch (status) {
+            case TransactionSynchronization.STATUS_COMMITTED -> End.COMMITTED;
+            case TransactionSynchronization.STATUS_ROLLED_BACK -> End.ROLLED_BACK;
+            default -> End.UNKNOWN;
+        };
+    }
+
     /** A class of its own, since spring-tx is optional. */
     private static final class Present {
 
@@ -100,14 +108,6 @@ public final class Transactions {
                         }
                     });
             return true;
-        }
-
-        private static End end(int status) {
-            return switch (status) {
-                case TransactionSynchronization.STATUS_COMMITTED -> End.COMMITTED;
-                case TransactionSynchronization.STATUS_ROLLED_BACK -> End.ROLLED_BACK;
-                default -> End.UNKNOWN;
-            };
         }
 
         private static org.springframework.transaction.reactive.TransactionSynchronizationManager reactive(

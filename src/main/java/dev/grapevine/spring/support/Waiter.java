@@ -21,14 +21,16 @@ public interface Waiter {
      *
      * @param step the step, which handles its own errors
      * @param timeout the maximum real time to wait
+     * @return whether the step has terminated
      */
-    static void awaitAtMost(Mono<Void> step, Duration timeout) {
+    static boolean awaitAtMost(Mono<Void> step, Duration timeout) {
         CountDownLatch done = new CountDownLatch(1);
         step.doFinally(end -> done.countDown()).subscribe();
         try {
-            done.await(TimeUnit.NANOSECONDS.convert(timeout), TimeUnit.NANOSECONDS);
+            return done.await(TimeUnit.NANOSECONDS.convert(timeout), TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
+            return false;
         }
     }
 }

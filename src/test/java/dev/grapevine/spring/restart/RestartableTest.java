@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.queue.PreparedJob;
 import dev.grapevine.queue.QueueStats;
 import dev.grapevine.queue.WorkQueue;
@@ -78,7 +79,7 @@ class RestartableTest {
     void aPatternKeepsItsOptionsOnTheNextNode() {
         Duration patience = Duration.ofSeconds(30);
         RestartableGrapevine bean = new RestartableGrapevine(
-                () -> Grapevine.builder("restartable").bind("127.0.0.1:0").build());
+                () -> Grapevine.builder("restartable").bind("127.0.0.1:0").build(), GrapevineTracing.NONE);
         TopicPattern<String> pattern =
                 bean.matching("a.*", Codecs.utf8()).with(SubscriberOptions.DEFAULT.withStart(Start.RETAINED));
         bean.start().then(bean.stop()).block(patience);

@@ -1,0 +1,109 @@
+package dev.grapevine.spring.support;
+
+import dev.grapevine.observe.GrapevineTracing;
+import dev.grapevine.queue.JobOptions;
+import dev.grapevine.queue.PreparedJob;
+import dev.grapevine.queue.WorkQueue;
+import dev.grapevine.spring.support.JobBuffer.Change;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Publisher;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.util.context.ContextView;
+
+/** Defers the changes to a work queue until the transaction of their subscriber, if any, has committed. */
+public final class JobTransactions {
+
+    /** How long a blocking transaction waits for its jobs after the commit. */
+    public static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+    private final Supplier<GrapevineTracing> tracing;
+    private final Duration timeout;
+
+    /**
+     * Creates the support.
+     *
+     * @param tracing supplies the node's tracing
+     * @param timeout how long a blocking transaction waits for its jobs after the commit
+     */
+    public JobTransactions(Supplier<GrapevineTracing> tracing, Duration timeout) {
+        this.tracing = tracing;
+        this.timeout = timeout;
+    }
+
+    /**
+     * Enqueues a job. In a transaction, the job is checked and its id is emitted immediately.
+     *
+     * @param queue the node's queue
+     * @param job the job
+     * @param options the options
+     * @param <T> the job type
+     * @return the id
+     */
+    public <T> Mono<String> enqueue(WorkQueue<T> queue, T job, JobOptions options) {
+        Mono<String> direct = queue.enqueue(job, options);
+        return Mono.deferContextual(subscriber -> {
+            JobBuffer buffer = buffer(subscriber);
+            return buffer == null
+                    ? direct
+                    : hold(
+                            buffer,
+                            queue,
+                            queue.prepare(job, options),
+                            tracing.get().capture(subscriber));
+        });
+    }
+
+    /**
+     * Enqueues the jobs of a source, which may emit on any thread.
+     *
+     * @param queue the node's queue
+     * @param jobs the source
+     * @param options returns the options of a job
+     * @param <T> the job type
+     * @return the ids
+     */
+    public <T> Flux<String> enqueueAll(
+            WorkQueue<T> queue, Publisher<? extends T> jobs, Function<? super T, JobOptions> options) {
+        Flux<String> direct = queue.enqueueAll(jobs, options);
+        return Flux.deferContextual(subscriber -> {
+            JobBuffer buffer = buffer(subscriber);
+            if (buffer == null) {
+                return direct;
+            }
+            ContextView trace = tracing.get().capture(subscriber);
+            return Flux.<T>from(jobs)
+                    .concatMap(job -> hold(buffer, queue, queue.prepare(job, options.apply(job)), trace));
+        });
+    }
+
+    private static Mono<String> hold(JobBuffer buffer, WorkQueue<?> queue, PreparedJob job, ContextView trace) {
+        Mono<String> apply = Mono.defer(job::enqueue).contextWrite(trace);
+        return buffer.add(new Change("enqueue", queue.name(), job.id(), apply)) ? Mono.just(job.id()) : apply;
+    }
+
+    /**
+     * Cancels, retries or drops a job. In a transaction, the result is not known yet, and true is emitted.
+     *
+     * @param method the name of the queue's method, for the log
+     * @param queue the name of the queue
+     * @param id the id of the job
+     * @param call makes the call on subscription
+     * @return the result
+     */
+    public Mono<Boolean> change(String method, String queue, String id, Mono<Boolean> call) {
+        Change change = new Change(method, queue, Objects.requireNonNull(id, "id"), call);
+        return Mono.deferContextual(subscriber -> {
+            JobBuffer buffer = buffer(subscriber);
+            return buffer != null && buffer.add(change) ? Mono.just(true) : call;
+        });
+    }
+
+    private @Nullable JobBuffer buffer(ContextView subscriber) {
+        return Transactions.PRESENT ? JobSynchronizations.current(subscriber, timeout) : null;
+    }
+}

@@ -1,0 +1,374 @@
+package dev.grapevine.spring.support;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.springframework.transaction.TransactionDefinition.PROPAGATION_NESTED;
+import static org.springframework.transaction.TransactionDefinition.PROPAGATION_NOT_SUPPORTED;
+import static org.springframework.transaction.TransactionDefinition.PROPAGATION_REQUIRED;
+import static org.springframework.transaction.TransactionDefinition.PROPAGATION_REQUIRES_NEW;
+
+import dev.grapevine.observe.GrapevineTracing;
+import dev.grapevine.queue.BacklogFullException;
+import dev.grapevine.queue.JobOptions;
+import dev.grapevine.queue.PreparedJob;
+import dev.grapevine.queue.WorkQueue;
+import dev.grapevine.replicated.NotConfirmedException;
+import io.r2dbc.spi.ConnectionFactories;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.reactivestreams.Publisher;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.r2dbc.connection.R2dbcTransactionManager;
+import org.springframework.transaction.TransactionSystemException;
+import org.springframework.transaction.reactive.TransactionalOperator;
+import org.springframework.transaction.support.DefaultTransactionDefinition;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
+import reactor.core.scheduler.Schedulers;
+import reactor.test.StepVerifier;
+
+/** Which calls reach a queue, and when, under Spring's transaction managers. */
+@ExtendWith(OutputCaptureExtension.class)
+class JobTransactionsTest {
+
+    private static final Duration SOON = Duration.ofSeconds(20);
+
+    private final List<String> calls = Collections.synchronizedList(new ArrayList<>());
+    private final StubDatabase database = new StubDatabase();
+    private final R2dbcTransactionManager r2dbc =
+            new R2dbcTransactionManager(ConnectionFactories.get("r2dbc:h2:mem:///jobs"));
+    private final WorkQueue<String> queue = recordingQueue();
+    private JobTransactions transactions = new JobTransactions(() -> GrapevineTracing.NONE, SOON);
+    private Function<String, Mono<?>> confirmation = job -> Mono.empty();
+
+    @Test
+    void aBlockingTransactionEmitsIdsImmediatelyAndEnqueuesInOrderAfterTheCommit() {
+        blocking(PROPAGATION_REQUIRED, () -> {
+            assertThat(enqueue("a").block()).isEqualTo("a");
+            Flux<String> elsewhere = Flux.just("b", "c").publishOn(Schedulers.parallel());
+            assertThat(enqueueAll(elsewhere).collectList().block(SOON)).containsExactly("b", "c");
+            assertThat(calls).isEmpty();
+        });
+
+        assertThat(calls).containsExactly("a", "b", "c");
+    }
+
+    @Test
+    void aRollbackDiscardsJobsAndCancellations() {
+        rolledBack(PROPAGATION_REQUIRED, () -> Mono.when(enqueue("a"), enqueueAll(Flux.just("b")), cancel("c"))
+                .block());
+
+        assertThat(calls).isEmpty();
+    }
+
+    @Test
+    void aBlockingTransactionReturnsOnceItsJobsAreAccepted() {
+        confirmation = job -> Mono.delay(Duration.ofMillis(50)).doOnNext(tick -> calls.add("accepted"));
+
+        blocking(PROPAGATION_REQUIRED, () -> enqueue("a").block());
+
+        assertThat(calls).containsExactly("a", "accepted");
+    }
+
+    @Test
+    void aBlockingTransactionWarnsAndReturnsAfterTheTimeout(CapturedOutput log) {
+        transactions = new JobTransactions(() -> GrapevineTracing.NONE, Duration.ofMillis(1));
+        Sinks.Empty<Void> accepted = Sinks.empty();
+        confirmation = job -> accepted.asMono();
+
+        blocking(PROPAGATION_REQUIRED, () -> enqueue("a").block());
+
+        assertThat(log).contains("returns before its jobs are accepted");
+        assertThat(accepted.currentSubscriberCount()).isOne();
+    }
+
+    @Test
+    void aTransactionOnANonBlockingThreadDoesNotWait() {
+        confirmation = job -> Mono.never();
+
+        Mono.fromRunnable(
+                        () -> blocking(PROPAGATION_REQUIRED, () -> enqueue("a").subscribe()))
+                .subscribeOn(Schedulers.parallel())
+                .block(SOON.dividedBy(2));
+
+        assertThat(calls).containsExactly("a");
+    }
+
+    @Test
+    void aRefusedJobRollsTheTransactionBack() {
+        assertThatThrownBy(() -> blocking(
+                        PROPAGATION_REQUIRED,
+                        () -> enqueue("a").then(enqueue("refused")).block()))
+                .isInstanceOf(BacklogFullException.class);
+
+        assertThat(calls).isEmpty();
+    }
+
+    @Test
+    void aTransactionHoldsALimitedNumberOfJobs() {
+        Flux<String> tooMany = Flux.range(0, JobBuffer.MAX_CHANGES + 1).map(String::valueOf);
+
+        assertThatThrownBy(() ->
+                        blocking(PROPAGATION_REQUIRED, () -> enqueueAll(tooMany).blockLast()))
+                .isInstanceOf(BacklogFullException.class)
+                .hasMessageContaining("'100000' in queue 'mails'");
+        assertThat(calls).isEmpty();
+    }
+
+    @Test
+    void anInnerTransactionOrNoneIsIndependentOfTheSuspendedOne() {
+        rolledBack(PROPAGATION_REQUIRED, () -> {
+            enqueue("outer").block();
+            blocking(PROPAGATION_REQUIRES_NEW, () -> enqueue("inner").block());
+            blocking(PROPAGATION_NOT_SUPPORTED, () -> enqueue("outside").block());
+            enqueue("resumed").block();
+        });
+
+        assertThat(calls).containsExactly("inner", "outside");
+    }
+
+    @Test
+    void aRollbackToASavepointDiscardsOnlyTheJobsAfterIt() {
+        blocking(PROPAGATION_REQUIRED, () -> {
+            rolledBack(PROPAGATION_NESTED, () -> enqueue("first, rolled back").block());
+            enqueue("a").block();
+            blocking(PROPAGATION_NESTED, () -> enqueue("b").block());
+            rolledBack(
+                    PROPAGATION_NESTED,
+                    () -> blocking(PROPAGATION_NESTED, () -> enqueue("released").block()));
+            enqueue("c").block();
+        });
+
+        assertThat(calls).containsExactly("a", "b", "c");
+    }
+
+    @Test
+    void jobsOfAfterCommitCallbacksFollowThoseOfTheTransaction() {
+        blocking(PROPAGATION_REQUIRED, () -> {
+            enqueueInCallbacks();
+            enqueue("a").block();
+        });
+
+        assertThat(calls).containsExactly("a", "after commit", "after completion");
+    }
+
+    @Test
+    void anAfterCommitCallbackCanEnqueueTheFirstJob() {
+        blocking(PROPAGATION_REQUIRED, this::enqueueInCallbacks);
+
+        assertThat(calls).containsExactly("after commit", "after completion");
+    }
+
+    private void enqueueInCallbacks() {
+        TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+            @Override
+            public void afterCommit() {
+                enqueue("after commit").block();
+            }
+
+            @Override
+            public void afterCompletion(int status) {
+                enqueue("after completion").block();
+            }
+        });
+    }
+
+    @Test
+    void anUnknownOutcomeEnqueuesNothingAndLogsTheJobs(CapturedOutput log) {
+        database.losesCommit = true;
+
+        assertThatThrownBy(
+                        () -> blocking(PROPAGATION_REQUIRED, () -> enqueue("a").block()))
+                .isInstanceOf(TransactionSystemException.class);
+
+        assertThat(calls).isEmpty();
+        assertThat(log).containsPattern("ERROR.*unknown.*: enqueue 'a' in queue 'mails'");
+    }
+
+    @Test
+    void aFailureAfterTheCommitIsLoggedAndSparesTheOtherJobs(CapturedOutput log) {
+        confirmation = job -> switch (job) {
+            case "a" -> Mono.error(new IllegalStateException("The node has stopped"));
+            case "b" -> Mono.error(new NotConfirmedException("No answer", List.of(), 2));
+            default -> Mono.empty();
+        };
+
+        blocking(
+                PROPAGATION_REQUIRED, () -> enqueueAll(Flux.just("a", "b", "c")).blockLast());
+
+        assertThat(calls).containsExactly("a", "b", "c");
+        assertThat(log)
+                .containsPattern("(?m)ERROR.*failed: enqueue 'a' in queue 'mails'$")
+                .containsPattern("(?m)WARN.*confirmed: enqueue 'b' in queue 'mails'$")
+                .contains("The node has stopped");
+    }
+
+    @Test
+    void aSourceThatOutlastsItsTransactionFollowsTheOutcome() {
+        Sinks.Many<String> late = Sinks.many().multicast().directBestEffort();
+        List<CompletableFuture<List<String>>> results = new ArrayList<>();
+        Runnable subscribe =
+                () -> results.add(enqueueAll(late.asFlux()).collectList().toFuture());
+        blocking(PROPAGATION_REQUIRED, subscribe);
+        rolledBack(PROPAGATION_REQUIRED, subscribe);
+
+        late.tryEmitNext("a").orThrow();
+        late.tryEmitComplete().orThrow();
+
+        assertThat(calls).containsExactly("a");
+        assertThat(results.get(0)).isCompletedWithValue(List.of("a"));
+        assertThatThrownBy(results.get(1)::join).hasMessageContaining("has ended without a commit");
+    }
+
+    @Test
+    void aReactiveTransactionCompletesOnceItsCallsAreAcceptedInOrder() {
+        Sinks.Empty<Void> cancelled = Sinks.empty();
+        Sinks.Empty<Void> accepted = Sinks.empty();
+        confirmation = call -> (call.equals("cancel a") ? cancelled : accepted).asMono();
+        Mono<Void> work = cancel("a")
+                .then(enqueueAll(Flux.just("a", "b")).then())
+                .doOnSuccess(done -> assertThat(calls).isEmpty());
+
+        CompletableFuture<Void> done = reactive(PROPAGATION_REQUIRED, work).toFuture();
+
+        assertThat(calls).containsExactly("cancel a");
+        cancelled.tryEmitEmpty().orThrow();
+        assertThat(calls).containsExactly("cancel a", "a", "b");
+        assertThat(done).isNotDone();
+        accepted.tryEmitEmpty().orThrow();
+        assertThat(done).isCompleted();
+    }
+
+    @Test
+    void aCancelledReactiveTransactionEnqueuesNothing() {
+        StepVerifier.create(reactive(PROPAGATION_REQUIRED, enqueue("a").then(Mono.never())))
+                .thenCancel()
+                .verify(SOON);
+
+        assertThat(calls).isEmpty();
+    }
+
+    @Test
+    void anInnerReactiveTransactionIsIndependentOfTheSuspendedOne() {
+        Mono<?> work = enqueue("outer")
+                .then(reactive(PROPAGATION_REQUIRES_NEW, enqueue("inner")))
+                .then(enqueue("resumed"));
+
+        failing(PROPAGATION_REQUIRED, work).block(SOON);
+
+        assertThat(calls).containsExactly("inner");
+    }
+
+    @Test
+    void aRollbackToAnR2dbcSavepointDiscardsOnlyTheJobsAfterIt() {
+        new TransactionTracker().postProcessAfterInitialization(r2dbc, "transactions");
+        Flux<Object> work = Flux.concat(
+                enqueue("a"),
+                failing(PROPAGATION_NESTED, enqueue("rolled back")),
+                enqueue("b"),
+                reactive(PROPAGATION_NESTED, enqueue("c")),
+                failing(PROPAGATION_NESTED, Mono.empty()),
+                failing(PROPAGATION_NESTED, reactive(PROPAGATION_NESTED, enqueue("released"))),
+                enqueue("d"));
+
+        reactive(PROPAGATION_REQUIRED, work).block(SOON);
+
+        assertThat(calls).containsExactly("a", "b", "c", "d");
+    }
+
+    @Test
+    void aFailingReactiveAfterCommitCallbackLosesNoJob() {
+        var callback = new org.springframework.transaction.reactive.TransactionSynchronization() {
+            @Override
+            public Mono<Void> afterCommit() {
+                return enqueue("after commit").then(Mono.error(new IllegalStateException("No audit log")));
+            }
+        };
+        Mono<?> work =
+                org.springframework.transaction.reactive.TransactionSynchronizationManager.forCurrentTransaction()
+                        .doOnNext(transaction -> transaction.registerSynchronization(callback))
+                        .then(enqueue("a"));
+
+        StepVerifier.create(reactive(PROPAGATION_REQUIRED, work)).expectError().verify(SOON);
+
+        assertThat(calls).containsExactly("a", "after commit");
+    }
+
+    private void blocking(int propagation, Runnable work) {
+        new TransactionTemplate(database, new DefaultTransactionDefinition(propagation))
+                .executeWithoutResult(status -> work.run());
+    }
+
+    private void rolledBack(int propagation, Runnable work) {
+        new TransactionTemplate(database, new DefaultTransactionDefinition(propagation))
+                .executeWithoutResult(status -> {
+                    work.run();
+                    status.setRollbackOnly();
+                });
+    }
+
+    private Mono<Void> reactive(int propagation, Publisher<?> work) {
+        return TransactionalOperator.create(r2dbc, new DefaultTransactionDefinition(propagation))
+                .transactional(Mono.when(work));
+    }
+
+    private Mono<Void> failing(int propagation, Mono<?> work) {
+        return reactive(propagation, work.then(Mono.error(new ArithmeticException())))
+                .onErrorComplete(ArithmeticException.class);
+    }
+
+    private Mono<String> enqueue(String job) {
+        return transactions.enqueue(queue, job, JobOptions.defaults());
+    }
+
+    private Flux<String> enqueueAll(Flux<String> jobs) {
+        return transactions.enqueueAll(queue, jobs, job -> JobOptions.defaults());
+    }
+
+    private Mono<Boolean> cancel(String id) {
+        return transactions.change("cancel", "mails", id, call("cancel " + id).thenReturn(false));
+    }
+
+    private Mono<String> call(String call) {
+        return Mono.defer(() -> {
+            calls.add(call);
+            return confirmation.apply(call).thenReturn(call);
+        });
+    }
+
+    private record Prepared(String id, Mono<String> enqueue) implements PreparedJob {}
+
+    /** A queue in which the id of a job is its value. */
+    @SuppressWarnings("unchecked")
+    private WorkQueue<String> recordingQueue() {
+        InvocationHandler handler = (proxy, method, arguments) -> switch (method.getName()) {
+            case "name" -> "mails";
+            case "enqueue" -> call((String) arguments[0]);
+            case "enqueueAll" -> Flux.from((Publisher<String>) arguments[0]).concatMap(this::call);
+            case "prepare" -> prepare((String) arguments[0]);
+            default -> throw new UnsupportedOperationException(method.getName());
+        };
+        return (WorkQueue<String>)
+                Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {WorkQueue.class}, handler);
+    }
+
+    private PreparedJob prepare(String job) {
+        if (job.equals("refused")) {
+            throw new BacklogFullException("The queue is full");
+        }
+        return new Prepared(job, call(job));
+    }
+}
