@@ -147,7 +147,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} gave up jobs of queue {{ $labels.queue }}'
-          remedy: Its log has the error. Dead letters are not stored, so fix the cause and send the jobs again.
+          remedy: Its log has the error. Fix the cause, then retry the dead letters of enqueued jobs. Those of `send` are not stored.
 
       - alert: GrapevineQueueStalled
         expr: grapevine_jobs_backlog > 0 unless sum without (outcome) (rate(grapevine_jobs_seconds_count[5m])) > 0
@@ -165,6 +165,45 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} holds {{ $value | humanize1024 }}B of jobs for queue {{ $labels.queue }}'
           remedy: Add workers or raise their concurrency. At the limit of the backlog, `send` fails.
+
+  # Every member reports the enqueued jobs of the whole cluster. The labels in `by` identify one queue of one cluster.
+  - name: grapevine-stored-jobs
+    rules:
+      - alert: GrapevineJobsOverdue
+        expr: max by (cluster, namespace, job, application, queue) (grapevine_jobs_oldest_age_seconds) > 15 * 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A job in queue {{ $labels.queue }} of {{ or $labels.application $labels.job }} has been due for {{ $value | humanizeDuration }}'
+          remedy: Start or unblock a worker, or raise the concurrency. The jobs are stored meanwhile.
+
+      - alert: GrapevineJobsFailing
+        # Relative to the successes, because a busy queue always has a few jobs in their backoff.
+        expr: |
+          max by (cluster, namespace, job, application, queue) (max_over_time(grapevine_jobs_stored{state="retrying"}[2m]))
+            > sum by (cluster, namespace, job, application, queue) (increase(grapevine_jobs_seconds_count{outcome="success"}[15m]))
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $value }} jobs in queue {{ $labels.queue }} of {{ or $labels.application $labels.job }} are being retried'
+          remedy: The log of the workers has the error. Fix it before the attempts are used up, which takes about a day by default.
+
+      - alert: GrapevineDeadJobsStored
+        expr: max by (cluster, namespace, job, application, queue) (grapevine_jobs_stored{state="dead"}) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Queue {{ $labels.queue }} of {{ or $labels.application $labels.job }} holds {{ $value }} dead letters'
+          remedy: List them with `deadJobs()`, then `retry` or `drop` each. They are deleted after 14 days by default.
+
+      - alert: GrapevineQueueNearCapacity
+        # Three quarters of the default capacity.
+        expr: max by (cluster, namespace, job, application, queue) (grapevine_jobs_stored_bytes) > 96 * 1024 * 1024
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Queue {{ $labels.queue }} of {{ or $labels.application $labels.job }} holds {{ $value | humanize1024 }}B of jobs'
+          remedy: Add workers, drop dead letters or raise the capacity. At the capacity, `enqueue` fails.
 
   - name: grapevine-state
     rules:

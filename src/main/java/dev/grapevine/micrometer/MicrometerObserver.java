@@ -11,6 +11,7 @@ import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Tuning;
+import dev.grapevine.queue.QueueStats;
 import dev.grapevine.replicated.Comparison;
 import dev.grapevine.request.CallOutcome;
 import dev.grapevine.storage.StorageStatus;
@@ -92,6 +93,10 @@ import org.jspecify.annotations.Nullable;
  *     <td>{@code queue}; {@code outcome}: the values of {@link CallOutcome}</td></tr>
  *   <tr><td>{@code grapevine.jobs.backlog}, {@code .backlog.bytes}</td><td>gauges, the sender's unfinished jobs</td>
  *     <td>{@code queue}</td></tr>
+ *   <tr><td>{@code grapevine.jobs.stored}</td><td>gauge, the enqueued jobs of the whole cluster</td>
+ *     <td>{@code queue}; {@code state}: waiting, delayed, retrying, dead</td></tr>
+ *   <tr><td>{@code grapevine.jobs.stored.bytes}, {@code grapevine.jobs.oldest.age}</td>
+ *     <td>gauges: their size, and seconds since the oldest waiting one became due</td><td>{@code queue}</td></tr>
  *   <tr><td>{@code grapevine.jobs.retries}, {@code .dead.letters}</td><td>counters</td><td>{@code queue}</td></tr>
  *   <tr><td>{@code grapevine.dropped}</td><td>counter</td><td>{@code reason}: outbox_full, lagging, no_link;
  *     {@code lane}: control, critical, data, bulk</td></tr>
@@ -406,6 +411,11 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
     @Override
     public void jobBacklogChanged(String queue, long jobs, long bytes) {
         queues.of(queue).backlogChanged(queue, jobs, bytes);
+    }
+
+    @Override
+    public void storedJobsChanged(QueueStats stats) {
+        queues.of(stats.queue()).stored.changed(stats);
     }
 
     @Override

@@ -10,10 +10,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.ToLongFunction;
 
-/** Meters of the jobs that this member has sent to one queue, or to all the queues that are tagged {@code other}. */
+/** Meters of the jobs of one queue, or of all the queues that are tagged {@code other}. */
 final class QueueMeters implements MetersByName.Group {
 
     private record Backlog(long jobs, long bytes) {}
+
+    final StoredJobMeters stored = new StoredJobMeters();
 
     private final OutcomeTimers latency =
             new OutcomeTimers("grapevine.jobs", "Time from sending a job until it ends, including all attempts");
@@ -49,6 +51,7 @@ final class QueueMeters implements MetersByName.Group {
     @Override
     public void bindTo(MeterRegistry registry, Tags tags) {
         latency.bindTo(registry, tags);
+        stored.bindTo(registry, tags);
         Gauge.builder("grapevine.jobs.backlog", this, meters -> meters.backlog(Backlog::jobs))
                 .tags(tags)
                 .description("Jobs that this member has sent and that are waiting or running")

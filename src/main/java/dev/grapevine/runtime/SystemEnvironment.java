@@ -1,6 +1,7 @@
 package dev.grapevine.runtime;
 
 import java.security.SecureRandom;
+import java.time.InstantSource;
 import java.util.SplittableRandom;
 
 /**
@@ -28,6 +29,11 @@ public final class SystemEnvironment {
                 System::nanoTime,
                 System::currentTimeMillis,
                 new SplittableRandom(SEEDS.nextLong()));
+    }
+
+    /** {@return the system's wall clock, for code that has no node's environment} */
+    public static InstantSource wallClock() {
+        return InstantSource.system();
     }
 
     /**

@@ -12,6 +12,7 @@ import dev.grapevine.observe.NodeState;
 import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.Tuning;
+import dev.grapevine.queue.QueueStats;
 import dev.grapevine.replicated.Comparison;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.storage.StorageStatus;
@@ -37,6 +38,7 @@ final class FakeGrapevine implements Grapevine {
 
     final List<Member> members = new ArrayList<>(List.of(member(1, "self")));
     final List<Comparison> comparisons = new ArrayList<>();
+    final List<QueueStats> queues = new ArrayList<>();
     Consumer<String> journal = call -> {};
     Mono<Void> onBind = Mono.empty();
     Mono<Void> onLeave = Mono.empty();
@@ -100,6 +102,11 @@ final class FakeGrapevine implements Grapevine {
                 2,
                 Map.of(member(2, "other").id(), Set.of("fake", "other.fake")),
                 Map.of(Distrust.EXPIRED, 3L));
+    }
+
+    @Override
+    public List<QueueStats> queueStats() {
+        return queues;
     }
 
     @Override

@@ -7,11 +7,14 @@ import dev.grapevine.membership.NodeHealth;
 import dev.grapevine.observe.NodeState;
 import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
+import dev.grapevine.queue.FixedStats;
 import dev.grapevine.replicated.Comparison;
 import dev.grapevine.spring.GrapevineEndpoint.ComparisonView;
+import dev.grapevine.spring.GrapevineEndpoint.QueueView;
 import dev.grapevine.spring.GrapevineEndpoint.View;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.actuate.endpoint.Access;
@@ -70,6 +73,18 @@ class GrapevineEndpointTest {
         assertThat(view.comparisons())
                 .containsExactly(new ComparisonView(
                         "flags", view.members().get(1).id(), Instant.EPOCH, 1, 2, Instant.EPOCH, null));
+    }
+
+    @Test
+    void aQueueShowsItsCountsAndTheAgeOfItsOldestWaitingJob() {
+        Instant now = Instant.ofEpochSecond(100);
+        grapevine.in(NodeState.JOINED).in(JoinState.JOINED);
+        grapevine.queues.add(new FixedStats("labels", 0, 1, 0, 0, 90, Optional.empty()));
+        grapevine.queues.add(new FixedStats("mails", 1, 2, 3, 4, 500, Optional.of(now.minusSeconds(42))));
+
+        assertThat(new GrapevineEndpoint(grapevine, () -> now).view().queues())
+                .containsExactly(
+                        new QueueView("labels", 0, 1, 0, 0, 90, 0), new QueueView("mails", 1, 2, 3, 4, 500, 42));
     }
 
     @Test

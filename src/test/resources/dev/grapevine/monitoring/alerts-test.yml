@@ -151,6 +151,35 @@ tests:
           - {value: 1, labels: '{alertname="GrapevineInputRejected", instance="failing"}'}
           - {value: 1, labels: '{alertname="GrapevineQueueStalled", instance="failing"}'}
 
+  - name: Stored jobs fire once per queue and cluster, although every member reports them
+    interval: 1m
+    input_series:
+      - {series: 'grapevine_jobs_oldest_age_seconds{instance="a", namespace="lasting", queue="other"}', values: 0+60x35}
+      - {series: 'grapevine_jobs_oldest_age_seconds{instance="b", namespace="lasting", queue="other"}', values: 0+60x35}
+      - {series: 'grapevine_jobs_oldest_age_seconds{instance="a", namespace="brief", queue="other"}', values: 0+60x18 0x16}
+      - {series: 'grapevine_jobs_stored{instance="a", namespace="lasting", queue="other", state="retrying"}', values: 5x9 0 5x9 0 5x14}
+      - {series: 'grapevine_jobs_seconds_count{instance="a", namespace="lasting", queue="other", outcome="success"}', values: 9x35}
+      - {series: 'grapevine_jobs_stored{instance="a", namespace="brief", queue="other", state="retrying"}', values: 5x10 0x24}
+      - {series: 'grapevine_jobs_seconds_count{instance="a", namespace="brief", queue="other", outcome="success"}', values: 9x35}
+      - {series: 'grapevine_jobs_stored{instance="a", namespace="busy", queue="other", state="retrying"}', values: 20x35}
+      - {series: 'grapevine_jobs_stored{instance="b", namespace="busy", queue="other", state="retrying"}', values: 20x35}
+      - {series: 'grapevine_jobs_seconds_count{instance="a", namespace="busy", queue="other", outcome="success"}', values: 0x35}
+      - {series: 'grapevine_jobs_seconds_count{instance="b", namespace="busy", queue="other", outcome="success"}', values: 0+30x35}
+      - {series: 'grapevine_jobs_stored{instance="a", namespace="lasting", queue="other", state="dead"}', values: 1x35}
+      - {series: 'grapevine_jobs_stored{instance="a", namespace="brief", queue="other", state="dead"}', values: 1x10 0x24}
+      - {series: 'grapevine_jobs_stored{instance="a", namespace="busy", queue="other", state="delayed"}', values: 900x35}
+      - {series: 'grapevine_jobs_stored_bytes{instance="a", namespace="lasting", queue="other"}', values: 104857600x35}
+      - {series: 'grapevine_jobs_stored_bytes{instance="a", namespace="busy", queue="other"}', values: 62914560x35}
+      - {series: 'grapevine_jobs_stored_bytes{instance="b", namespace="busy", queue="other"}', values: 62914560x35}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 35m
+        exp_samples:
+          - {value: 1, labels: '{alertname="GrapevineJobsOverdue", namespace="lasting"}'}
+          - {value: 1, labels: '{alertname="GrapevineJobsFailing", namespace="lasting"}'}
+          - {value: 1, labels: '{alertname="GrapevineDeadJobsStored", namespace="lasting"}'}
+          - {value: 1, labels: '{alertname="GrapevineQueueNearCapacity", namespace="lasting"}'}
+
   - name: Disk space and certificates fire before they run out
     interval: 1m
     input_series:
