@@ -26,7 +26,7 @@ final class UnknownPropertyDetector {
     private static final Logger log = LoggerFactory.getLogger(UnknownPropertyDetector.class);
 
     /**
-     * Prefixes that are not reported. The first four are bound elsewhere; Kubernetes sets the last two for a service
+     * Prefixes that are not reported. The first five are bound elsewhere; Kubernetes sets the last two for a service
      * named grapevine.
      */
     private static final List<String> OTHERS = List.of(
@@ -34,6 +34,7 @@ final class UnknownPropertyDetector {
             "grapevine.caches",
             "grapevine.streams",
             GrapevineTracingAutoConfiguration.ENABLED,
+            "grapevine.workers.enabled",
             "grapevine.service",
             "grapevine.port");
 

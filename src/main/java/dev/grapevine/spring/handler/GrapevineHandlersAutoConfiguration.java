@@ -4,6 +4,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.spring.GrapevineAutoConfiguration;
 import dev.grapevine.spring.GrapevineJson;
 import dev.grapevine.spring.GrapevineJsonAutoConfiguration;
+import dev.grapevine.spring.GrapevineLifecycle;
 import dev.grapevine.spring.GrapevineProperties;
 import dev.grapevine.spring.support.OnEnabled;
 import dev.grapevine.spring.support.Waiter;
@@ -13,8 +14,12 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
+import reactor.core.publisher.Mono;
 
-/** Auto-configures the {@link GrapevineWorker} and {@link GrapevineResponder} methods of the context's beans. */
+/**
+ * Auto-configures the {@link GrapevineWorker}, {@link GrapevineResponder} and {@link GrapevineDeadJobListener} methods of
+ * the context's beans.
+ */
 @AutoConfiguration(after = {GrapevineAutoConfiguration.class, GrapevineJsonAutoConfiguration.class})
 @Conditional(OnEnabled.class)
 @ConditionalOnBean({Grapevine.class, GrapevineProperties.class})
@@ -37,5 +42,13 @@ public class GrapevineHandlersAutoConfiguration {
                 new HandlerScanner(context, grapevine, json.getIfAvailable()),
                 waiter.getIfAvailable(() -> step -> step.blockOptional()),
                 properties.drainTimeout());
+    }
+
+    /** Starts before the node joins, since a member may give up jobs as soon as it is ready. */
+    @Bean
+    GrapevineLifecycle grapevineDeadJobLifecycle(ObjectProvider<HandlerLifecycle> handlers) {
+        // Not a dependency, which Spring would start in this early phase too.
+        Mono<Void> listen = Mono.fromRunnable(() -> handlers.getObject().listen());
+        return GrapevineLifecycle.companion("dead job listeners", listen, Mono.empty());
     }
 }

@@ -20,6 +20,7 @@ import java.lang.annotation.Target;
  * fails, the job is retried.
  *
  * <p>The worker starts when the application is ready, and finishes its running jobs before any bean is destroyed.
+ * It does not start if {@code grapevine.workers.enabled} is false.
  */
 @Documented
 @Target(ElementType.METHOD)

@@ -14,6 +14,7 @@ import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.core.Ordered;
+import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -33,6 +34,8 @@ final class HandlerLifecycle
     private final Duration drainTimeout;
     private final List<Serving> registrations = new CopyOnWriteArrayList<>();
     private volatile List<Handler> handlers = List.of();
+    private volatile List<DeadJobListener> listeners = List.of();
+    private volatile List<Disposable> listening = List.of();
     private volatile boolean awaitsRunners;
     private volatile boolean running;
 
@@ -54,7 +57,16 @@ final class HandlerLifecycle
     /** Fails on an invalid method before the node has joined. */
     @Override
     public void afterSingletonsInstantiated() {
-        handlers = scanner.scan();
+        HandlerScanner.Found found = scanner.scan();
+        handlers = found.handlers();
+        listeners = found.listeners();
+    }
+
+    /** Subscribes the listeners for dead letters. Their streams complete when the node stops. */
+    void listen() {
+        if (!Mocks.isMock(grapevine)) {
+            listening = listeners.stream().map(DeadJobListener::subscribe).toList();
+        }
     }
 
     @Override
@@ -91,6 +103,7 @@ final class HandlerLifecycle
                     registrations.stream().map(Serving::drain).toList();
             Waiter.awaitAtMost(Mono.when(drained), drainTimeout);
             registrations.forEach(Serving::dispose);
+            listening.forEach(Disposable::dispose);
         }
         registrations.clear();
     }

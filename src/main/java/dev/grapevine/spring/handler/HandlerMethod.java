@@ -1,5 +1,6 @@
 package dev.grapevine.spring.handler;
 
+import dev.grapevine.queue.DeadJob;
 import dev.grapevine.queue.Job;
 import dev.grapevine.request.Request;
 import java.lang.annotation.Annotation;
@@ -37,7 +38,7 @@ record HandlerMethod(Class<?> beanClass, Method method, Annotation annotation) {
     /** Finds the workers and responders of a class, including inherited ones. */
     static List<HandlerMethod> of(Class<?> beanClass) {
         Class<?> type = ClassUtils.getUserClass(beanClass);
-        return Stream.of(GrapevineWorker.class, GrapevineResponder.class)
+        return Stream.of(GrapevineWorker.class, GrapevineResponder.class, GrapevineDeadJobListener.class)
                 .filter(kind -> AnnotationUtils.isCandidateClass(type, kind))
                 .flatMap(kind -> annotated(type, kind))
                 .toList();
@@ -67,7 +68,9 @@ record HandlerMethod(Class<?> beanClass, Method method, Annotation annotation) {
         ResolvableType parameter = resolved(method.getGenericParameterTypes()[0]);
         ResolvableType value = takesEnvelope() ? parameter.getGeneric() : parameter;
         Class<?> type = value.resolve();
-        if (type == null || type == Job.class || type == Request.class || ADAPTERS.getAdapter(type) != null) {
+        if (type == null
+                || List.of(Job.class, Request.class, DeadJob.class).contains(type)
+                || ADAPTERS.getAdapter(type) != null) {
             throw invalid("its parameter is a " + parameter + ". " + parameterRemedy(), null);
         }
         return boxed(value);
@@ -78,6 +81,9 @@ record HandlerMethod(Class<?> beanClass, Method method, Annotation annotation) {
     }
 
     private Class<?> envelope() {
+        if (annotation instanceof GrapevineDeadJobListener) {
+            return DeadJob.class;
+        }
         return isWorker() ? Job.class : Request.class;
     }
 
@@ -131,6 +137,9 @@ record HandlerMethod(Class<?> beanClass, Method method, Annotation annotation) {
     }
 
     private static Object value(Object call) {
+        if (call instanceof DeadJob<?> dead) {
+            return dead.value();
+        }
         return call instanceof Job<?> job ? job.value() : ((Request<?>) call).value();
     }
 

@@ -7,6 +7,7 @@ import dev.grapevine.request.Service;
 import dev.grapevine.request.Serving;
 import dev.grapevine.spring.GrapevineJson;
 import java.lang.reflect.Type;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +31,12 @@ final class HandlerScanner {
      */
     record Handler(HandlerMethod method, String destination, Mono<Serving> registration) {}
 
+    /** The annotated methods of a context. */
+    record Found(List<Handler> handlers, List<DeadJobListener> listeners) {}
+
+    /** The property that turns the annotated workers off. */
+    private static final String WORKERS_ENABLED = "grapevine.workers.enabled";
+
     private final ConfigurableApplicationContext context;
     private final Grapevine grapevine;
     private final @Nullable GrapevineJson json;
@@ -40,11 +47,16 @@ final class HandlerScanner {
         this.json = json;
     }
 
-    /** Returns the handlers. Lazy beans that have one are created. */
-    List<Handler> scan() {
+    /** Returns the methods. Lazy beans that have one are created. Workers that are turned off are only validated. */
+    Found scan() {
+        List<DeadJobListener> listeners = new ArrayList<>();
         Map<String, Handler> handlers = new LinkedHashMap<>();
         for (String bean : context.getBeanNamesForType(Object.class)) {
             for (HandlerMethod method : methods(bean)) {
+                if (method.annotation() instanceof GrapevineDeadJobListener listener) {
+                    listeners.add(listener(method, listener, context.getBean(bean)));
+                    continue;
+                }
                 Handler handler = handler(method, context.getBean(bean));
                 Handler other = handlers.putIfAbsent(handler.destination(), handler);
                 if (other != null) {
@@ -55,7 +67,10 @@ final class HandlerScanner {
                 }
             }
         }
-        return List.copyOf(handlers.values());
+        if (!context.getEnvironment().getProperty(WORKERS_ENABLED, Boolean.class, true)) {
+            handlers.values().removeIf(handler -> handler.method().isWorker());
+        }
+        return new Found(List.copyOf(handlers.values()), listeners);
     }
 
     /** A scoped bean is called through its proxy, but only its target has the annotations. */
@@ -86,6 +101,15 @@ final class HandlerScanner {
             int concurrency = concurrency(responder.concurrency());
             Service<Object, Object> service = grapevine.service(name, values, replies);
             return new Handler(method, "service '" + name + "'", Mono.defer(() -> service.serve(concurrency, call)));
+        } catch (IllegalArgumentException wrong) {
+            throw method.invalid(String.valueOf(wrong.getMessage()), wrong);
+        }
+    }
+
+    private DeadJobListener listener(HandlerMethod method, GrapevineDeadJobListener listener, Object bean) {
+        Codec<Object> values = codec(method, method.valueType());
+        try {
+            return new DeadJobListener(method, grapevine.queue(resolve(listener.value()), values), method.on(bean));
         } catch (IllegalArgumentException wrong) {
             throw method.invalid(String.valueOf(wrong.getMessage()), wrong);
         }
