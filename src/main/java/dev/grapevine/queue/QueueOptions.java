@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class QueueOptions<T> {
 
-    /** The number of bytes that each job counts in the backlog, in addition to its payload. */
+    /** The number of bytes that each job counts in the backlog at least, in addition to its payload. */
     public static final int JOB_OVERHEAD_BYTES = 256;
 
     private static final int SEND_ATTEMPTS = 5;
@@ -133,7 +133,9 @@ public final class QueueOptions<T> {
 
     /**
      * Returns a copy with the limit for the unfinished jobs that this member has sent to the queue. Each counts its
-     * encoded size plus {@value #JOB_OVERHEAD_BYTES} bytes. An empty backlog accepts any job.
+     * encoded size plus {@value #JOB_OVERHEAD_BYTES} bytes. So that the limit reflects the heap, each job after the
+     * first 1,000 counts another 384 bytes, and one whose {@code send} is traced another 2,560. An empty backlog
+     * accepts any job.
      *
      * @param backlogBytes at least 1; default 64 MiB
      * @return the modified copy

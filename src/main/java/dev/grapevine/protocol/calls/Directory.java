@@ -204,11 +204,10 @@ final class Directory {
         return null;
     }
 
-    /** Returns whether a queue has a worker that is not known to be failing. */
-    boolean hasHealthyWorker(CallName name) {
+    /** Returns the offers of those {@link #members} with which this member has a session. */
+    List<Responder> responders(CallName name) {
         Entry entry = find(name);
-        return entry != null
-                && entry.responders.stream().filter(worker -> worker.isFailing).count() < entry.members.size();
+        return entry == null ? List.of() : entry.responders;
     }
 
     /** Returns the least busy responder that can take a call now and is eligible. Equally busy ones take turns. */

@@ -5,9 +5,13 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
-/** This member's unfinished jobs of one queue. Only the oldest job of each key is eligible to be sent. */
+/**
+ * This member's unfinished jobs of one queue. Only the oldest job of each key is eligible to be sent. Retries alternate
+ * with first attempts, among which the single jobs and each bulk take turns.
+ */
 final class JobBacklog {
 
     /** The unfinished jobs of a key, oldest first. */
@@ -21,28 +25,21 @@ final class JobBacklog {
     }
 
     final CallName name;
+    final StallDetector stalls;
 
-    /** The eligible jobs that have had no attempt, oldest first. */
-    final TreeSet<OpenJob> fresh = new TreeSet<>(OpenJob.BY_ID);
+    /** The eligible jobs that have had no attempt. */
+    private final JobLanes fresh = new JobLanes(job -> job.submit.bulk(), OpenJob.BY_ID);
 
-    /** The jobs whose backoff has ended, oldest first. */
-    final TreeSet<OpenJob> retries = new TreeSet<>(OpenJob.BY_ID);
+    /** The jobs whose backoff has ended. Those of a lane suit the same workers, so none blocks one that could run. */
+    private final JobLanes retries = new JobLanes(job -> job.failures, OpenJob.BY_RETRY_TIME);
 
     private final Map<Object, Line> byKey = new HashMap<>();
     private int size;
+    private boolean isTurnOfRetries = true;
 
-    /** The last time that a job succeeded. */
-    long succeededAt;
-
-    /** The last time that the queue had a worker. */
-    long servedAt;
-
-    boolean isStarved;
-
-    JobBacklog(CallName name, long now) {
+    JobBacklog(CallName name, StallDetector stalls) {
         this.name = name;
-        this.succeededAt = now;
-        this.servedAt = now;
+        this.stalls = stalls;
     }
 
     boolean isEmpty() {
@@ -60,12 +57,38 @@ final class JobBacklog {
                 return;
             }
         }
-        fresh.add(job);
+        offer(job);
     }
 
-    /** Returns the set in which an eligible job waits for a worker. */
-    Set<OpenJob> waitingWith(OpenJob job) {
-        return job.attempts == 0 ? fresh : retries;
+    /** Returns whether an eligible job waits for a worker. */
+    boolean hasWaiting() {
+        return !fresh.isEmpty() || !retries.isEmpty();
+    }
+
+    /** Lets an eligible job wait for a worker. */
+    void offer(OpenJob job) {
+        lanesOf(job).add(job);
+    }
+
+    /** Returns the waiting job whose turn it is, passing over the retries that are not allowed. */
+    @Nullable OpenJob next(Predicate<OpenJob> isAllowed) {
+        OpenJob retry = isTurnOfRetries || fresh.isEmpty() ? retries.next(isAllowed) : null;
+        return retry != null ? retry : fresh.next(any -> true);
+    }
+
+    /** Takes a waiting job for a worker. */
+    void take(OpenJob job) {
+        lanesOf(job).take(job);
+        isTurnOfRetries = !job.isRetry();
+    }
+
+    /** Removes a job from the waiting ones, if it is among them. */
+    void withdraw(OpenJob job) {
+        lanesOf(job).remove(job);
+    }
+
+    private JobLanes lanesOf(OpenJob job) {
+        return job.isRetry() ? retries : fresh;
     }
 
     /** Removes a job that has ended, and makes the next job of its key eligible. */
@@ -80,7 +103,7 @@ final class JobBacklog {
         if (line.jobs.isEmpty()) {
             byKey.remove(line.key);
         } else if (wasOldest) {
-            fresh.add(line.jobs.iterator().next());
+            offer(line.jobs.iterator().next());
         }
     }
 }

@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -25,17 +24,25 @@ import org.jspecify.annotations.Nullable;
  */
 final class JobDispatcher {
 
-    /** How long a retry avoids the workers that are failing, unless other workers keep completing jobs. */
-    private static final long AVOID_NANOS = 30_000_000_000L;
+    /** How long a job that no worker can decode waits for one that can, before such failures count as attempts. */
+    static final long DECODER_WAIT_NANOS = 600_000_000_000L;
 
-    /** How long jobs wait in a queue without workers until that is reported. */
-    private static final long STARVED_NANOS = 10_000_000_000L;
+    /** The bounds of the interval in which such a job is sent again, since a codec may also fail temporarily. */
+    private static final long MIN_DECODE_BACKOFF_NANOS = 1_000_000_000L;
+
+    private static final long MAX_DECODE_BACKOFF_NANOS = 30_000_000_000L;
+
+    /**
+     * How a worker's description of a failure starts if its codec failed. This is part of the protocol: a status of its
+     * own would neither be sent nor understood by 0.3.0.
+     */
+    private static final String UNDECODABLE = "IllegalArgumentException: Cannot decode the payload with codec ";
 
     private final SessionTable sessions;
     private final Directory directory;
     private final CallStep step;
     private final RandomGenerator random;
-    private final Predicate<Responder> isAvailable;
+    private final RetryRouter router;
 
     private final Map<Long, OpenJob> open = new LinkedHashMap<>();
     private final Map<CallName, JobBacklog> backlogs = new LinkedHashMap<>();
@@ -44,16 +51,14 @@ final class JobDispatcher {
     private final Set<JobBacklog> dirty = new LinkedHashSet<>();
 
     /** The jobs in their backoff. */
-    private final TreeSet<OpenJob> delayed = new TreeSet<>((one, other) -> one.retryAt == other.retryAt
-            ? OpenJob.BY_ID.compare(one, other)
-            : Long.signum(one.retryAt - other.retryAt));
+    private final TreeSet<OpenJob> delayed = new TreeSet<>(OpenJob.BY_RETRY_TIME);
 
     JobDispatcher(SessionTable sessions, Directory directory, CallStep step, RandomGenerator random) {
         this.sessions = sessions;
         this.directory = directory;
         this.step = step;
         this.random = random;
-        this.isAvailable = worker -> worker.hasCapacity() && !worker.session.isStalled(step.now());
+        this.router = new RetryRouter(directory, step);
     }
 
     boolean isIdle() {
@@ -61,8 +66,9 @@ final class JobDispatcher {
     }
 
     void submit(CallCommand.Submit submit) {
-        JobBacklog backlog = backlogs.computeIfAbsent(submit.name(), name -> new JobBacklog(name, step.now()));
-        OpenJob job = new OpenJob(submit, backlog);
+        JobBacklog backlog = backlogs.computeIfAbsent(
+                submit.name(), name -> new JobBacklog(name, new StallDetector(name, directory, step)));
+        OpenJob job = new OpenJob(submit, backlog, step.now());
         open.put(submit.id(), job);
         backlog.add(job);
         dirty.add(backlog);
@@ -80,35 +86,32 @@ final class JobDispatcher {
     }
 
     private void dispatch(JobBacklog backlog) {
-        while (!backlog.retries.isEmpty()) {
-            OpenJob job = backlog.retries.first();
-            Responder worker = directory.leastBusy(backlog.name, isAvailable.and(other -> !avoids(job, other)));
-            if (worker == null) {
-                break;
+        while (backlog.hasWaiting()) {
+            Responder worker =
+                    directory.leastBusy(backlog.name, other -> isAvailable(other) && next(backlog, other) != null);
+            OpenJob job = worker == null ? null : next(backlog, worker);
+            if (worker == null || job == null) {
+                return;
             }
             send(job, worker);
         }
-        while (!backlog.fresh.isEmpty()) {
-            Responder worker = directory.leastBusy(backlog.name, isAvailable);
-            if (worker == null) {
-                break;
-            }
-            send(backlog.fresh.first(), worker);
-        }
     }
 
-    /** A broken worker fails fast and is therefore always the least busy one. It would use up every job's attempts. */
-    private boolean avoids(OpenJob job, Responder worker) {
-        return worker.isFailing
-                && directory.hasHealthyWorker(worker.name)
-                && !(step.hasPassed(job.retryAt + AVOID_NANOS)
-                        && step.hasPassed(job.backlog.succeededAt + AVOID_NANOS));
+    private boolean isAvailable(Responder worker) {
+        return worker.hasCapacity() && !worker.session.isStalled(step.now());
+    }
+
+    private @Nullable OpenJob next(JobBacklog backlog, Responder worker) {
+        return worker.health.acceptsJob(step.now()) ? backlog.next(retry -> router.allows(retry, worker)) : null;
     }
 
     private void send(OpenJob job, Responder worker) {
         CallCommand.Submit submit = job.submit;
-        job.backlog.waitingWith(job).remove(job);
+        job.backlog.take(job);
         job.worker = worker;
+        job.sentAt = step.now();
+        worker.hasSuspect |= job.failures.isSuspect();
+        worker.health.sent(step.now());
         worker.callOpened(step.now());
         sessions.send(
                 worker.session,
@@ -133,12 +136,7 @@ final class JobDispatcher {
 
     private @Nullable OpenJob nextFor(Responder worker) {
         JobBacklog backlog = backlogs.get(worker.name);
-        if (backlog == null || directory.at(worker.name, worker.member()) == null) {
-            return null;
-        } else if (!backlog.retries.isEmpty() && !avoids(backlog.retries.first(), worker)) {
-            return backlog.retries.first();
-        }
-        return backlog.fresh.isEmpty() ? null : backlog.fresh.first();
+        return backlog == null || directory.at(worker.name, worker.member()) == null ? null : next(backlog, worker);
     }
 
     /** Returns whether the reply belongs to a job in flight. */
@@ -156,10 +154,16 @@ final class JobDispatcher {
         switch (reply.status()) {
             case VALUE, LAST -> step.reject(RejectReason.UNREQUESTED_CHUNK, session, "a value in reply to a job");
             case COMPLETED -> succeeded(job, worker);
-            case FAILED -> failed(job, worker, Cause.HANDLER_FAILED, reply.payload(), true);
-            case FAILED_PERMANENTLY -> failed(job, worker, Cause.NOT_RETRYABLE, reply.payload(), false);
-            case TIMED_OUT -> failed(job, worker, Cause.TIMED_OUT, Bytes.EMPTY, true);
-            case ABANDONED -> failed(job, worker, Cause.ABANDONED, Bytes.EMPTY, true);
+            case FAILED -> {
+                if (reply.payload().utf8().startsWith(UNDECODABLE)) {
+                    undecodable(job, worker, reply.payload());
+                } else {
+                    failed(job, worker, Cause.HANDLER_FAILED, reply.payload());
+                }
+            }
+            case FAILED_PERMANENTLY -> failed(job, worker, Cause.NOT_RETRYABLE, reply.payload());
+            case TIMED_OUT -> failed(job, worker, Cause.TIMED_OUT, Bytes.EMPTY);
+            case ABANDONED -> failed(job, worker, Cause.ABANDONED, Bytes.EMPTY);
             case BUSY, NOT_SERVED -> refused(job, worker, reply.status());
         }
         return true;
@@ -167,19 +171,21 @@ final class JobDispatcher {
 
     private void takeBack(OpenJob job, Responder worker) {
         job.worker = null;
+        worker.hasSuspect &= !job.failures.isSuspect();
         worker.callClosed();
         dirty.add(job.backlog);
     }
 
     private void succeeded(OpenJob job, Responder worker) {
         takeBack(job, worker);
-        worker.isFailing = false;
-        job.backlog.succeededAt = step.now();
+        worker.health.succeeded();
+        job.backlog.stalls.attemptEnded();
         end(job, new CallEvent.Completed(job.id()));
     }
 
     private void refused(OpenJob job, Responder worker, CallMessage.Status status) {
         takeBack(job, worker);
+        worker.health.refused(step.now());
         if (status == CallMessage.Status.BUSY) {
             worker.isFull = true;
         } else {
@@ -188,25 +194,78 @@ final class JobDispatcher {
         if (job.isCancelled) {
             giveUp(job, Cause.CANCELLED);
         } else {
-            job.backlog.waitingWith(job).add(job);
+            job.backlog.offer(job);
         }
     }
 
-    private void failed(OpenJob job, Responder worker, Cause cause, Bytes detail, boolean isRetryable) {
-        takeBack(job, worker);
-        job.attempts++;
+    /** During a deploy, a worker that can decode the job may exist or be about to start. */
+    private void undecodable(OpenJob job, Responder worker, Bytes detail) {
+        takeBackFailed(job, worker);
+        List<Member> workers = directory.members(worker.name);
+        job.failures = job.failures.undecodable(worker.origin(), workers);
+        if (job.undecodableSince == null) {
+            job.undecodableSince = step.now();
+        }
+        long waited = step.now() - job.undecodableSince;
         if (job.isCancelled) {
             giveUp(job, Cause.CANCELLED);
-        } else if (!isRetryable || job.attempts >= job.submit.policy().maxAttempts()) {
+        } else if (!job.failures.isUndecodableOnAll(workers)) {
+            retry(job, 0);
+        } else if (waited < DECODER_WAIT_NANOS) {
+            job.backlog.stalls.noWorkerCanDecode();
+            retry(job, Math.min(MAX_DECODE_BACKOFF_NANOS, Math.max(MIN_DECODE_BACKOFF_NANOS, waited)));
+        } else {
+            countAttempt(job, worker, Cause.HANDLER_FAILED, detail);
+        }
+    }
+
+    private void failed(OpenJob job, Responder worker, Cause cause, Bytes detail) {
+        takeBackFailed(job, worker);
+        job.backlog.stalls.attemptEnded();
+        job.backlog.stalls.attemptFailed();
+        job.undecodableSince = null;
+        countAttempt(job, worker, cause, detail);
+    }
+
+    private void takeBackFailed(OpenJob job, Responder worker) {
+        takeBack(job, worker);
+        worker.health.failed(job.sentAt, step.now());
+        releaseIfAllFail(worker.name);
+    }
+
+    /** If all workers fail, the cause is not theirs, and they must be at full speed as soon as it ends. */
+    private void releaseIfAllFail(CallName queue) {
+        List<Responder> workers = directory.responders(queue);
+        if (workers.size() == directory.members(queue).size()
+                && workers.stream().allMatch(worker -> worker.health.isFailing())) {
+            workers.forEach(worker -> worker.health.release());
+        }
+    }
+
+    private void countAttempt(OpenJob job, Responder worker, Cause cause, Bytes detail) {
+        job.attempts++;
+        job.losses += cause == Cause.RESPONDER_LOST ? 1 : 0;
+        int attemptsLeft = job.submit.policy().maxAttempts() - job.attempts;
+        if (job.isCancelled) {
+            giveUp(job, Cause.CANCELLED);
+        } else if (cause == Cause.NOT_RETRYABLE || attemptsLeft <= 0) {
             end(job, new CallEvent.Failed(job.id(), cause, worker.member(), detail, job.attempts));
         } else {
             step.emit(new CallEvent.Retrying(job.backlog.name));
-            worker.isFailing = true;
-            // The first loss of a worker is hardly the job's fault. Later, jitter separates it from a poison job.
+            // The first loss of a worker is hardly the job's fault, so it is isolated only if it cannot afford another.
+            boolean isSuspect = job.losses >= Math.min(2, attemptsLeft);
             boolean isFailover = job.attempts == 1 && (cause == Cause.RESPONDER_LOST || cause == Cause.ABANDONED);
-            long backoff = isFailover ? 0 : backoff(job);
-            job.retryAt = step.now() + backoff;
-            (backoff == 0 ? job.backlog.retries : delayed).add(job);
+            job.failures = job.failures.failed(worker.origin(), directory.members(worker.name), isSuspect);
+            retry(job, isFailover ? 0 : backoff(job));
+        }
+    }
+
+    private void retry(OpenJob job, long backoff) {
+        job.retryAt = step.now() + backoff;
+        if (backoff == 0) {
+            job.backlog.offer(job);
+        } else {
+            delayed.add(job);
         }
     }
 
@@ -221,7 +280,7 @@ final class JobDispatcher {
         if (session.openCalls > 0) {
             for (OpenJob job : List.copyOf(open.values())) {
                 if (job.worker != null && job.worker.session == session) {
-                    failed(job, job.worker, Cause.RESPONDER_LOST, Bytes.EMPTY, true);
+                    failed(job, job.worker, Cause.RESPONDER_LOST, Bytes.EMPTY);
                 }
             }
         }
@@ -240,17 +299,12 @@ final class JobDispatcher {
         while (!delayed.isEmpty() && step.hasPassed(delayed.first().retryAt)) {
             OpenJob job = delayed.first();
             delayed.remove(job);
-            job.backlog.retries.add(job);
+            job.backlog.offer(job);
         }
         backlogs.values().removeIf(JobBacklog::isEmpty);
         for (JobBacklog backlog : backlogs.values()) {
-            if (!directory.members(backlog.name).isEmpty()) {
-                backlog.servedAt = step.now();
-                backlog.isStarved = false;
-            } else if (!backlog.isStarved && step.hasPassed(backlog.servedAt + STARVED_NANOS)) {
-                backlog.isStarved = true;
-                step.emit(new CallEvent.Starved(backlog.name));
-            }
+            releaseIfAllFail(backlog.name); // the last healthy worker may have left
+            backlog.stalls.tick(backlog.hasWaiting());
         }
     }
 
@@ -272,7 +326,7 @@ final class JobDispatcher {
             job.attempts++;
         }
         delayed.remove(job);
-        job.backlog.waitingWith(job).remove(job);
+        job.backlog.withdraw(job);
         dirty.add(job.backlog);
         Member member = worker == null ? null : worker.member();
         end(job, new CallEvent.Failed(job.id(), cause, member, Bytes.EMPTY, job.attempts));

@@ -1,6 +1,7 @@
 package dev.grapevine.protocol.calls;
 
 import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.CallName;
 
 /** A caller's view of one member's offer of a service or queue. */
@@ -21,8 +22,10 @@ final class Responder {
     /** Whether the worker has refused a job, and gets further ones only through grants. */
     boolean isFull;
 
-    /** Whether the last attempt of a job on this worker failed. */
-    boolean isFailing;
+    /** Whether the worker runs a job that is suspected of crashing workers. */
+    boolean hasSuspect;
+
+    final WorkerHealth health = new WorkerHealth();
 
     /** The recent failures of requests, less the successes. */
     private int penalty;
@@ -38,6 +41,10 @@ final class Responder {
 
     Member member() {
         return session.peer;
+    }
+
+    Origin origin() {
+        return session.peer.origin();
     }
 
     void callOpened(long now) {

@@ -63,8 +63,22 @@ public sealed interface CallEvent {
     /** An attempt of a job failed, and another will follow. */
     record Retrying(CallName queue) implements CallEvent {}
 
-    /** Jobs have waited for a while in a queue without workers. */
-    record Starved(CallName queue) implements CallEvent {}
+    /** This member's jobs of a queue make no progress. */
+    record Stalled(CallName queue, Stall cause) implements CallEvent {}
+
+    /** The likely reason why jobs make no progress. */
+    enum Stall {
+        /** The queue has no worker. */
+        NO_WORKER,
+        /** Jobs wait, and the workers have no capacity for them. */
+        WORKERS_BUSY,
+        /** Jobs wait, and no worker acknowledges this member's messages. */
+        WORKERS_UNREACHABLE,
+        /** Every attempt fails, on every worker. */
+        WORKERS_FAILING,
+        /** No worker can decode a job. */
+        UNDECODABLE
+    }
 
     /** The members that serve a name changed. They are sorted by origin. */
     record RespondersChanged(CallName name, List<Member> responders) implements CallEvent {}

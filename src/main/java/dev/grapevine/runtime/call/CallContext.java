@@ -87,6 +87,7 @@ record CallContext(
         } catch (Throwable error) {
             String reason = CallErrors.describe(error);
             observer.rejected(RejectReason.UNDECODABLE, name.name() + ": " + reason);
+            // The senders of jobs recognize this exception by its description; see JobDispatcher.UNDECODABLE.
             throw new IllegalArgumentException(
                     "Cannot decode the payload with codec " + codec.name() + ": " + reason, error);
         }

@@ -164,15 +164,29 @@ public final class CallRuntime {
                     .compute(
                             changed.name(),
                             (name, before) -> changed.responders().isEmpty() ? null : changed.responders());
-        } else if (event instanceof CallEvent.Starved starved) {
+        } else if (event instanceof CallEvent.Stalled stalled) {
             log.warn(
-                    "{}: jobs are waiting in {}, which has no worker; check its name",
+                    "{}: jobs are waiting in {}, {}",
                     context.node().get(),
-                    LogSanitizer.sanitize(starved.queue().toString()));
+                    LogSanitizer.sanitize(stalled.queue().toString()),
+                    explain(stalled.cause()));
         } else {
             throw new IllegalStateException(
                     "No handler for event " + event.getClass().getSimpleName());
         }
+    }
+
+    private static String explain(CallEvent.Stall cause) {
+        return switch (cause) {
+            case NO_WORKER -> "which has no worker; check its name";
+            case WORKERS_BUSY ->
+                "whose workers are all busy and have finished none of this member's jobs for a minute or more. Unless"
+                        + " its jobs take that long, the handlers are stuck or wait for jobs of the same queue";
+            case WORKERS_UNREACHABLE -> "whose workers have been unreachable for a minute or more; check the network";
+            case WORKERS_FAILING -> "whose workers have failed every attempt for a minute or more; see their logs";
+            case UNDECODABLE ->
+                "whose workers cannot decode some of them; start a worker with the sender's version and codec";
+        };
     }
 
     /** Refuses new calls, and completes on the event loop when the open ones have ended or the timeout has passed. */

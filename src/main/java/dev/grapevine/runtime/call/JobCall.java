@@ -19,26 +19,45 @@ final class JobCall<T> extends PendingCall {
         void ended(JobCall<T> job, @Nullable DeadLetter<T> letter);
     }
 
+    /** About the heap that an open span takes, with Brave or OpenTelemetry. */
+    private static final int SPAN_BYTES = 2_560;
+
+    /** The heap that a waiting job and its subscription take beyond {@link QueueOptions#JOB_OVERHEAD_BYTES}. */
+    private static final int UNCOUNTED_BYTES = 384;
+
+    /** Up to this many jobs that is negligible, and a limit computed from the public constant holds exactly. */
+    private static final int SMALL_BACKLOG = 1_000;
+
     private final CallContext context;
     private final QueueState<T> queue;
     private final T value;
     private final CallCommand.Submit submit;
+    private final int overhead;
     private final Listener<T> listener;
     private final long sentAt;
 
-    JobCall(CallContext context, QueueState<T> queue, T value, CallCommand.Submit submit, Listener<T> listener) {
+    JobCall(
+            CallContext context,
+            QueueState<T> queue,
+            T value,
+            CallCommand.Submit submit,
+            boolean hasSpan,
+            Listener<T> listener) {
         super(submit.id());
         this.context = context;
         this.queue = queue;
         this.value = value;
         this.submit = submit;
+        this.overhead = QueueOptions.JOB_OVERHEAD_BYTES
+                + (queue.jobs() < SMALL_BACKLOG ? 0 : UNCOUNTED_BYTES)
+                + (hasSpan ? SPAN_BYTES : 0);
         this.listener = listener;
         this.sentAt = context.now();
     }
 
     /** Returns the bytes that the job counts in the backlog. */
     long size() {
-        return (long) HeaderedBytes.size(submit.payload()) + QueueOptions.JOB_OVERHEAD_BYTES;
+        return (long) HeaderedBytes.size(submit.payload()) + overhead;
     }
 
     @Override

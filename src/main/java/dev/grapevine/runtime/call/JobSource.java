@@ -29,6 +29,7 @@ final class JobSource<T> extends BaseSubscriber<T> implements JobCall.Listener<T
     private final Function<? super T, Headers> headers;
     private final CallGateway gateway;
     private final Context subscriberContext;
+    private final long bulk;
 
     // Guarded by this object.
     private final Sinks.Many<DeadLetter<T>> deadLetters = Sinks.many().unicast().onBackpressureBuffer();
@@ -43,6 +44,7 @@ final class JobSource<T> extends BaseSubscriber<T> implements JobCall.Listener<T
         this.headers = headers;
         this.gateway = queue.context.gateway();
         this.subscriberContext = subscriberContext;
+        this.bulk = gateway.nextId();
     }
 
     Flux<DeadLetter<T>> deadLetters() {
@@ -107,7 +109,7 @@ final class JobSource<T> extends BaseSubscriber<T> implements JobCall.Listener<T
             return;
         }
         try {
-            submit(queue.prepare(value, headers.apply(value), Long.MAX_VALUE, this));
+            submit(queue.prepare(value, headers.apply(value), bulk, false, this));
         } catch (RuntimeException unencodable) {
             reject(value, unencodable);
         }

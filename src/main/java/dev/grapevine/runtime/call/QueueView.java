@@ -114,19 +114,18 @@ final class QueueView<T> implements WorkQueue<T> {
     public Mono<Void> send(T job, Headers headers) {
         Objects.requireNonNull(headers, "headers");
         if (tracing == GrapevineTracing.NONE) {
-            return submit(job, headers);
+            return submit(job, headers, false);
         }
         return Mono.deferContextual(subscriber -> {
             TraceSpan span = tracing.startSend(destination, subscriber);
-            return span.endWith(submit(job, span.inject(headers)));
+            return span.endWith(submit(job, span.inject(headers), span != TraceSpan.NONE));
         });
     }
 
-    private Mono<Void> submit(T job, Headers headers) {
+    private Mono<Void> submit(T job, Headers headers, boolean hasSpan) {
         return Mono.create(sink -> {
             handlers.checkAccepting(sink.contextView());
-            JobCall<T> call =
-                    prepare(job, headers, options.backlogBytes(), (ended, letter) -> signal(sink, ended, letter));
+            JobCall<T> call = prepare(job, headers, 0, hasSpan, (ended, letter) -> signal(sink, ended, letter));
             context.gateway().submit(call);
             sink.onCancel(() -> call.cancel(context.gateway()));
         });
@@ -140,14 +139,25 @@ final class QueueView<T> implements WorkQueue<T> {
         }
     }
 
-    /** Encodes a job and counts it in the backlog. The caller must submit it. */
-    JobCall<T> prepare(T job, Headers headers, long backlogLimit, JobCall.Listener<T> listener) {
+    /**
+     * Encodes a job and counts it in the backlog. The caller must submit it.
+     *
+     * @param bulk identifies the call of {@code sendAll}, which observes the backlog's limit itself; 0 for {@code send}
+     * @param hasSpan whether a span stays open until the job ends
+     */
+    JobCall<T> prepare(T job, Headers headers, long bulk, boolean hasSpan, JobCall.Listener<T> listener) {
         Bytes payload = HeaderedBytes.of(context.encode(codec, job, state.name), headers.toBytes());
         Object key = options.key() == null ? null : options.key().apply(job);
         var submit = new CallCommand.Submit(
-                context.gateway().nextId(), state.name, key == null ? null : new OrderKey(key), policy, payload);
-        JobCall<T> call = new JobCall<>(context, state, job, submit, listener);
-        state.acquire(call.size(), backlogLimit);
+                context.gateway().nextId(),
+                state.name,
+                key == null ? null : new OrderKey(key),
+                policy,
+                payload,
+                bulk,
+                CallCommand.JobHistory.NONE);
+        JobCall<T> call = new JobCall<>(context, state, job, submit, hasSpan, listener);
+        state.acquire(call.size(), bulk == 0 ? options.backlogBytes() : Long.MAX_VALUE);
         return call;
     }
 

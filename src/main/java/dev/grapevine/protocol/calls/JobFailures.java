@@ -1,0 +1,43 @@
+package dev.grapevine.protocol.calls;
+
+import dev.grapevine.membership.Member;
+import dev.grapevine.membership.Origin;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Where a job has failed, which decides where it may run next. Members that no longer work on the queue are dropped
+ * with each failure, which bounds the sets.
+ *
+ * @param failedOn the workers on which an attempt failed
+ * @param undecodableOn the workers that could not decode the job
+ * @param isSuspect whether the job may be what crashed its workers
+ */
+record JobFailures(Set<Origin> failedOn, Set<Origin> undecodableOn, boolean isSuspect) {
+
+    static final JobFailures NONE = new JobFailures(Set.of(), Set.of(), false);
+
+    static JobFailures of(List<Origin> failedOn) {
+        return failedOn.isEmpty() ? NONE : new JobFailures(Set.copyOf(failedOn), Set.of(), false);
+    }
+
+    JobFailures failed(Origin worker, List<Member> workers, boolean isSuspect) {
+        return new JobFailures(with(failedOn, worker, workers), undecodableOn, isSuspect);
+    }
+
+    JobFailures undecodable(Origin worker, List<Member> workers) {
+        return new JobFailures(failedOn, with(undecodableOn, worker, workers), isSuspect);
+    }
+
+    boolean isUndecodableOnAll(List<Member> workers) {
+        return workers.stream().allMatch(worker -> undecodableOn.contains(worker.origin()));
+    }
+
+    private static Set<Origin> with(Set<Origin> origins, Origin added, List<Member> workers) {
+        Set<Origin> result = new HashSet<>();
+        workers.stream().map(Member::origin).filter(origins::contains).forEach(result::add);
+        result.add(added);
+        return Set.copyOf(result);
+    }
+}
