@@ -13,6 +13,7 @@ import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.Tuning;
 import dev.grapevine.queue.QueueOptions;
+import dev.grapevine.queue.QueueStats;
 import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.replicated.Comparison;
 import dev.grapevine.replicated.KeyedCounters;
@@ -240,6 +241,11 @@ final class DefaultGrapevine implements Grapevine {
     public <T> WorkQueue<T> queue(String name, Codec<T> codec, QueueOptions<T> options) {
         HandleRegistry.checkName("queue", name);
         return calls.queue(name, codec, options, tracing);
+    }
+
+    @Override
+    public List<QueueStats> queueStats() {
+        return calls.queueStats();
     }
 
     @Override

@@ -64,7 +64,7 @@ public final class QueueOptions<T> {
      */
     public static <T> QueueOptions<T> defaults() {
         return new QueueOptions<>(
-                null, null, Duration.ofSeconds(1), null, Duration.ofHours(2), 64 << 20, 128 << 20, Duration.ofDays(14));
+                null, null, Duration.ofSeconds(1), null, Duration.ofHours(2), 64 << 20, 256 << 20, Duration.ofDays(14));
     }
 
     /**
@@ -89,8 +89,8 @@ public final class QueueOptions<T> {
     }
 
     /**
-     * Returns a copy with the number of attempts after which a job becomes a dead letter. An attempt also counts if
-     * its worker is lost, so a job that crashes its workers ends too.
+     * Returns a copy with the number of attempts after which a job becomes a dead letter. For {@code send}, an attempt
+     * also counts if its worker is lost. An enqueued job is always repeated then, until four members in a row were lost.
      *
      * @param maxAttempts at least 1; default 100 for {@code enqueue}, which last about a day, and 5 for {@code send}
      * @return the modified copy
@@ -151,7 +151,7 @@ public final class QueueOptions<T> {
      * Returns a copy with the limit for the enqueued jobs and dead letters of the queue in the whole cluster. Each counts
      * the heap that it takes on a member. All queues together are also limited to a quarter of the maximum heap.
      *
-     * @param capacityBytes at least 1; default 128 MiB
+     * @param capacityBytes at least 1; default 256 MiB
      * @return the modified copy
      * @throws IllegalArgumentException if the limit is out of range
      */

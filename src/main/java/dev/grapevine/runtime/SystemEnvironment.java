@@ -44,4 +44,9 @@ public final class SystemEnvironment {
     public static long defaultBacklogBytes() {
         return Runtime.getRuntime().maxMemory() / 8;
     }
+
+    /** Returns the limit for the enqueued jobs of all queues: a quarter of the maximum heap. */
+    public static long maxJobBytes() {
+        return Runtime.getRuntime().maxMemory() / 4;
+    }
 }

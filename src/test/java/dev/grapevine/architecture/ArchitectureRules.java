@@ -65,8 +65,8 @@ final class ArchitectureRules {
 
     private static final List<String> PURE = List.of("bytes", "header", "membership", "clock", "crdt", "protocol");
 
-    private static final List<String> CORES =
-            List.of("membership", "topics", "stores", "overlay", "health", "writes", "tuning", "conduct", "calls");
+    private static final List<String> CORES = List.of(
+            "membership", "topics", "stores", "overlay", "health", "writes", "tuning", "conduct", "calls", "jobs");
 
     /** Cores whose settings users reach by a package that is named after the algorithm. */
     private static final Map<String, String> SETTINGS =

@@ -47,6 +47,8 @@ final class CallGateway {
 
     private final Set<Runnable> afterStep = new LinkedHashSet<>();
 
+    private Consumer<CallCommand.Emit> emitListener = emit -> {};
+
     private volatile @Nullable Scheduler eventLoop;
     private volatile boolean isClosed;
 
@@ -73,6 +75,11 @@ final class CallGateway {
         if (!queue.isEmpty()) {
             scheduleDrain();
         }
+    }
+
+    /** Sets the listener that sees each signal of a local handler before the core does. Runs on the event loop. */
+    void onEmit(Consumer<CallCommand.Emit> listener) {
+        emitListener = listener;
     }
 
     void submit(PendingCall call) {
@@ -109,6 +116,9 @@ final class CallGateway {
         for (Object next; batch.size() < MAX_BATCH && (next = queue.poll()) != null; ) {
             if (!(next instanceof PendingCall call)) {
                 batch.add((CallCommand) next);
+                if (next instanceof CallCommand.Emit emit) {
+                    emitListener.accept(emit);
+                }
             } else if (call.isCancelled()) {
                 call.fail(CallEvent.Cause.CANCELLED);
             } else {

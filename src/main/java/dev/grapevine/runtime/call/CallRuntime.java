@@ -1,18 +1,23 @@
 package dev.grapevine.runtime.call;
 
 import dev.grapevine.codec.Codec;
+import dev.grapevine.membership.Origin;
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.protocol.step.CallCommand;
 import dev.grapevine.protocol.step.CallEvent;
 import dev.grapevine.queue.QueueOptions;
+import dev.grapevine.queue.QueueStats;
 import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.request.CallOptions;
 import dev.grapevine.request.Service;
+import dev.grapevine.runtime.Environment;
+import dev.grapevine.runtime.SystemEnvironment;
 import dev.grapevine.runtime.support.CommandQueue;
 import dev.grapevine.runtime.support.InFlightCalls;
 import dev.grapevine.runtime.support.LogSanitizer;
+import dev.grapevine.runtime.support.StoppedErrors;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -23,6 +28,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import reactor.core.publisher.Mono;
@@ -48,6 +54,10 @@ public final class CallRuntime {
     private final InFlightCalls requests = new InFlightCalls("requests", MAX_REQUESTS, MAX_REQUEST_BYTES);
     private final Map<String, QueueState<?>> queues = Collections.synchronizedMap(new LinkedHashMap<>());
     private final AtomicBoolean isActive = new AtomicBoolean();
+    private final JobUsage usage;
+
+    /** Null until the node is bound. */
+    private volatile @Nullable JobLoop jobs;
 
     /**
      * Creates the runtime of a node that is not bound yet.
@@ -73,6 +83,7 @@ public final class CallRuntime {
                 maxPayloadBytes,
                 new ConcurrentHashMap<>());
         this.handlers = new LocalHandlers(context, threads);
+        this.usage = new JobUsage(SystemEnvironment.maxJobBytes(), observer);
     }
 
     public Scheduler threads() {
@@ -105,7 +116,25 @@ public final class CallRuntime {
         if (gateway.isClosed()) {
             state.close();
         }
-        return new QueueView<>(context, handlers, (QueueState<T>) state, codec, options, tracing);
+        StoredQueue<T> stored =
+                new StoredQueue<>(context, this::runningJobs, usage, state.name, codec, options, tracing);
+        return new QueueView<>(context, handlers, (QueueState<T>) state, stored, codec, options, tracing);
+    }
+
+    /** Fails before the bind, because the caller may be the one that starts the node. */
+    private JobLoop runningJobs() {
+        JobLoop loop = jobs;
+        if (gateway.isClosed() || (loop != null && loop.isClosed())) {
+            throw StoppedErrors.create();
+        } else if (loop == null) {
+            throw new IllegalStateException("The node is not bound, and cannot reach the enqueued jobs. Start it first;"
+                    + " in Spring, enqueue from an ApplicationRunner instead of a constructor or @PostConstruct");
+        }
+        return loop;
+    }
+
+    public List<QueueStats> queueStats() {
+        return usage.all();
     }
 
     private QueueState<?> newQueue(String name, String format) {
@@ -125,6 +154,16 @@ public final class CallRuntime {
         gateway.open(eventLoop);
     }
 
+    /** Returns the pipeline of the enqueued jobs, which runs until the node stops. Subscribe on the event loop. */
+    public Mono<Void> runJobs(
+            Origin self, int expectedMembers, JobStore store, Scheduler eventLoop, Environment environment) {
+        JobReporter reporter = new JobReporter(context, queues, environment.wallMillis());
+        JobLoop loop = new JobLoop(self, expectedMembers, store, eventLoop, environment, context, usage, reporter);
+        gateway.onEmit(loop::observe);
+        jobs = loop;
+        return loop.run();
+    }
+
     /** Completes when the other members know this node's handlers. */
     public Mono<Void> announced() {
         return Mono.defer(() -> {
@@ -138,7 +177,11 @@ public final class CallRuntime {
 
     /** Applies the events of a step. Runs on the event loop. */
     public void dispatch(List<CallEvent> events) {
+        JobLoop loop = jobs;
         for (int i = 0; i < events.size(); i++) {
+            if (loop != null) {
+                loop.observe(events.get(i));
+            }
             dispatch(events.get(i));
         }
         gateway.flush();
@@ -191,6 +234,15 @@ public final class CallRuntime {
 
     /** Refuses new calls, and completes on the event loop when the open ones have ended or the timeout has passed. */
     public Mono<Void> drain(Duration timeout) {
+        return Mono.defer(() -> {
+            JobLoop loop = jobs;
+            return loop == null
+                    ? drainCalls(timeout)
+                    : Mono.when(loop.drain(timeout), drainCalls(timeout)).then(loop.finish());
+        });
+    }
+
+    private Mono<Void> drainCalls(Duration timeout) {
         return Mono.create(sink -> {
             handlers.beginStop();
             if (!isActive.get()) {
@@ -204,6 +256,10 @@ public final class CallRuntime {
 
     /** Ends all calls and cancels all handlers. Runs on the event loop, if the node has one. */
     public void close() {
+        JobLoop loop = jobs;
+        if (loop != null) {
+            loop.close();
+        }
         handlers.close();
         gateway.close();
         context.responders().clear();

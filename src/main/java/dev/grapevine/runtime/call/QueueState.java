@@ -1,6 +1,7 @@
 package dev.grapevine.runtime.call;
 
 import dev.grapevine.protocol.frame.CallName;
+import dev.grapevine.protocol.jobs.DeadEntry;
 import dev.grapevine.queue.BacklogFullException;
 import dev.grapevine.queue.DeadLetter;
 import dev.grapevine.runtime.support.StoppedErrors;
@@ -8,6 +9,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** The backlog and the dead letters of one queue at its sender, shared by all handles of the name. Thread-safe. */
 final class QueueState<T> {
@@ -17,7 +20,11 @@ final class QueueState<T> {
     /** The name of the codec. */
     final String format;
 
-    final DeadLetterStream<DeadLetter<T>> deadLetters;
+    /** Functions, because a stored job is decoded on the subscriber's thread. */
+    final DeadLetterStream<Function<StoredQueue<T>, @Nullable DeadLetter<T>>> deadLetters;
+
+    final DeadLetterStream<DeadEntry> deadJobs;
+    final LogThrottle deadJobWarnings = new LogThrottle();
 
     private final CallContext context;
     private final AtomicLong jobs = new AtomicLong();
@@ -33,6 +40,7 @@ final class QueueState<T> {
         this.name = name;
         this.format = format;
         this.deadLetters = new DeadLetterStream<>(context.deadLetters());
+        this.deadJobs = new DeadLetterStream<>(context.deadLetters());
         this.log = new DeadLetterLog(context, name);
     }
 
@@ -92,12 +100,18 @@ final class QueueState<T> {
 
     void giveUp(DeadLetter<T> letter) {
         log.add(letter);
-        deadLetters.emit(letter);
+        deadLetters.emit(queue -> letter);
+    }
+
+    void giveUp(DeadEntry letter) {
+        deadJobs.emit(letter);
+        deadLetters.emit(queue -> queue.deadLetter(letter));
     }
 
     void close() {
         log.close();
         deadLetters.complete();
+        deadJobs.complete();
         sources().forEach(source -> source.stop(StoppedErrors.create()));
     }
 }

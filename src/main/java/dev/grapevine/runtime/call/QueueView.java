@@ -9,12 +9,17 @@ import dev.grapevine.observe.Destination;
 import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.observe.TraceSpan;
 import dev.grapevine.protocol.frame.CallMessage;
+import dev.grapevine.protocol.jobs.JobTag;
 import dev.grapevine.protocol.step.CallCommand;
 import dev.grapevine.protocol.step.CallEvent;
+import dev.grapevine.queue.DeadJob;
 import dev.grapevine.queue.DeadLetter;
 import dev.grapevine.queue.DeadLetterException;
 import dev.grapevine.queue.Job;
+import dev.grapevine.queue.JobOptions;
+import dev.grapevine.queue.PreparedJob;
 import dev.grapevine.queue.QueueOptions;
+import dev.grapevine.queue.QueueStats;
 import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.request.Serving;
 import java.util.List;
@@ -37,6 +42,7 @@ final class QueueView<T> implements WorkQueue<T> {
     final QueueState<T> state;
     final QueueOptions<T> options;
 
+    private final StoredQueue<T> stored;
     private final Codec<T> codec;
     private final CallCommand.JobPolicy policy;
     private final GrapevineTracing tracing;
@@ -46,12 +52,14 @@ final class QueueView<T> implements WorkQueue<T> {
             CallContext context,
             LocalHandlers handlers,
             QueueState<T> state,
+            StoredQueue<T> stored,
             Codec<T> codec,
             QueueOptions<T> options,
             GrapevineTracing tracing) {
         this.context = context;
         this.handlers = handlers;
         this.state = state;
+        this.stored = stored;
         this.codec = codec;
         this.options = options;
         this.tracing = tracing;
@@ -82,9 +90,12 @@ final class QueueView<T> implements WorkQueue<T> {
     private Job<T> jobOf(CallEvent.Execute execute, BooleanSupplier isCancelled) {
         CallMessage.Call call = execute.call();
         T value = context.decode(codec, call.payload(), state.name);
+        Headers headers = Headers.fromBytes(HeaderedBytes.headersOf(call.payload()));
+        JobTag tag = JobTag.of(headers);
         return new ReceivedJob<>(
                 value,
-                Headers.fromBytes(HeaderedBytes.headersOf(call.payload())),
+                tag == null ? headers : headers.without(JobTag.HEADER),
+                tag,
                 execute.sender(),
                 call.id(),
                 call.attempt(),
@@ -92,8 +103,19 @@ final class QueueView<T> implements WorkQueue<T> {
     }
 
     private record ReceivedJob<T>(
-            T value, Headers headers, Member sender, long sequence, int attempt, BooleanSupplier cancellation)
+            T value,
+            Headers headers,
+            @Nullable JobTag tag,
+            Member sender,
+            long sequence,
+            int attempt,
+            BooleanSupplier cancellation)
             implements Job<T> {
+        @Override
+        public String id() {
+            return tag == null ? Job.super.id() : tag.id();
+        }
+
         @Override
         public boolean isCancelled() {
             return cancellation.getAsBoolean();
@@ -103,6 +125,46 @@ final class QueueView<T> implements WorkQueue<T> {
         public String toString() {
             return "Job[value=" + value + ", sender=" + sender + ", attempt=" + attempt + "]";
         }
+    }
+
+    @Override
+    public PreparedJob prepare(T job, JobOptions jobOptions) {
+        return stored.prepare(job, jobOptions);
+    }
+
+    @Override
+    public Flux<String> enqueueAll(Publisher<? extends T> jobs, Function<? super T, JobOptions> jobOptions) {
+        return stored.enqueueAll(jobs, jobOptions);
+    }
+
+    @Override
+    public Mono<Boolean> cancel(String id) {
+        return stored.cancel(id);
+    }
+
+    @Override
+    public Flux<DeadJob<T>> deadJobs() {
+        return stored.deadJobs();
+    }
+
+    @Override
+    public Flux<DeadJob<T>> newDeadJobs() {
+        return state.deadJobs.flux(options.capacityBytes()).map(stored::deadJob);
+    }
+
+    @Override
+    public Mono<Boolean> retry(String id) {
+        return stored.retry(id);
+    }
+
+    @Override
+    public Mono<Boolean> drop(String id) {
+        return stored.drop(id);
+    }
+
+    @Override
+    public QueueStats stats() {
+        return stored.stats();
     }
 
     @Override
@@ -161,16 +223,20 @@ final class QueueView<T> implements WorkQueue<T> {
         return call;
     }
 
+    static Object checkKey(Object key) {
+        if (key.getClass().isArray()) {
+            throw new IllegalArgumentException("The key of a job must have value equality, but was an array");
+        }
+        return key;
+    }
+
     /** A user's key, whose methods cannot fail the event loop. */
     private static final class OrderKey {
         private final Object value;
         private final int hash;
 
         OrderKey(Object value) {
-            if (value.getClass().isArray()) {
-                throw new IllegalArgumentException("The key of a job must have value equality, but was an array");
-            }
-            this.value = value;
+            this.value = checkKey(value);
             this.hash = value.hashCode();
         }
 
@@ -212,7 +278,7 @@ final class QueueView<T> implements WorkQueue<T> {
 
     @Override
     public Flux<DeadLetter<T>> deadLetters() {
-        return state.deadLetters.flux(options.backlogBytes());
+        return state.deadLetters.flux(options.backlogBytes()).mapNotNull(letter -> letter.apply(stored));
     }
 
     @Override

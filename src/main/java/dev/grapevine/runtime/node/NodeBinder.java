@@ -3,6 +3,7 @@ package dev.grapevine.runtime.node;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.runtime.call.JobStore;
 import dev.grapevine.runtime.ingress.AdmissionController;
 import dev.grapevine.runtime.link.PeerLinks;
 import dev.grapevine.runtime.link.SeedResolver;
@@ -92,6 +93,11 @@ public final class NodeBinder {
         endpoint.tls().subscribe(this::tlsChanged);
         node.ingress().open(admission);
         node.calls().open(transport.scheduler());
+        JobStore jobs = new ReplicatedJobStore(node, transport.scheduler());
+        node.calls()
+                .runJobs(
+                        described.origin(), config.expectedMembers(), jobs, transport.scheduler(), config.environment())
+                .subscribe(null, error -> shutdown.failed(error).subscribe());
         node.views().stores().tracker().run().subscribe();
         return resources;
     }

@@ -81,6 +81,10 @@ final class JournalWriter {
     private long position;
 
     private long stored;
+
+    /** The position that {@link #written} last waited for. */
+    private long awaited;
+
     private boolean isWriting;
     private boolean isSnapshotting;
     private boolean hasUnsynced;
@@ -152,7 +156,8 @@ final class JournalWriter {
     }
 
     private long linger() {
-        return policy == SyncPolicy.ALWAYS || isClosing || queuedBytes > BACKPRESSURE_BYTES / 4 ? 0 : LINGER_NANOS;
+        boolean isAwaited = policy == SyncPolicy.ALWAYS || isClosing || awaited > stored;
+        return isAwaited || queuedBytes > BACKPRESSURE_BYTES / 4 ? 0 : LINGER_NANOS;
     }
 
     private void dropQueue() {
@@ -183,6 +188,18 @@ final class JournalWriter {
             return Mono.empty();
         }
         return logFailure == null ? waiting.await(position) : Mono.error(notStored(logFailure));
+    }
+
+    /** Returns when the log has been handed all changes so far, under every policy. */
+    Mono<Void> written() {
+        if (stored == position || logFailure != null) {
+            return logFailure != null && policy == SyncPolicy.ALWAYS ? Mono.error(notStored(logFailure)) : Mono.empty();
+        }
+        awaited = position;
+        if (!isWriting) {
+            wakeIn(0);
+        }
+        return waiting.await(position);
     }
 
     private static StorageException notStored(Throwable failure) {

@@ -11,9 +11,11 @@ import dev.grapevine.runtime.ingress.WriteBarrier;
 import dev.grapevine.runtime.storage.StorageThreads.Outcome;
 import dev.grapevine.runtime.support.CommandQueue;
 import dev.grapevine.storage.Disk;
+import dev.grapevine.storage.StorageException;
 import dev.grapevine.storage.StorageStatus;
 import dev.grapevine.storage.SyncPolicy;
 import dev.grapevine.storage.log.StateDirectory;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -146,6 +148,24 @@ public final class NodeStorage implements WriteBarrier {
     public Mono<Void> afterWrite(String store, Mono<Void> applied) {
         JournalWriter current = writer;
         return current == null ? applied : applied.then(Mono.defer(() -> current.afterWrite(store)));
+    }
+
+    /**
+     * Completes when the changes so far survive a kill of this process, or the storage has failed. Subscribe on the event
+     * loop.
+     */
+    public Mono<Void> written(Duration timeout, Scheduler eventLoop) {
+        JournalWriter current = writer;
+        return current == null
+                ? Mono.empty()
+                : Mono.defer(current::written)
+                        .timeout(
+                                timeout,
+                                Mono.error(() -> new StorageException(
+                                        "The write was applied, but the disk has not responded for "
+                                                + timeout.toSeconds() + " s",
+                                        null)),
+                                eventLoop);
     }
 
     @Override

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.IntUnaryOperator;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -63,6 +64,19 @@ public final class ConfirmationTracker {
     Mono<Void> await(String store, Replicas replicas, Duration timeout, What condition) {
         check(replicas, timeout);
         return await(store, replicas, timeout, condition, request -> request);
+    }
+
+    /**
+     * Like {@link #await(String, Replicas, Duration, What)}, for a number of members that depends on those present, also
+     * in partial-view mode.
+     */
+    public Mono<Void> await(String store, IntUnaryOperator members, Duration timeout, What condition) {
+        return await(
+                store,
+                Replicas.all(),
+                timeout,
+                condition,
+                all -> new Input.Confirm(all.id(), store, members, false, false, condition, all.limit()));
     }
 
     /**

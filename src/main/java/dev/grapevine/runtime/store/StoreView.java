@@ -223,7 +223,7 @@ public final class StoreView {
     }
 
     /** Returns the current entries, including the losing concurrent writes. */
-    SortedTree<Siblings> entries() {
+    public SortedTree<Siblings> entries() {
         return entries;
     }
 
@@ -259,7 +259,7 @@ public final class StoreView {
     }
 
     /** Emits the current version of the store, then the latest version after each change. */
-    Flux<SortedTree<Siblings>> versions(Scheduler delivery) {
+    public Flux<SortedTree<Siblings>> versions(Scheduler delivery) {
         return watch(actual -> new VersionSubscription(entries, actual, delivery, this::unregister));
     }
 

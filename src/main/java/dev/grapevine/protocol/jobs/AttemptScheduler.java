@@ -1,0 +1,231 @@
+package dev.grapevine.protocol.jobs;
+
+import dev.grapevine.bytes.HeaderedBytes;
+import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.step.CallCommand;
+import dev.grapevine.protocol.step.CallEvent;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** Submits the attempts of the jobs that this member owns, and records their results. */
+final class AttemptScheduler implements JobIndex.Listener {
+
+    /** The number of jobs of one lane that are submitted at a time. */
+    private static final int WINDOW = 8_192;
+
+    private static final long MILLISECOND = 1_000_000;
+
+    private final JobIndex index;
+    private final JobTable table;
+    private final RetryPolicy retries;
+    private final Predicate<JobEntry> isRunningHere;
+    private final JobEffects out;
+
+    private final Map<Long, JobEntry> calls = new LinkedHashMap<>();
+
+    /** The lanes that may be able to start a job. */
+    private final Set<JobLane> dirty = new LinkedHashSet<>();
+
+    /** The jobs that wait for the next agreement. */
+    private List<JobEntry> held = new ArrayList<>();
+
+    private int agreements;
+
+    AttemptScheduler(
+            JobIndex index, JobTable table, RetryPolicy retries, Predicate<JobEntry> isRunningHere, JobEffects out) {
+        this.index = index;
+        this.table = table;
+        this.retries = retries;
+        this.isRunningHere = isRunningHere;
+        this.out = out;
+    }
+
+    @Override
+    public void changed(JobEntry entry, @Nullable JobState before) {
+        if (!index.isMine(entry)) {
+            removed(entry);
+            return;
+        } else if (needsAgreement(entry, before)) {
+            entry.hold = held;
+            held.add(entry);
+        } else {
+            unblocked(entry);
+        }
+        resumeSuspects(entry.queue);
+    }
+
+    /** Another member may have adopted or enqueued the same job, or an earlier one of its key. */
+    private static boolean needsAgreement(JobEntry entry, @Nullable JobState before) {
+        JobState state = entry.state;
+        if (before == null) {
+            return entry.isOrdered() || entry.decode().job().isNamed();
+        }
+        return !state.owner().equals(before.owner())
+                || state.position() != before.position()
+                || (state.isRunning() && !before.isRunning());
+    }
+
+    @Override
+    public void unblocked(JobEntry entry) {
+        JobLane lane = entry.lane;
+        if (lane != null && canStart(entry)) {
+            lane.candidates.add(entry);
+            dirty.add(lane);
+        }
+    }
+
+    @Override
+    public void removed(JobEntry entry) {
+        if (entry.call != 0) {
+            out.cancel(entry.call);
+        }
+        resumeSuspects(entry.queue);
+    }
+
+    private void resumeSuspects(QueueIndex queue) {
+        JobLane suspects = ownLane(queue, JobLane.SUSPECTS);
+        if (suspects != null) {
+            dirty.add(suspects);
+        }
+    }
+
+    private @Nullable JobLane ownLane(QueueIndex queue, long group) {
+        JobOwner self = index.findOwner(index.self);
+        return self == null ? null : self.lanes.get(new JobLane.Key(queue, group));
+    }
+
+    private boolean canStart(JobEntry entry) {
+        return entry.call == 0
+                && entry.hold == null
+                && index.isMine(entry)
+                && !entry.queue.isBlocked(entry)
+                && !isRunningHere.test(entry);
+    }
+
+    /** Starts the jobs that can be started. */
+    void dispatch() {
+        while (!dirty.isEmpty()) {
+            JobLane lane = dirty.iterator().next();
+            dirty.remove(lane);
+            while (hasCapacity(lane) && !lane.candidates.isEmpty()) {
+                JobEntry entry = Objects.requireNonNull(lane.candidates.pollFirst());
+                if (canStart(entry)) {
+                    start(entry, lane);
+                }
+            }
+        }
+    }
+
+    private boolean hasCapacity(JobLane lane) {
+        return lane.key.group() == JobLane.SUSPECTS
+                ? ownLane(lane.key.queue(), JobLane.RUNNING) == null
+                : lane.inFlight < WINDOW;
+    }
+
+    private void start(JobEntry entry, JobLane lane) {
+        if (entry.orderKey != null && entry.state.position() == 0) {
+            table.update(entry, entry.state.withPosition(index.nextPosition()));
+        } else if (lane.key.group() == JobLane.SUSPECTS) {
+            table.update(entry, entry.state.with(JobState.Phase.RUNNING, index.self));
+        } else {
+            entry.call = out.submit(id -> attempt(id, entry));
+            calls.put(entry.call, entry);
+            lane.inFlight++;
+        }
+    }
+
+    private static CallCommand.Submit attempt(long id, JobEntry entry) {
+        NewJob job = entry.decode().job();
+        JobTag tag = new JobTag(entry.state.serial(), JobFormat.idOf(entry.key));
+        int attempts = entry.state.attempts();
+        return new CallCommand.Submit(
+                id,
+                entry.queue.name,
+                null,
+                new CallCommand.JobPolicy(attempts + 1, 0, 0, job.policy().timeout() * MILLISECOND),
+                HeaderedBytes.of(job.payload(), tag.addTo(job.headers()).toBytes()),
+                job.bulk(),
+                new CallCommand.JobHistory(attempts, entry.failedWorkers));
+    }
+
+    /** Asks for one agreement on all jobs that have been held since the last call. */
+    void agree() {
+        if (!held.isEmpty()) {
+            List<JobEntry> batch = held;
+            held = new ArrayList<>();
+            agreements++;
+            out.afterAgreement(() -> agreed(batch));
+        }
+    }
+
+    @SuppressWarnings("ReferenceEquality") // a later change of the job has its own agreement
+    private void agreed(List<JobEntry> batch) {
+        agreements--;
+        for (JobEntry entry : batch) {
+            if (entry.hold == batch) {
+                entry.hold = null;
+                unblocked(entry);
+            }
+        }
+    }
+
+    /** Records the result of an attempt; {@code error} describes a failure. */
+    @SuppressWarnings("ReferenceEquality") // the job may have been replaced by another with its id
+    void ended(CallEvent.Terminal result, String error) {
+        JobEntry entry = Objects.requireNonNull(calls.remove(result.id()));
+        entry.call = 0;
+        if (entry.lane != null) {
+            entry.lane.inFlight--;
+            dirty.add(entry.lane);
+        }
+        if (result instanceof CallEvent.Completed && entry.state.owner().equals(index.self)) {
+            out.succeeded(entry.queue.name.name(), index.now().wallMillis() - entry.time);
+        }
+        if (index.get(entry.key) != entry) {
+            index.leaveLine(entry);
+        } else if (!(result instanceof CallEvent.Failed failure)) {
+            table.remove(entry);
+        } else if (index.isMine(entry)) {
+            failed(entry, failure, error);
+        }
+    }
+
+    private void failed(JobEntry entry, CallEvent.Failed failure, String error) {
+        Member worker = failure.responder();
+        int attempts = failure.attempts();
+        if (worker == null || attempts <= entry.state.attempts()) { // not started, or its worker has recorded it
+            attempts = Math.max(attempts, entry.state.attempts());
+            if (entry.state.isRunning() || attempts > entry.state.attempts()) {
+                retries.interrupted(entry, attempts);
+            } else if (failure.cause() == CallEvent.Cause.CANCELLED) { // otherwise this member is stopping
+                unblocked(entry);
+            }
+            return;
+        }
+        switch (failure.cause()) {
+            case RESPONDER_LOST -> retries.crashed(entry, attempts);
+            case ABANDONED, CANCELLED, STOPPED -> retries.interrupted(entry, attempts);
+            default ->
+                retries.failed(
+                        entry, attempts, worker.origin(), error, failure.cause() != CallEvent.Cause.NOT_RETRYABLE);
+        }
+    }
+
+    /** Returns the jobs whose attempts have been submitted and have not ended. */
+    Collection<JobEntry> inFlight() {
+        return calls.values();
+    }
+
+    /** Returns whether no attempt is in flight or about to be. */
+    boolean isIdle() {
+        return calls.isEmpty() && agreements == 0;
+    }
+}

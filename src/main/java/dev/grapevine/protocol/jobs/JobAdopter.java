@@ -1,0 +1,138 @@
+package dev.grapevine.protocol.jobs;
+
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.step.Time;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Predicate;
+
+/**
+ * Adopts the due jobs of members that have left or were lost. Each member waits according to its rank for that owner, so
+ * the first one that is ready, and of this version, gets them. Two that adopt together agree before either starts a job.
+ */
+final class JobAdopter {
+
+    private static final long SECOND = 1_000_000_000L;
+
+    /** Longer than a new member can take to appear in the view, and than a worker takes to claim its running jobs. */
+    private static final long ABSENCE_NANOS = 5 * SECOND;
+
+    /** With {@code expectedMembers}, a minority leaves the jobs to the majority for this long. */
+    private static final long MINORITY_NANOS = 300 * SECOND;
+
+    /** How long a release that is not renewed protects its owner's running jobs. */
+    private static final long RELEASE_NANOS = 10 * SECOND;
+
+    private static final long RANK_NANOS = 2 * SECOND;
+
+    /** The number of jobs at the head of a lane that a lost owner may have been running. */
+    private static final int SUSPECTS_PER_LANE = 256;
+
+    private static final int JOBS_PER_AGREEMENT = 4_096;
+
+    private final JobIndex index;
+    private final JobTable table;
+    private final RetryPolicy retries;
+    private final int expectedMembers;
+    private final Predicate<String> isOpen;
+    private final JobEffects out;
+
+    private int budget = JOBS_PER_AGREEMENT;
+
+    JobAdopter(
+            JobIndex index,
+            JobTable table,
+            RetryPolicy retries,
+            int expectedMembers,
+            Predicate<String> isOpen,
+            JobEffects out) {
+        this.index = index;
+        this.table = table;
+        this.retries = retries;
+        this.expectedMembers = expectedMembers;
+        this.isOpen = isOpen;
+        this.out = out;
+    }
+
+    /** Adopts what is due, and returns the nanoseconds until more is, or {@code Long.MAX_VALUE}. */
+    long advance() {
+        long next = Long.MAX_VALUE;
+        List<JobOwner> gone = index.ownersWithLanes().stream()
+                .filter(owner -> owner.isGone() && !owner.origin.equals(index.self))
+                .toList();
+        for (JobOwner owner : gone) {
+            long rank = rank(owner.origin);
+            for (JobLane lane : List.copyOf(owner.lanes.values())) {
+                long wait = untilAdoption(lane, rank);
+                if (wait > 0) {
+                    next = Math.min(next, wait);
+                } else if (budget > 0) {
+                    adopt(lane);
+                }
+            }
+        }
+        return next;
+    }
+
+    private long rank(Origin owner) {
+        long mine = score(owner, index.self);
+        return index.members().stream()
+                .filter(member -> !member.equals(owner) && score(owner, member) > mine)
+                .count();
+    }
+
+    private static long score(Origin owner, Origin member) {
+        return JobIds.mix(JobIds.hash(owner) ^ JobIds.hash(member));
+    }
+
+    private long untilAdoption(JobLane lane, long rank) {
+        JobOwner owner = lane.owner;
+        long orphanedAt;
+        if (owner.releasedAt != null) {
+            orphanedAt = lane.key.group() == JobLane.RUNNING ? owner.releasedAt + RELEASE_NANOS : lane.changedAt;
+        } else {
+            boolean isMajority = index.members().size() > expectedMembers / 2;
+            orphanedAt =
+                    Objects.requireNonNull(owner.absentSince).nanos() + (isMajority ? ABSENCE_NANOS : MINORITY_NANOS);
+        }
+        long now = index.now().nanos();
+        // A member that has opened the queue goes first, because it has the subscribers of its dead letters.
+        long turn =
+                lane.isAdopting ? 0 : rank + (isOpen.test(lane.key.queue().name.name()) ? 0 : 2);
+        return Math.max(orphanedAt - now, lane.changedAt - now) + turn * RANK_NANOS;
+    }
+
+    private void adopt(JobLane lane) {
+        JobOwner owner = lane.owner;
+        if (owner.releasedAt == null && !owner.isReported) {
+            owner.isReported = true;
+            out.adopting(owner.origin, owner.jobs);
+        }
+        if (budget == JOBS_PER_AGREEMENT) {
+            out.afterAgreement(() -> budget = JOBS_PER_AGREEMENT);
+        }
+        for (; budget > 0 && !lane.due.isEmpty(); budget--) {
+            JobEntry entry = lane.due.first();
+            if (entry.state.isRunning()) {
+                retries.crashed(entry, entry.state.attempts() + 1);
+            } else if (mayHaveRun(entry, lane)) {
+                lane.suspected++;
+                retries.crashed(entry, entry.state.attempts());
+            } else {
+                table.update(entry, entry.state.with(JobState.Phase.QUEUED, index.self));
+            }
+            lane.isAdopting = true;
+        }
+    }
+
+    /** An owner that is also the worker takes with it the knowledge of what it ran. Suspects are marked before they run. */
+    private boolean mayHaveRun(JobEntry entry, JobLane lane) {
+        Time lostAt = lane.owner.absentSince;
+        return lostAt != null
+                && lane.owner.releasedAt == null
+                && lane.key.group() != JobLane.SUSPECTS
+                && lane.suspected < SUSPECTS_PER_LANE
+                && entry.state.time() <= lostAt.wallMillis()
+                && !entry.queue.isBlocked(entry);
+    }
+}

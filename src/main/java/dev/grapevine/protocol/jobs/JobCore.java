@@ -1,0 +1,267 @@
+package dev.grapevine.protocol.jobs;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.crdt.Siblings;
+import dev.grapevine.crdt.SortedTree;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.CallMessage;
+import dev.grapevine.protocol.step.CallEvent;
+import dev.grapevine.protocol.step.Time;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The protocol for enqueued jobs, as a pure, single-threaded state machine. A turn starts with {@link #begin}, takes any
+ * commands and results, and ends with {@link #advance} and, once its writes are applied, {@link #written}.
+ */
+public final class JobCore {
+
+    /** The maximum number of changes that a turn reads, and of timers that it fires. */
+    private static final int BATCH = 8_192;
+
+    private static final long MILLISECOND = 1_000_000;
+
+    /** Also bounds how late a job is after the wall clock has jumped. */
+    private static final long SWEEP_NANOS = 10_000 * MILLISECOND;
+
+    /** The time for cancelled attempts to return, after which the rest are marked as running. */
+    private static final long WITHDRAWAL_NANOS = 100 * MILLISECOND;
+
+    private static final long RENEWAL_NANOS = 1_000 * MILLISECOND;
+
+    /**
+     * The situation of this member.
+     *
+     * @param members the present members
+     * @param isReady whether its replica is complete, without which it starts and adopts nothing
+     * @param isLeaving whether it has left or is stopping
+     * @param isStoring whether its replica outlives it
+     */
+    public record Context(Set<Origin> members, boolean isReady, boolean isLeaving, boolean isStoring) {}
+
+    private final JobIndex index;
+    private final JobTable table;
+    private final RetryPolicy retries;
+    private final WorkerTracker workers;
+    private final AttemptScheduler attempts;
+    private final JobAdopter adopter;
+    private final JobEffects out;
+
+    private Context context = new Context(Set.of(), false, false, false);
+    private long lastSerial;
+    private long sweepAt;
+
+    /** When this member stopped starting attempts, to leave its jobs to others or to its next start; otherwise null. */
+    private @Nullable Long releasingSince;
+
+    /**
+     * Creates a core with an empty index.
+     *
+     * @param expectedMembers the expected size of the cluster, or 0 if it is not configured
+     * @param isOpen tests whether this member has opened a queue
+     */
+    public JobCore(
+            Origin self,
+            int expectedMembers,
+            Predicate<String> isOpen,
+            RandomGenerator random,
+            Time now,
+            JobEffects out) {
+        this.index = new JobIndex(self, now);
+        this.table = new JobTable(index, out);
+        this.retries = new RetryPolicy(index, table, random, out);
+        this.workers = new WorkerTracker(index, table, retries, out);
+        this.attempts = new AttemptScheduler(index, table, retries, workers::isRunning, out);
+        this.adopter = new JobAdopter(index, table, retries, expectedMembers, isOpen, out);
+        this.out = out;
+        this.sweepAt = now.nanos();
+        index.listen(attempts);
+    }
+
+    /** Returns the bytes of heap that a job counts against the limits. */
+    public static long size(Bytes key, NewJob job) {
+        return JobEntry.size(key, JobFormat.length(job));
+    }
+
+    /** Begins a turn. Returns false if the store has more changes than one turn reads, which ends the turn. */
+    @SuppressWarnings("ReferenceEquality") // the set is replaced when it changes
+    public boolean begin(SortedTree<Siblings> store, Context current, Time now) {
+        index.begin(now);
+        if (current.members != index.members()) {
+            index.members(current.members);
+        }
+        context = current;
+        return table.read(store, BATCH);
+    }
+
+    /** Takes the version of the store that has the writes of this turn, and no others. */
+    public void written(SortedTree<Siblings> store) {
+        table.written(store);
+    }
+
+    /** Stores a job, unless one with its id exists that is not a dead letter. */
+    public void enqueue(Bytes key, NewJob job) {
+        JobEntry existing = index.get(key);
+        if (existing == null || existing.state.isDead()) {
+            long position = job.orderKey() != null && job.delay() > 0 ? 0 : index.nextPosition();
+            long serial = JobIds.unique(index.self, ++lastSerial);
+            table.add(
+                    key, new StoredJob(index.self, serial, position, index.now().wallMillis(), job));
+        }
+    }
+
+    /** Returns whether another member owns a job with this key, which may therefore have ended without this one knowing. */
+    public boolean isOwnedElsewhere(Bytes key) {
+        JobEntry entry = index.get(key);
+        return entry != null && !entry.state.isDead() && !index.isMine(entry);
+    }
+
+    /** Removes a dead letter, or a job that is none, and returns whether there was one. */
+    public boolean remove(Bytes key, boolean isDead) {
+        JobEntry entry = index.get(key);
+        if (entry == null || entry.state.isDead() != isDead) {
+            return false;
+        }
+        table.remove(entry);
+        return true;
+    }
+
+    /** Enqueues a dead letter as a new job, which wins over its concurrent expiry. Returns whether there was one. */
+    public boolean retry(Bytes key) {
+        JobEntry entry = index.get(key);
+        if (entry == null || !entry.state.isDead()) {
+            return false;
+        }
+        NewJob job = entry.decode().job();
+        enqueue(key, new NewJob(true, 0, job.orderKey(), job.bulk(), job.policy(), job.headers(), job.payload()));
+        return true;
+    }
+
+    public List<DeadEntry> deadLetters(String queue) {
+        return index.deadLetters(queue);
+    }
+
+    /** Takes the result of an attempt that this member submitted; {@code error} describes a failure. */
+    public void attemptEnded(CallEvent.Terminal result, String error) {
+        attempts.ended(result, error);
+    }
+
+    /** Takes note that a local worker has received an attempt, from any member. */
+    public void workerStarted(long execution, String queue, JobTag tag, int attempt) {
+        workers.started(execution, JobFormat.key(queue, tag.id()), tag.serial(), attempt);
+    }
+
+    /** Takes the result of a local worker; {@code error} describes a failure. */
+    public void workerEnded(long execution, CallMessage.Status status, String error) {
+        JobEntry remaining = workers.ended(execution, status, error, releasingSince != null);
+        if (remaining != null) {
+            attempts.unblocked(remaining);
+        }
+    }
+
+    /** Does what is due, and returns the nanoseconds until the next turn is needed, or {@code Long.MAX_VALUE}. */
+    public long advance() {
+        long next = workers.removeDone(context.isLeaving);
+        if (!context.isReady) {
+            return next;
+        }
+        index.promote(BATCH);
+        if (!context.isLeaving) {
+            sweep();
+            workers.claim();
+            next = Math.min(next, Math.min(adopter.advance(), untilTimer()));
+        }
+        if (context.isLeaving && canHandOver()) {
+            next = Math.min(next, release(false));
+        } else { // the last member works off what it can, because its jobs end with it
+            releasingSince = null;
+            attempts.dispatch();
+        }
+        attempts.agree();
+        return next;
+    }
+
+    /** Returns whether the jobs survive this member. */
+    public boolean canHandOver() {
+        return context.isStoring || context.members.stream().anyMatch(member -> !member.equals(index.self));
+    }
+
+    private void sweep() {
+        for (int i = 0; i < BATCH; i++) {
+            JobEntry expired = index.expiredDeadLetter();
+            if (expired == null) {
+                break;
+            }
+            table.remove(expired);
+        }
+        if (index.now().nanos() - sweepAt >= 0) {
+            sweepAt = index.now().nanos() + SWEEP_NANOS;
+            table.sweep();
+        }
+    }
+
+    private long untilTimer() {
+        long now = index.now().wallMillis();
+        long next = Math.max(now, Math.min(index.nextTime(), now + SWEEP_NANOS / MILLISECOND));
+        return table.isEmpty() && index.nextTime() == Long.MAX_VALUE ? Long.MAX_VALUE : (next - now) * MILLISECOND;
+    }
+
+    /** Withdraws the waiting attempts, marks the running ones, and then lets the others adopt the rest. */
+    private long release(boolean isFinal) {
+        long now = index.now().nanos();
+        if (releasingSince == null) {
+            releasingSince = now;
+            attempts.inFlight().forEach(entry -> out.cancel(entry.call));
+        }
+        JobOwner self = index.findOwner(index.self);
+        if (self == null || self.jobs == 0) {
+            return Long.MAX_VALUE;
+        } else if (!isFinal && !attempts.inFlight().isEmpty() && now - releasingSince < WITHDRAWAL_NANOS) {
+            return releasingSince + WITHDRAWAL_NANOS - now;
+        }
+        if (self.releasedAt == null || now - self.releasedAt >= RENEWAL_NANOS || isFinal) {
+            markRunning(self, isFinal);
+            table.release();
+        }
+        return RENEWAL_NANOS;
+    }
+
+    private void markRunning(JobOwner self, boolean isFinal) {
+        for (JobLane lane : List.copyOf(self.lanes.values())) {
+            for (JobEntry entry : lane.key.group() == JobLane.RUNNING ? List.copyOf(lane.due) : List.<JobEntry>of()) {
+                boolean isActive = entry.call != 0 || workers.isRunning(entry);
+                if (isFinal || !isActive) {
+                    retries.interrupted(entry, entry.state.attempts() + (isActive ? 1 : 0));
+                }
+            }
+        }
+        for (JobEntry entry : isFinal ? List.<JobEntry>of() : List.copyOf(attempts.inFlight())) {
+            if (entry.lane != null && index.isMine(entry) && !entry.state.isRunning()) {
+                table.update(entry, entry.state.with(JobState.Phase.RUNNING, index.self));
+            }
+        }
+    }
+
+    /** Releases all jobs, in the last turn of a member that stops. */
+    public void finish() {
+        release(true);
+    }
+
+    /** Returns whether no attempt is in flight or about to be. */
+    public boolean isIdle() {
+        return attempts.isIdle();
+    }
+
+    /** Returns the counts of the queues that have changed since the last call. */
+    public List<JobCounts> takeCounts() {
+        return index.takeCounts();
+    }
+
+    /** Returns how many times a job could not be read, because a later version wrote it. */
+    public long unreadable() {
+        return table.unreadable();
+    }
+}

@@ -1,0 +1,38 @@
+package dev.grapevine.protocol.jobs;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.step.CallCommand;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
+
+/** Receives the outputs of a {@link JobCore}. No method may call the core before it returns. */
+public interface JobEffects {
+
+    /** Writes an entry of the job store, or with null removes it. */
+    void write(Bytes key, @Nullable Bytes value);
+
+    /**
+     * Runs an action once all members have this member's writes so far and the core has seen theirs, or after a few
+     * seconds. Two members that wrote at the same time then both know of it, and agree on which of them goes first.
+     */
+    void afterAgreement(Runnable action);
+
+    /** Submits an attempt under a new id, which it returns. Answered by {@link JobCore#attemptEnded}. */
+    long submit(LongFunction<CallCommand.Submit> attempt);
+
+    /** Withdraws an attempt, unless a worker has it. */
+    void cancel(long call);
+
+    /** Reports a job that is done, with the milliseconds since it was due. */
+    void succeeded(String queue, long millis);
+
+    /** Reports an attempt that failed, which another one will follow. */
+    void retried(String queue);
+
+    /** Reports a job that this member has given up. */
+    void gaveUp(DeadEntry letter);
+
+    /** Reports that this member has begun to adopt the jobs of a member that was lost. */
+    void adopting(Origin owner, int jobs);
+}

@@ -1,0 +1,75 @@
+package dev.grapevine.protocol.jobs;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.membership.Origin;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** A job in the {@link JobIndex}. Every member has one per job, so it decodes the job only on demand. */
+final class JobEntry {
+
+    /** The heap that a job takes on a member beside its key and value, in the store and the index, with a state. */
+    private static final int OVERHEAD_BYTES = 800;
+
+    static final Comparator<JobEntry> BY_POSITION = (one, other) -> {
+        int order = Long.compare(one.state.position(), other.state.position());
+        order = order != 0 ? order : Long.compare(one.state.serial(), other.state.serial());
+        return order != 0 ? order : one.key.compareTo(other.key);
+    };
+
+    static final Comparator<JobEntry> BY_TIME = (one, other) ->
+            one.time != other.time ? Long.compare(one.time, other.time) : BY_POSITION.compare(one, other);
+
+    final Bytes key;
+    final Bytes value;
+    final QueueIndex queue;
+    final @Nullable Long orderKey;
+
+    /** Changed only while the entry is in none of the sorted sets, like {@link #time}. */
+    JobState state;
+
+    /** When the job is or became due, or when its dead letter expires. */
+    long time;
+
+    /** Whether the store has a state under the job's key, which is removed with it. */
+    boolean hasStoredState;
+
+    /** The lane of a job that is due; otherwise null. */
+    @Nullable JobLane lane;
+
+    /** The id of the attempt that this member has submitted, or 0. */
+    long call;
+
+    /** The agreement that must complete before this member starts the job, or null. */
+    @Nullable Object hold;
+
+    List<Origin> failedWorkers = List.of();
+
+    JobEntry(Bytes key, Bytes value, QueueIndex queue, @Nullable Long orderKey, JobState state) {
+        this.key = key;
+        this.value = value;
+        this.queue = queue;
+        this.orderKey = orderKey;
+        this.state = state;
+    }
+
+    /** The key is counted again for the state. */
+    static long size(Bytes key, int valueLength) {
+        return OVERHEAD_BYTES + 2L * key.length() + valueLength;
+    }
+
+    /** An error is held as bytes and as text. */
+    long size() {
+        return size(key, value.length()) + 2L * state.error().length();
+    }
+
+    StoredJob decode() {
+        return Objects.requireNonNull(JobFormat.job(value));
+    }
+
+    boolean isOrdered() {
+        return orderKey != null && state.position() != 0 && !state.isDead();
+    }
+}

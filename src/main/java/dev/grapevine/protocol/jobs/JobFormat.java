@@ -1,0 +1,190 @@
+package dev.grapevine.protocol.jobs;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.header.Headers;
+import dev.grapevine.membership.MemberId;
+import dev.grapevine.membership.Origin;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The keys and values of the job store. They are stored data: see {@code docs/storage-format.md}. Bytes after the last
+ * known field are ignored, and a value of another version is left alone.
+ */
+public final class JobFormat {
+
+    /** The name of the store. */
+    public static final String STORE = "grapevine.jobs";
+
+    static final byte VERSION = 1;
+
+    /** The last byte of a key. */
+    static final byte JOB = 0;
+
+    static final byte STATE = 1;
+    static final byte RELEASE = 2;
+
+    private static final int ORIGIN_BYTES = 24;
+    private static final int JOB_BYTES = 2 + ORIGIN_BYTES + 10 * Long.BYTES + 3 * Integer.BYTES;
+    private static final int STATE_BYTES = 3 + ORIGIN_BYTES + 3 * Long.BYTES + 2 * Integer.BYTES;
+
+    private JobFormat() {}
+
+    /** Returns the key of a job. */
+    public static Bytes key(String queue, String id) {
+        Bytes name = Bytes.utf8(queue);
+        Bytes text = Bytes.utf8(id);
+        return Bytes.wrap(ByteBuffer.allocate(3 + name.length() + text.length())
+                .putShort((short) name.length())
+                .put(name.asByteBuffer())
+                .put(text.asByteBuffer())
+                .put(JOB)
+                .array());
+    }
+
+    static Bytes releaseKey(Origin owner) {
+        ByteBuffer key = ByteBuffer.allocate(3 + ORIGIN_BYTES).putShort((short) 0);
+        return Bytes.wrap(put(key, owner).put(RELEASE).array());
+    }
+
+    /** Returns the kind of a key, or -1 if this version does not know it. */
+    static int kind(Bytes key) {
+        if (key.length() < 3) {
+            return -1;
+        }
+        byte kind = key.get(key.length() - 1);
+        boolean isValid = kind == RELEASE
+                ? nameLength(key) == 0 && key.length() == 3 + ORIGIN_BYTES
+                : (kind == JOB || kind == STATE) && nameLength(key) > 0 && nameLength(key) + 3 < key.length();
+        return isValid ? kind : -1;
+    }
+
+    /** Returns the key of a job for that of its state, or vice versa. */
+    static Bytes withKind(Bytes key, byte kind) {
+        byte[] other = key.toArray();
+        other[other.length - 1] = kind;
+        return Bytes.wrap(other);
+    }
+
+    private static int nameLength(Bytes key) {
+        return (key.get(0) & 0xff) << 8 | (key.get(1) & 0xff);
+    }
+
+    static String queueOf(Bytes key) {
+        return key.slice(2, nameLength(key)).utf8();
+    }
+
+    static String idOf(Bytes key) {
+        return key.slice(2 + nameLength(key), key.length() - 3 - nameLength(key))
+                .utf8();
+    }
+
+    static Origin ownerOf(Bytes releaseKey) {
+        return origin(releaseKey.asByteBuffer().position(2));
+    }
+
+    /** Returns the length of the value of a job. */
+    public static int length(NewJob job) {
+        return JOB_BYTES + job.headers().toBytes().length() + job.payload().length();
+    }
+
+    static Bytes encode(StoredJob stored) {
+        NewJob job = stored.job();
+        Long orderKey = job.orderKey();
+        ByteBuffer out = ByteBuffer.allocate(length(job)).put(VERSION).put((byte)
+                ((orderKey == null ? 0 : 1) | (job.isNamed() ? 2 : 0)));
+        put(out, stored.owner())
+                .putLong(stored.serial())
+                .putLong(stored.position())
+                .putLong(stored.enqueuedAt())
+                .putLong(job.delay())
+                .putLong(orderKey == null ? 0 : orderKey)
+                .putLong(job.bulk())
+                .putInt(job.policy().maxAttempts())
+                .putLong(job.policy().minBackoff())
+                .putLong(job.policy().maxBackoff())
+                .putLong(job.policy().timeout())
+                .putLong(job.policy().retention());
+        return Bytes.wrap(put(put(out, job.headers().toBytes()), job.payload()).array());
+    }
+
+    /** Returns the job, or null if this version cannot read it. */
+    static @Nullable StoredJob job(Bytes value) {
+        try {
+            ByteBuffer in = value.asByteBuffer();
+            if (in.get() != VERSION) {
+                return null;
+            }
+            byte flags = in.get();
+            Origin owner = origin(in);
+            long serial = in.getLong();
+            long position = in.getLong();
+            long enqueuedAt = in.getLong();
+            long delay = in.getLong();
+            long orderKey = in.getLong();
+            long bulk = in.getLong();
+            var policy = new NewJob.Policy(in.getInt(), in.getLong(), in.getLong(), in.getLong(), in.getLong());
+            Headers headers = Headers.fromBytes(field(in, value));
+            Long key = (flags & 1) == 0 ? null : orderKey;
+            NewJob job = new NewJob((flags & 2) != 0, delay, key, bulk, policy, headers, field(in, value));
+            return new StoredJob(owner, serial, position, enqueuedAt, job);
+        } catch (BufferUnderflowException | IndexOutOfBoundsException | IllegalArgumentException malformed) {
+            return null;
+        }
+    }
+
+    static Bytes encode(JobState state) {
+        Bytes error = Bytes.utf8(state.error());
+        ByteBuffer out =
+                ByteBuffer.allocate(STATE_BYTES + error.length()).put(VERSION).put(state.phase().number);
+        put(out, state.owner())
+                .putLong(state.serial())
+                .putLong(state.position())
+                .putLong(state.time())
+                .putInt(state.attempts())
+                .put((byte) state.crashes());
+        return Bytes.wrap(put(out, error).array());
+    }
+
+    /** Returns the state, or null if this version cannot read it. */
+    static @Nullable JobState state(Bytes value) {
+        try {
+            ByteBuffer in = value.asByteBuffer();
+            JobState.Phase phase = in.get() == VERSION ? JobState.Phase.of(in.get()) : null;
+            if (phase == null) {
+                return null;
+            }
+            return new JobState(
+                    phase,
+                    origin(in),
+                    in.getLong(),
+                    in.getLong(),
+                    in.getLong(),
+                    in.getInt() & Integer.MAX_VALUE,
+                    in.get() & 0xff,
+                    field(in, value).utf8());
+        } catch (BufferUnderflowException | IndexOutOfBoundsException malformed) {
+            return null;
+        }
+    }
+
+    private static ByteBuffer put(ByteBuffer out, Origin origin) {
+        return out.putLong(origin.id().high()).putLong(origin.id().low()).putLong(origin.epoch());
+    }
+
+    private static Origin origin(ByteBuffer in) {
+        return new Origin(new MemberId(in.getLong(), in.getLong()), in.getLong());
+    }
+
+    private static ByteBuffer put(ByteBuffer out, Bytes field) {
+        return out.putInt(field.length()).put(field.asByteBuffer());
+    }
+
+    private static Bytes field(ByteBuffer in, Bytes value) {
+        int length = in.getInt();
+        Bytes field = value.slice(in.position(), length);
+        in.position(in.position() + length);
+        return field;
+    }
+}

@@ -1,0 +1,314 @@
+package dev.grapevine.protocol.jobs;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.step.Time;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** The jobs of all members by key, owner, queue and due time. It makes no decisions, and writes nothing. */
+final class JobIndex {
+
+    /** A job is a suspect after this many crashes, and then runs without other suspects. */
+    static final int SUSPECT_CRASHES = 2;
+
+    /** Follows the changes that concern this member's own attempts. */
+    interface Listener {
+        /** A job was added, in which case {@code before} is null, or its state has changed. */
+        void changed(JobEntry entry, @Nullable JobState before);
+
+        /** A job has become due, or first for its key. */
+        void unblocked(JobEntry entry);
+
+        void removed(JobEntry entry);
+    }
+
+    final Origin self;
+
+    private final Map<Bytes, JobEntry> entries = new HashMap<>();
+    private final Map<String, QueueIndex> queues = new HashMap<>();
+    private final Map<Origin, JobOwner> owners = new LinkedHashMap<>();
+    private final Set<JobOwner> ownersWithLanes = new LinkedHashSet<>();
+    private final Set<QueueIndex> changedQueues = new LinkedHashSet<>();
+
+    /** The jobs that are not due. */
+    private final TreeSet<JobEntry> timers = new TreeSet<>(JobEntry.BY_TIME);
+
+    private final TreeSet<JobEntry> deadLetters = new TreeSet<>(JobEntry.BY_TIME);
+
+    private @Nullable Listener listener;
+    private Set<Origin> members = Set.of();
+    private long lastPosition;
+    private Time now;
+
+    JobIndex(Origin self, Time now) {
+        this.self = self;
+        this.now = now;
+    }
+
+    void listen(Listener attempts) {
+        listener = attempts;
+    }
+
+    private Listener listener() {
+        return Objects.requireNonNull(listener);
+    }
+
+    void begin(Time time) {
+        now = time;
+    }
+
+    Time now() {
+        return now;
+    }
+
+    @Nullable JobEntry get(Bytes key) {
+        return entries.get(key);
+    }
+
+    /** Returns a job, unless it has been replaced by a later one with its id. */
+    @Nullable JobEntry get(Bytes key, long serial) {
+        JobEntry entry = entries.get(key);
+        return entry != null && entry.state.serial() == serial ? entry : null;
+    }
+
+    boolean isMine(JobEntry entry) {
+        return entry.state.owner().equals(self) && !entry.state.isDead();
+    }
+
+    /** Returns a position after that of every job that this member has seen. */
+    long nextPosition() {
+        lastPosition = Math.max(lastPosition + 1, now.wallMillis() * 1_000);
+        return lastPosition;
+    }
+
+    /** Adds a job, or updates the state of one that is known. */
+    JobEntry put(Bytes key, Bytes value, StoredJob job, JobState state) {
+        JobEntry known = entries.get(key);
+        if (known != null && known.state.serial() == job.serial()) {
+            update(known, state);
+            return known;
+        } else if (known != null) {
+            remove(known);
+        }
+        QueueIndex queue = queues.computeIfAbsent(JobFormat.queueOf(key), QueueIndex::new);
+        JobEntry entry = new JobEntry(key, value, queue, job.job().orderKey(), state);
+        entries.put(key, entry);
+        link(entry, job, state);
+        listener().changed(entry, null);
+        return entry;
+    }
+
+    void update(JobEntry entry, JobState state) {
+        JobState before = entry.state;
+        if (!before.equals(state)) {
+            unlink(entry);
+            leaveLine(entry);
+            link(entry, entry.decode(), state);
+            listener().changed(entry, before);
+        }
+    }
+
+    /** Removes a job. One that this member has submitted holds its key until {@link #leaveLine}. */
+    void remove(JobEntry entry) {
+        entries.remove(entry.key);
+        unlink(entry);
+        if (entry.call == 0) {
+            leaveLine(entry);
+        }
+        listener().removed(entry);
+    }
+
+    void leaveLine(JobEntry entry) {
+        JobEntry next = entry.queue.leaveLine(entry);
+        if (next != null) {
+            listener().unblocked(next);
+        } else if (entry.isOrdered()) {
+            changedQueues.add(entry.queue); // it may be empty now
+        }
+    }
+
+    private void link(JobEntry entry, StoredJob job, JobState state) {
+        // One instance per owner, instead of one per job.
+        JobOwner owner = state.isDead() ? null : owner(state.owner());
+        entry.state = owner == null ? state : state.with(state.phase(), owner.origin);
+        lastPosition = Math.max(lastPosition, state.position());
+        entry.queue.enterLine(entry);
+        if (owner == null) {
+            entry.time = state.time() + job.job().policy().retention();
+            deadLetters.add(entry);
+        } else {
+            owner.jobs++;
+            entry.time = state.time() == 0 ? job.enqueuedAt() : state.time();
+            if (state.time() <= now.wallMillis() || state.isRunning()) {
+                enterLane(entry, owner, job);
+            } else {
+                timers.add(entry);
+            }
+        }
+        count(entry, 1);
+    }
+
+    private void enterLane(JobEntry entry, JobOwner owner, StoredJob job) {
+        long group = entry.state.crashes() >= SUSPECT_CRASHES
+                ? JobLane.SUSPECTS
+                : job.job().bulk();
+        JobLane.Key key = new JobLane.Key(entry.queue, entry.state.isRunning() ? JobLane.RUNNING : group);
+        JobLane lane = owner.lanes.get(key);
+        if (lane == null) {
+            lane = new JobLane(owner, key, now.nanos());
+            owner.lanes.put(key, lane);
+            ownersWithLanes.add(owner);
+            entry.queue.lanes.add(lane);
+        }
+        lane.due.add(entry);
+        lane.inFlight += entry.call == 0 ? 0 : 1;
+        entry.lane = lane;
+    }
+
+    private void unlink(JobEntry entry) {
+        count(entry, -1);
+        if (entry.state.isDead()) {
+            deadLetters.remove(entry);
+            return;
+        }
+        JobOwner owner = owner(entry.state.owner());
+        JobLane lane = entry.lane;
+        if (lane == null) {
+            timers.remove(entry);
+        } else {
+            leaveLane(entry, lane);
+        }
+        owner.jobs--;
+        removeIfUnused(owner);
+    }
+
+    private void leaveLane(JobEntry entry, JobLane lane) {
+        entry.lane = null;
+        lane.due.remove(entry);
+        lane.candidates.remove(entry);
+        lane.inFlight -= entry.call == 0 ? 0 : 1;
+        lane.changedAt = now.nanos();
+        if (lane.due.isEmpty()) {
+            entry.queue.lanes.remove(lane);
+            lane.owner.lanes.remove(lane.key);
+            if (lane.owner.lanes.isEmpty()) {
+                ownersWithLanes.remove(lane.owner);
+            }
+        }
+    }
+
+    private void count(JobEntry entry, int sign) {
+        entry.queue.count(entry, sign);
+        changedQueues.add(entry.queue);
+    }
+
+    /** Moves at most this many jobs whose time has come into their lanes. */
+    void promote(int limit) {
+        for (int i = 0; i < limit && !timers.isEmpty() && timers.first().time <= now.wallMillis(); i++) {
+            JobEntry entry = timers.first();
+            timers.remove(entry);
+            count(entry, -1);
+            enterLane(entry, owner(entry.state.owner()), entry.decode());
+            count(entry, 1);
+            listener().unblocked(entry);
+        }
+    }
+
+    @Nullable JobEntry expiredDeadLetter() {
+        return !deadLetters.isEmpty() && deadLetters.first().time <= now.wallMillis() ? deadLetters.first() : null;
+    }
+
+    /** Returns the wall-clock time at which the next job is due or dead letter expires, or {@code Long.MAX_VALUE}. */
+    long nextTime() {
+        return Math.min(
+                timers.isEmpty() ? Long.MAX_VALUE : timers.first().time,
+                deadLetters.isEmpty() ? Long.MAX_VALUE : deadLetters.first().time);
+    }
+
+    private JobOwner owner(Origin origin) {
+        JobOwner owner = owners.get(origin);
+        if (owner == null) {
+            owner = new JobOwner(origin);
+            owners.put(origin, owner);
+            checkPresence(owner);
+        }
+        return owner;
+    }
+
+    @Nullable JobOwner findOwner(Origin origin) {
+        return owners.get(origin);
+    }
+
+    Collection<JobOwner> owners() {
+        return owners.values();
+    }
+
+    Set<JobOwner> ownersWithLanes() {
+        return ownersWithLanes;
+    }
+
+    /** Records that a member's release was written or renewed, or removed. */
+    void released(Origin origin, boolean isReleased) {
+        JobOwner owner = owner(origin);
+        if (owner.releasedAt == null) {
+            owner.lanes.values().forEach(lane -> lane.changedAt = now.nanos());
+        }
+        owner.releasedAt = isReleased ? now.nanos() : null;
+        removeIfUnused(owner);
+    }
+
+    private void removeIfUnused(JobOwner owner) {
+        if (owner.jobs == 0 && owner.releasedAt == null) {
+            owners.remove(owner.origin);
+        }
+    }
+
+    Set<Origin> members() {
+        return members;
+    }
+
+    void members(Set<Origin> present) {
+        members = present;
+        owners.values().forEach(this::checkPresence);
+    }
+
+    private void checkPresence(JobOwner owner) {
+        if (owner.origin.equals(self) || members.contains(owner.origin)) {
+            owner.absentSince = null;
+            owner.isReported = false;
+            owner.lanes.values().forEach(JobLane::endAdoption);
+        } else if (owner.absentSince == null) {
+            owner.absentSince = now;
+        }
+    }
+
+    List<DeadEntry> deadLetters(String queue) {
+        QueueIndex index = queues.get(queue);
+        return index == null
+                ? List.of()
+                : index.dead.stream().map(DeadEntry::new).toList();
+    }
+
+    /** Returns the counts of the queues that have changed since the last call. */
+    List<JobCounts> takeCounts() {
+        List<JobCounts> counts = new ArrayList<>(changedQueues.size());
+        for (QueueIndex queue : changedQueues) {
+            counts.add(queue.counts());
+            if (queue.isEmpty()) {
+                queues.remove(queue.name.name());
+            }
+        }
+        changedQueues.clear();
+        return counts;
+    }
+}

@@ -1,0 +1,182 @@
+package dev.grapevine.protocol.jobs;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.crdt.Sibling;
+import dev.grapevine.crdt.Siblings;
+import dev.grapevine.crdt.SortedTree;
+import dev.grapevine.crdt.TreeChange;
+import java.nio.ByteBuffer;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps the {@link JobIndex} equal to the store. It reads other members' writes from the difference between two versions,
+ * and applies this member's own to both.
+ */
+final class JobTable {
+
+    /** How long a state without a job, or a release without jobs, is kept in case those are still on their way. */
+    private static final long LINGER_NANOS = 60_000_000_000L;
+
+    private final JobIndex index;
+    private final JobEffects out;
+
+    /** The keys of states without a job, with the time since which they are known. */
+    private final Map<Bytes, Long> strays = new LinkedHashMap<>();
+
+    /** The version that the index reflects once {@link #unread} is exhausted. */
+    private SortedTree<Siblings> version = SortedTree.empty();
+
+    private Iterator<TreeChange<Siblings>> unread = Collections.emptyIterator();
+    private long unreadable;
+
+    JobTable(JobIndex index, JobEffects out) {
+        this.index = index;
+        this.out = out;
+    }
+
+    /** Reads at most this many changes, and returns whether the index then reflects the version. */
+    @SuppressWarnings("ReferenceEquality") // versions are immutable
+    boolean read(SortedTree<Siblings> current, int limit) {
+        for (int i = 0; i < limit; i++) {
+            if (unread.hasNext()) {
+                read(unread.next());
+            } else if (version == current) {
+                unread = Collections.emptyIterator(); // it holds the earlier version
+                return true;
+            } else {
+                unread = current.changesSince(version);
+                version = current;
+            }
+        }
+        return false;
+    }
+
+    /** Takes a version that differs from the last one only by this member's writes. */
+    void written(SortedTree<Siblings> current) {
+        version = current;
+    }
+
+    private void read(TreeChange<Siblings> change) {
+        Bytes key = change.key();
+        int kind = JobFormat.kind(key);
+        if (kind == JobFormat.RELEASE) {
+            index.released(JobFormat.ownerOf(key), change.after() != null);
+        } else if (kind == JobFormat.JOB) {
+            read(key, change.after(), version.get(JobFormat.withKind(key, JobFormat.STATE)));
+        } else if (kind == JobFormat.STATE) {
+            Bytes jobKey = JobFormat.withKind(key, JobFormat.JOB);
+            read(jobKey, version.get(jobKey), change.after());
+        }
+    }
+
+    private void read(Bytes key, @Nullable Siblings jobs, @Nullable Siblings states) {
+        if (jobs == null && states != null) {
+            strays.putIfAbsent(key, index.now().nanos());
+        } else if (!strays.isEmpty()) {
+            strays.remove(key);
+        }
+        Bytes value = jobs == null ? Bytes.EMPTY : jobs.winner().value();
+        StoredJob job = jobs == null ? null : JobFormat.job(value);
+        JobState state = job == null || !isValid(key, job) ? null : stateOf(job, states);
+        if (job != null && state != null) {
+            index.put(key, value, job, state).hasStoredState = states != null;
+            return;
+        }
+        unreadable += jobs == null ? 0 : 1;
+        JobEntry known = index.get(key);
+        if (known != null) {
+            index.remove(known);
+        }
+    }
+
+    /** Returns whether an attempt can carry the job's id and headers. */
+    private static boolean isValid(Bytes key, StoredJob job) {
+        int headers = job.job().headers().toBytes().length();
+        // Bytes that are not UTF-8 grow when they are decoded, by a factor of three at most.
+        return headers + 2 * key.length() <= JobTag.maxHeaderBytes(key)
+                || (headers <= JobTag.maxHeaderBytes(key)
+                        && key.equals(JobFormat.key(JobFormat.queueOf(key), JobFormat.idOf(key))));
+    }
+
+    /** Returns the state that applies, or null if one is unreadable. A running attempt wins, and then the latest write. */
+    private static @Nullable JobState stateOf(StoredJob job, @Nullable Siblings states) {
+        JobState chosen = null;
+        for (Sibling sibling : states == null ? List.<Sibling>of() : states.latestFirst()) {
+            JobState state = JobFormat.state(sibling.value());
+            if (state == null) {
+                return null;
+            } else if (state.serial() == job.serial()
+                    && (chosen == null || (state.isRunning() && !chosen.isRunning()))) {
+                chosen = state;
+            }
+        }
+        return chosen == null ? job.initialState() : chosen;
+    }
+
+    /** Returns how many times a job could not be read. */
+    long unreadable() {
+        return unreadable;
+    }
+
+    /** Writes a job, in place of any other with its id. */
+    void add(Bytes key, StoredJob job) {
+        JobEntry replaced = index.get(key);
+        if ((replaced != null && replaced.hasStoredState) || (!strays.isEmpty() && strays.remove(key) != null)) {
+            out.write(JobFormat.withKind(key, JobFormat.STATE), null);
+        }
+        Bytes value = JobFormat.encode(job);
+        out.write(key, value);
+        index.put(key, value, job, job.initialState());
+    }
+
+    void update(JobEntry entry, JobState state) {
+        out.write(JobFormat.withKind(entry.key, JobFormat.STATE), JobFormat.encode(state));
+        entry.hasStoredState = true;
+        index.update(entry, state);
+    }
+
+    void remove(JobEntry entry) {
+        out.write(entry.key, null);
+        if (entry.hasStoredState) {
+            out.write(JobFormat.withKind(entry.key, JobFormat.STATE), null);
+        }
+        index.remove(entry);
+    }
+
+    /** States that this member starts no more attempts, and is still finishing those that are marked as running. */
+    void release() {
+        ByteBuffer value = ByteBuffer.allocate(1 + Long.BYTES)
+                .put(JobFormat.VERSION)
+                .putLong(index.now().wallMillis());
+        out.write(JobFormat.releaseKey(index.self), Bytes.wrap(value.array()));
+        index.released(index.self, true);
+    }
+
+    boolean isEmpty() {
+        return version.size() == 0;
+    }
+
+    /** Removes the states and releases that nothing refers to. */
+    void sweep() {
+        long before = index.now().nanos() - LINGER_NANOS;
+        for (Iterator<Map.Entry<Bytes, Long>> all = strays.entrySet().iterator(); all.hasNext(); ) {
+            Map.Entry<Bytes, Long> stray = all.next();
+            if (stray.getValue() - before > 0) {
+                break;
+            }
+            out.write(JobFormat.withKind(stray.getKey(), JobFormat.STATE), null);
+            all.remove();
+        }
+        for (JobOwner owner : List.copyOf(index.owners())) {
+            if (owner.jobs == 0 && owner.releasedAt != null && owner.releasedAt - before <= 0) {
+                out.write(JobFormat.releaseKey(owner.origin), null);
+                index.released(owner.origin, false);
+            }
+        }
+    }
+}

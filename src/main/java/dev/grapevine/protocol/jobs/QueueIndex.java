@@ -1,0 +1,76 @@
+package dev.grapevine.protocol.jobs;
+
+import dev.grapevine.protocol.frame.CallName;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** The counts of one queue, and the order of its jobs by key, whichever members own them. */
+final class QueueIndex {
+
+    final CallName name;
+    final Set<JobLane> lanes = new LinkedHashSet<>();
+    final Set<JobEntry> dead = new LinkedHashSet<>();
+
+    private final Map<Long, TreeSet<JobEntry>> lines = new HashMap<>();
+
+    private long waiting;
+    private long delayed;
+    private long retrying;
+    private long bytes;
+
+    QueueIndex(String name) {
+        this.name = new CallName(true, name);
+    }
+
+    /** Adds a job to the counts with 1, or subtracts it with -1. */
+    void count(JobEntry entry, int sign) {
+        bytes += sign * entry.size();
+        if (entry.state.isDead() && sign > 0) {
+            dead.add(entry);
+        } else if (entry.state.isDead()) {
+            dead.remove(entry);
+        } else if (entry.lane != null) {
+            waiting += sign;
+        } else if (entry.state.attempts() == 0 && entry.state.crashes() == 0) {
+            delayed += sign;
+        } else {
+            retrying += sign;
+        }
+    }
+
+    boolean isEmpty() {
+        return bytes == 0 && lines.isEmpty();
+    }
+
+    void enterLine(JobEntry entry) {
+        if (entry.isOrdered()) {
+            lines.computeIfAbsent(entry.orderKey, key -> new TreeSet<>(JobEntry.BY_POSITION))
+                    .add(entry);
+        }
+    }
+
+    /** Returns the job that is then first for the key, if there is one. */
+    @Nullable JobEntry leaveLine(JobEntry entry) {
+        TreeSet<JobEntry> line = entry.isOrdered() ? lines.get(entry.orderKey) : null;
+        if (line != null && line.remove(entry) && line.isEmpty()) {
+            lines.remove(entry.orderKey);
+        }
+        return line == null || line.isEmpty() ? null : line.first();
+    }
+
+    boolean isBlocked(JobEntry entry) {
+        return entry.isOrdered()
+                && Objects.requireNonNull(lines.get(entry.orderKey)).first() != entry;
+    }
+
+    JobCounts counts() {
+        long since =
+                lanes.stream().mapToLong(lane -> lane.due.first().time).min().orElse(0);
+        return new JobCounts(name.name(), waiting, delayed, retrying, dead.size(), bytes, since);
+    }
+}

@@ -1,0 +1,81 @@
+package dev.grapevine.protocol.jobs;
+
+import dev.grapevine.membership.Origin;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.random.RandomGenerator;
+
+/** Records an attempt that ended without success, and decides when the next one is due, if there is one. */
+final class RetryPolicy {
+
+    /** Two crashes make a job a suspect, and two more, without other suspects, a dead letter. */
+    private static final int MAX_CRASHES = JobIndex.SUSPECT_CRASHES + 2;
+
+    /** Lets crashed members restart, so that one job does not take down the cluster and its jobs. */
+    private static final long CRASH_BACKOFF_MILLIS = 30_000;
+
+    private static final int MAX_FAILED_WORKERS = 4;
+
+    private final JobIndex index;
+    private final JobTable table;
+    private final RandomGenerator random;
+    private final JobEffects out;
+
+    RetryPolicy(JobIndex index, JobTable table, RandomGenerator random, JobEffects out) {
+        this.index = index;
+        this.table = table;
+        this.random = random;
+        this.out = out;
+    }
+
+    /** The handler failed or timed out. */
+    void failed(JobEntry entry, int attempts, Origin worker, String error, boolean isRetryable) {
+        NewJob.Policy policy = entry.decode().job().policy();
+        if (!isRetryable || attempts >= policy.maxAttempts()) {
+            giveUp(entry, attempts, error);
+            return;
+        }
+        List<Origin> workers = new ArrayList<>(entry.failedWorkers);
+        workers.remove(worker);
+        workers.add(worker);
+        entry.failedWorkers =
+                List.copyOf(workers.subList(Math.max(0, workers.size() - MAX_FAILED_WORKERS), workers.size()));
+        double backoff = Math.min((double) policy.maxBackoff(), Math.scalb((double) policy.minBackoff(), attempts - 1));
+        requeue(entry, index.now().wallMillis() + jittered(backoff), attempts, 0);
+    }
+
+    /** The attempt was withdrawn, or cancelled by a worker that stopped. That is not the job's fault. */
+    void interrupted(JobEntry entry, int attempts) {
+        requeue(entry, entry.state.time(), attempts, entry.state.crashes());
+    }
+
+    /** A member was lost that was, or may have been, running the job. */
+    void crashed(JobEntry entry, int attempts) {
+        int crashes = entry.state.crashes() + 1;
+        if (crashes >= MAX_CRASHES) {
+            giveUp(entry, attempts, crashes + " members in a row were lost while they ran the job; it may crash them");
+        } else if (crashes < JobIndex.SUSPECT_CRASHES) {
+            requeue(entry, entry.state.time(), attempts, crashes);
+        } else {
+            long backoff = jittered((double) CRASH_BACKOFF_MILLIS * (crashes - 1));
+            requeue(entry, index.now().wallMillis() + backoff, attempts, crashes);
+        }
+    }
+
+    private long jittered(double millis) {
+        return (long) (millis * (1 + random.nextDouble() / 4));
+    }
+
+    private void requeue(JobEntry entry, long dueAt, int attempts, int crashes) {
+        if (attempts > entry.state.attempts()) {
+            out.retried(entry.queue.name.name());
+        }
+        table.update(entry, entry.state.queued(index.self, dueAt, attempts, crashes));
+    }
+
+    private void giveUp(JobEntry entry, int attempts, String error) {
+        entry.failedWorkers = List.of();
+        table.update(entry, entry.state.dead(index.self, index.now().wallMillis(), attempts, error));
+        out.gaveUp(new DeadEntry(entry));
+    }
+}

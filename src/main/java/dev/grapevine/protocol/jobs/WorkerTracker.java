@@ -1,0 +1,125 @@
+package dev.grapevine.protocol.jobs;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.protocol.frame.CallMessage.Status;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Follows the attempts that this member's workers run, so that they are not repeated when their owner goes. The worker
+ * then claims the job and records its result.
+ */
+final class WorkerTracker {
+
+    /** How long the owner has to remove a job that is done, until its worker does. */
+    private static final long REMOVAL_NANOS = 250_000_000L;
+
+    private record Run(Bytes key, long serial, int attempt) {}
+
+    private record Done(Run run, long removeAt) {}
+
+    private final JobIndex index;
+    private final JobTable table;
+    private final RetryPolicy retries;
+    private final JobEffects out;
+
+    private final Map<Long, Run> executions = new LinkedHashMap<>();
+
+    /** The number of runs per serial that have not ended, or whose job is about to be removed. */
+    private final Map<Long, Integer> serials = new HashMap<>();
+
+    private final ArrayDeque<Done> done = new ArrayDeque<>();
+
+    WorkerTracker(JobIndex index, JobTable table, RetryPolicy retries, JobEffects out) {
+        this.index = index;
+        this.table = table;
+        this.retries = retries;
+        this.out = out;
+    }
+
+    boolean isRunning(JobEntry entry) {
+        return !serials.isEmpty() && serials.containsKey(entry.state.serial());
+    }
+
+    void started(long execution, Bytes key, long serial, int attempt) {
+        executions.put(execution, new Run(key, serial, attempt));
+        serials.merge(serial, 1, Integer::sum);
+    }
+
+    /** Takes over the running jobs of owners that are gone. */
+    void claim() {
+        if (executions.isEmpty() || index.ownersWithLanes().stream().noneMatch(JobOwner::isGone)) {
+            return;
+        }
+        for (Run run : executions.values()) {
+            JobEntry entry = index.get(run.key, run.serial);
+            if (entry != null
+                    && entry.lane != null
+                    && entry.lane.owner.isGone()
+                    && !index.isMine(entry)
+                    && entry.state.attempts() < run.attempt) {
+                table.update(entry, entry.state.with(JobState.Phase.RUNNING, index.self));
+            }
+        }
+    }
+
+    /**
+     * Handles the end of a run, and returns its job if that remains.
+     *
+     * @param isReleasing whether this member has cancelled its attempts, which hides their failures from it as the owner
+     */
+    @Nullable JobEntry ended(long execution, Status status, String error, boolean isReleasing) {
+        Run run = executions.remove(execution);
+        if (run == null) {
+            return null;
+        }
+        JobEntry entry = index.get(run.key, run.serial);
+        boolean isMine = entry != null && index.isMine(entry);
+        if (status == Status.COMPLETED && !isMine) {
+            done.add(new Done(run, index.now().nanos() + REMOVAL_NANOS));
+            return null;
+        }
+        release(run);
+        if (entry == null || !isMine) {
+            return null;
+        } else if (status == Status.COMPLETED) {
+            if (entry.call == 0) { // otherwise the reply follows
+                out.succeeded(entry.queue.name.name(), index.now().wallMillis() - entry.time);
+                table.remove(entry);
+            }
+            return null;
+        } else if (entry.state.attempts() < run.attempt && (entry.call == 0 || isReleasing)) {
+            record(entry, run, status, error);
+        }
+        return entry;
+    }
+
+    private void record(JobEntry entry, Run run, Status status, String error) {
+        if (status == Status.FAILED || status == Status.FAILED_PERMANENTLY) {
+            retries.failed(entry, run.attempt, index.self, error, status == Status.FAILED);
+        } else if (entry.call == 0) {
+            retries.interrupted(entry, status == Status.BUSY ? entry.state.attempts() : run.attempt);
+        }
+    }
+
+    private void release(Run run) {
+        serials.computeIfPresent(run.serial, (serial, runs) -> runs == 1 ? null : runs - 1);
+    }
+
+    /** Removes the jobs that are done and still stored, and returns the nanoseconds until the next check. */
+    long removeDone(boolean isFinal) {
+        long now = index.now().nanos();
+        while (!done.isEmpty() && (isFinal || done.element().removeAt - now <= 0)) {
+            Run run = done.remove().run;
+            release(run);
+            JobEntry entry = index.get(run.key, run.serial);
+            if (entry != null) {
+                table.remove(entry);
+            }
+        }
+        return done.isEmpty() ? Long.MAX_VALUE : REMOVAL_NANOS;
+    }
+}

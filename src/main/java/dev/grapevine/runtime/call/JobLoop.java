@@ -1,0 +1,411 @@
+package dev.grapevine.runtime.call;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.bytes.HeaderedBytes;
+import dev.grapevine.header.Headers;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.CallMessage;
+import dev.grapevine.protocol.jobs.DeadEntry;
+import dev.grapevine.protocol.jobs.JobCore;
+import dev.grapevine.protocol.jobs.JobEffects;
+import dev.grapevine.protocol.jobs.JobFormat;
+import dev.grapevine.protocol.jobs.JobTag;
+import dev.grapevine.protocol.step.CallCommand;
+import dev.grapevine.protocol.step.CallEvent;
+import dev.grapevine.protocol.step.Input;
+import dev.grapevine.request.CallOutcome;
+import dev.grapevine.request.RemoteFailureException;
+import dev.grapevine.runtime.Environment;
+import dev.grapevine.runtime.support.StoppedErrors;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
+import reactor.core.Disposable;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.MonoSink;
+import reactor.core.publisher.Sinks;
+import reactor.core.scheduler.Scheduler;
+
+/**
+ * Runs a bound node's {@link JobCore} in turns on the event loop, between the steps of the node's own core. A node
+ * without enqueued jobs takes no turns. Confined to the event loop, except for the methods that return a {@code Mono}.
+ */
+final class JobLoop {
+
+    private static final int COMMANDS_PER_TURN = 2_048;
+
+    /** Jobs are written while no more than this waits for its second copy, so that they do not overflow the links. */
+    private static final long MAX_UNCOPIED_BYTES = 8 << 20;
+
+    /** How long a stop waits for the last jobs to be copied. */
+    private static final Duration COPY_LIMIT = Duration.ofSeconds(3);
+
+    private static final Duration DRAIN_CHECK = Duration.ofMillis(10);
+
+    /**
+     * A caller's use of the core.
+     *
+     * @param bytes the size of the job that it adds, or 0
+     * @param barrier what a result other than null waits for
+     */
+    private record Command<R>(
+            String queue,
+            long bytes,
+            Function<JobCore, @Nullable R> action,
+            @Nullable Barrier barrier,
+            MonoSink<R> sink) {}
+
+    final Origin self;
+    final JobStore store;
+    final Scheduler eventLoop;
+
+    private final CallGateway gateway;
+    private final Environment environment;
+    private final JobUsage usage;
+    private final JobReporter reporter;
+    private final JobCore core;
+    private final Barrier copies = new Barrier();
+    private final Barrier agreements = new Barrier();
+    private final Sinks.Empty<Void> termination = Sinks.empty();
+    private final AtomicBoolean isScheduled = new AtomicBoolean();
+    private final AtomicLong lastNumber = new AtomicLong();
+
+    /** Bounded by the capacity of the queues, and by the calls that applications have in flight. */
+    private final Queue<Command<?>> commands = new ConcurrentLinkedQueue<>();
+
+    /** The results that arrived within steps. */
+    private final Queue<Runnable> events = new ArrayDeque<>();
+
+    /** Whether each local execution of an enqueued job has been aborted. */
+    private final Map<Long, Boolean> executions = new HashMap<>();
+
+    private List<Input.Write> writes = new ArrayList<>();
+    private long uncopiedBytes;
+    private boolean isWriting;
+    private volatile boolean isActive;
+    private volatile boolean isFinishDue;
+    private @Nullable Disposable timer;
+    private long timerAt;
+    private volatile boolean isClosed;
+
+    JobLoop(
+            Origin self,
+            int expectedMembers,
+            JobStore store,
+            Scheduler eventLoop,
+            Environment environment,
+            CallContext context,
+            JobUsage usage,
+            JobReporter reporter) {
+        this.self = self;
+        this.store = store;
+        this.eventLoop = eventLoop;
+        this.environment = environment;
+        this.gateway = context.gateway();
+        this.usage = usage;
+        this.reporter = reporter;
+        this.core = new JobCore(
+                self, expectedMembers, reporter::isOpen, environment.random(), environment.now(), new Effects(context));
+    }
+
+    /** Runs until the node stops. Fails after an internal error. */
+    Mono<Void> run() {
+        Flux<?> changes = store.changes()
+                .filter(change -> !isWriting && (isActive || store.entries().size() > 0))
+                .doOnNext(change -> wake());
+        return Mono.when(
+                changes, copies.run(store::copied, this::wake), agreements.run(store::agreed, this::wake), closed());
+    }
+
+    /** Returns a number that this member has not used for a job or a bulk. Thread-safe. */
+    long nextNumber() {
+        return lastNumber.incrementAndGet();
+    }
+
+    boolean isClosed() {
+        return isClosed;
+    }
+
+    Mono<Void> closed() {
+        return termination.asMono();
+    }
+
+    /** Applies a change once the node is ready. Emits its result when that is copied, or is empty if there is none. */
+    <R> Mono<R> write(String queue, long bytes, Function<JobCore, @Nullable R> action) {
+        return submit(queue, bytes, action, copies);
+    }
+
+    <R> Mono<R> read(Function<JobCore, R> action) {
+        return submit("", 0, action, null);
+    }
+
+    /** Completes once the members agree, or have had a few seconds to. */
+    Mono<Void> agree() {
+        return submit("", 0, unused -> true, agreements).onErrorComplete().then();
+    }
+
+    private <R> Mono<R> submit(
+            String queue, long bytes, Function<JobCore, @Nullable R> action, @Nullable Barrier barrier) {
+        return Mono.create(sink -> {
+            usage.reserve(queue, bytes);
+            commands.add(new Command<>(queue, bytes, action, barrier, sink));
+            wake();
+        });
+    }
+
+    private void wake() {
+        if (isClosed) {
+            failCommands();
+        } else if (!isScheduled.get() && isScheduled.compareAndSet(false, true)) {
+            try {
+                eventLoop.schedule(this::turn);
+            } catch (RejectedExecutionException stopped) {
+                isClosed = true;
+                failCommands();
+            }
+        }
+    }
+
+    private void turn() {
+        isScheduled.set(false);
+        isActive = true;
+        if (isClosed) {
+            return;
+        }
+        try {
+            JobCore.Context context = store.context();
+            wakeIn(core.begin(store.entries(), context, environment.now()) ? advance(context) : 0);
+        } catch (RuntimeException | Error error) {
+            termination.tryEmitError(new IllegalStateException("Failed to process enqueued jobs", error));
+        }
+    }
+
+    private long advance(JobCore.Context context) {
+        for (Runnable event = events.poll(); event != null; event = events.poll()) {
+            event.run();
+        }
+        List<Command<?>> taken = new ArrayList<>();
+        while (context.isReady()
+                && taken.size() < COMMANDS_PER_TURN
+                && uncopiedBytes < MAX_UNCOPIED_BYTES
+                && !commands.isEmpty()) {
+            taken.add(apply(commands.remove()));
+        }
+        long next = core.advance();
+        if (isFinishDue) {
+            isFinishDue = false;
+            core.finish();
+        }
+        flushWrites();
+        core.takeCounts().forEach(usage::update);
+        taken.forEach(command -> usage.reserve(command.queue, -command.bytes));
+        if (core.unreadable() > 0) {
+            reporter.unreadable();
+        }
+        copies.flush();
+        agreements.flush();
+        gateway.signals.flush();
+        next = Math.min(next, usage.report(environment.nanos().getAsLong()));
+        return taken.size() == COMMANDS_PER_TURN ? 0 : next;
+    }
+
+    private void flushWrites() {
+        if (!writes.isEmpty()) {
+            isWriting = true;
+            store.write(writes);
+            isWriting = false;
+            writes = new ArrayList<>();
+            core.written(store.entries());
+        }
+    }
+
+    private <R> Command<R> apply(Command<R> command) {
+        R result = command.action.apply(core);
+        if (result == null || command.barrier == null) {
+            gateway.signals.add(() -> command.sink.success(result));
+            return command;
+        }
+        uncopiedBytes += command.bytes;
+        command.barrier.await(error -> {
+            uncopiedBytes -= command.bytes;
+            gateway.signals.add(error == null ? () -> command.sink.success(result) : () -> command.sink.error(error));
+        });
+        return command;
+    }
+
+    /** Uses a timer even for work that is due, so that sockets have their turn first. */
+    private void wakeIn(long delay) {
+        long at = environment.nanos().getAsLong() + delay;
+        if (delay == Long.MAX_VALUE || (timer != null && timerAt - at <= 0)) {
+            return;
+        }
+        if (timer != null) {
+            timer.dispose();
+        }
+        timerAt = at;
+        Runnable due = () -> {
+            timer = null;
+            wake();
+        };
+        timer = eventLoop.schedule(due, Math.max(1, delay), TimeUnit.NANOSECONDS);
+    }
+
+    private void post(Runnable event) {
+        if (!isClosed) {
+            events.add(event);
+            wake();
+        }
+    }
+
+    /** Follows the local executions of enqueued jobs. */
+    void observe(CallEvent event) {
+        if (event instanceof CallEvent.Execute execute && execute.call().name().isQueue()) {
+            CallMessage.Call call = execute.call();
+            JobTag tag = JobTag.of(Headers.fromBytes(HeaderedBytes.headersOf(call.payload())));
+            if (tag != null) {
+                executions.put(execute.execution(), false);
+                post(() -> core.workerStarted(execute.execution(), call.name().name(), tag, call.attempt()));
+            }
+        } else if (event instanceof CallEvent.Abort abort) {
+            executions.replace(abort.execution(), true);
+        }
+    }
+
+    void observe(CallCommand.Emit emit) {
+        Boolean isAborted = executions.isEmpty() ? null : executions.remove(emit.execution());
+        if (isAborted != null) { // an aborted handler may complete without having done its work
+            CallMessage.Status status = isAborted ? CallMessage.Status.ABANDONED : emit.status();
+            post(() -> core.workerEnded(emit.execution(), status, emit.payload().utf8()));
+        }
+    }
+
+    /** Completes when this member's attempts have ended, or at the timeout. Subscribe once the node is stopping. */
+    Mono<Void> drain(Duration timeout) {
+        return Mono.defer(() -> isUnused() ? Mono.empty() : until(timeout, core::isIdle));
+    }
+
+    /** Releases this member's jobs, waits for the last ones to be copied, and refuses further calls. */
+    Mono<Void> finish() {
+        return Mono.defer(() -> {
+            if (isUnused()) {
+                isClosed = true;
+                return Mono.empty();
+            }
+            isFinishDue = true;
+            return until(COPY_LIMIT, () -> !isFinishDue && copies.isIdle()).doOnSuccess(none -> {
+                if (!core.canHandOver()) {
+                    reporter.lost(usage.all());
+                }
+                close();
+            });
+        });
+    }
+
+    private boolean isUnused() {
+        return !isActive && !isScheduled.get();
+    }
+
+    private Mono<Void> until(Duration timeout, BooleanSupplier isOver) {
+        return Flux.interval(Duration.ZERO, DRAIN_CHECK, eventLoop)
+                .doOnNext(check -> turn())
+                .takeUntil(check -> events.isEmpty() && isOver.getAsBoolean())
+                .take(Duration.ofNanos(CallContext.toNanos(timeout)), eventLoop)
+                .then();
+    }
+
+    void close() {
+        isClosed = true;
+        if (timer != null) {
+            timer.dispose();
+        }
+        copies.close(StoppedErrors.create());
+        agreements.close(StoppedErrors.create());
+        termination.tryEmitEmpty();
+        failCommands();
+    }
+
+    private void failCommands() {
+        for (Command<?> next = commands.poll(); next != null; next = commands.poll()) {
+            Command<?> command = next;
+            usage.reserve(command.queue, -command.bytes);
+            gateway.signals.add(() -> command.sink.error(StoppedErrors.create()));
+        }
+        gateway.signals.flush();
+    }
+
+    private final class Effects implements JobEffects {
+        private final CallContext context;
+
+        Effects(CallContext context) {
+            this.context = context;
+        }
+
+        @Override
+        public void write(Bytes key, @Nullable Bytes value) {
+            writes.add(new Input.Write(JobFormat.STORE, key, value));
+        }
+
+        @Override
+        public void afterAgreement(Runnable action) {
+            agreements.await(timeout -> post(action));
+        }
+
+        @Override
+        public long submit(LongFunction<CallCommand.Submit> attempt) {
+            CallCommand.Submit submit = attempt.apply(gateway.nextId());
+            gateway.submit(
+                    submit.id(), submit, result -> post(() -> core.attemptEnded(result, describe(submit, result))));
+            return submit.id();
+        }
+
+        private static String describe(CallCommand.Submit submit, CallEvent.Terminal result) {
+            if (!(result instanceof CallEvent.Failed failed) || failed.responder() == null) {
+                return "";
+            }
+            RuntimeException error =
+                    CallErrors.of(failed, submit.name(), submit.policy().timeout(), null);
+            return error instanceof RemoteFailureException remote
+                    ? remote.reason()
+                    : String.valueOf(error.getMessage());
+        }
+
+        @Override
+        public void cancel(long call) {
+            gateway.send(new CallCommand.Cancel(call));
+        }
+
+        @Override
+        public void succeeded(String queue, long millis) {
+            reporter.ended(queue, CallOutcome.SUCCESS, millis);
+        }
+
+        @Override
+        public void retried(String queue) {
+            context.observer().jobRetried(queue);
+        }
+
+        @Override
+        public void gaveUp(DeadEntry letter) {
+            reporter.gaveUp(letter);
+        }
+
+        @Override
+        public void adopting(Origin owner, int jobs) {
+            reporter.adopting(owner, jobs);
+        }
+    }
+}

@@ -1,0 +1,110 @@
+package dev.grapevine.runtime.call;
+
+import dev.grapevine.observe.GrapevineObserver;
+import dev.grapevine.protocol.jobs.JobCounts;
+import dev.grapevine.queue.BacklogFullException;
+import dev.grapevine.queue.QueueStats;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/** The counts of the enqueued jobs, and their limits. Updated on the event loop; read and reserved from any thread. */
+final class JobUsage {
+
+    private static final long REPORT_NANOS = 250_000_000L;
+
+    private record Stats(
+            String queue,
+            long waiting,
+            long delayed,
+            long retrying,
+            long dead,
+            long bytes,
+            Optional<Instant> waitingSince)
+            implements QueueStats {}
+
+    private final long maxBytes;
+    private final GrapevineObserver observer;
+    private final Map<String, QueueStats> queues = new ConcurrentHashMap<>();
+
+    /** The bytes of the jobs that are on their way to the store, by queue. */
+    private final Map<String, Long> reserved = new ConcurrentHashMap<>();
+
+    /** The stored and reserved bytes of all queues. */
+    private final AtomicLong total = new AtomicLong();
+
+    private final Map<String, QueueStats> unreported = new LinkedHashMap<>();
+    private @Nullable Long reportedAt;
+
+    JobUsage(long maxBytes, GrapevineObserver observer) {
+        this.maxBytes = maxBytes;
+        this.observer = observer;
+    }
+
+    QueueStats of(String queue) {
+        QueueStats stats = queues.get(queue);
+        return stats != null ? stats : new Stats(queue, 0, 0, 0, 0, 0, Optional.empty());
+    }
+
+    List<QueueStats> all() {
+        return queues.values().stream()
+                .sorted(Comparator.comparing(QueueStats::queue))
+                .toList();
+    }
+
+    /** Returns whether a job stays within a share of both limits. An empty queue takes a job above its own. */
+    boolean fits(String queue, long size, long capacity, double share) {
+        long used = reserved.getOrDefault(queue, 0L) + of(queue).bytes();
+        return (used == 0 || used + size <= capacity * share) && total.get() + size <= maxBytes * share;
+    }
+
+    BacklogFullException full(String queue, long capacity, String circumstance) {
+        QueueStats stats = of(queue);
+        long used = reserved.getOrDefault(queue, 0L) + stats.bytes();
+        String limit = (double) used / capacity >= (double) total.get() / maxBytes
+                ? "Its jobs take " + used + " of " + capacity + " bytes (QueueOptions.withCapacityBytes)"
+                : "The jobs of all queues take " + total.get() + " of " + maxBytes
+                        + " bytes, a quarter of the heap (-Xmx)";
+        return new BacklogFullException("Queue '" + queue + "' is full" + circumstance + ". " + limit + ". It has "
+                + stats.waiting() + " waiting, " + stats.delayed() + " delayed, " + stats.retrying() + " retrying and "
+                + stats.dead() + " dead jobs");
+    }
+
+    /** Counts bytes that are on their way to the store, or with a negative number that have arrived. */
+    void reserve(String queue, long bytes) {
+        total.addAndGet(bytes);
+        reserved.merge(queue, bytes, (before, added) -> before + added == 0 ? null : before + added);
+    }
+
+    void update(JobCounts counts) {
+        Optional<Instant> since =
+                counts.waiting() == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(counts.oldestDueAt()));
+        QueueStats stats = new Stats(
+                counts.queue(),
+                counts.waiting(),
+                counts.delayed(),
+                counts.retrying(),
+                counts.dead(),
+                counts.bytes(),
+                since);
+        QueueStats before = counts.bytes() == 0 ? queues.remove(counts.queue()) : queues.put(counts.queue(), stats);
+        total.addAndGet(counts.bytes() - (before == null ? 0 : before.bytes()));
+        unreported.put(counts.queue(), stats);
+    }
+
+    /** Notifies the observer of changes, and returns the nanoseconds until it is to be called again. */
+    long report(long now) {
+        if (!unreported.isEmpty() && (reportedAt == null || now - reportedAt >= REPORT_NANOS)) {
+            reportedAt = now;
+            unreported.values().forEach(observer::storedJobsChanged);
+            unreported.clear();
+        }
+        return unreported.isEmpty() || reportedAt == null ? Long.MAX_VALUE : reportedAt + REPORT_NANOS - now;
+    }
+}
