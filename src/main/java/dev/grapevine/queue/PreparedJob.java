@@ -8,6 +8,9 @@ public interface PreparedJob {
     /** {@return the id that the job will have} */
     String id();
 
+    /** {@return the heap that the job takes, as counted against the queue's capacity} */
+    long bytes();
+
     /**
      * Enqueues the job on subscription, even if the queue has become full since it was prepared. Subscribing again
      * changes nothing while the job exists.

@@ -243,6 +243,11 @@ final class StoredQueue<T> {
         }
 
         @Override
+        public long bytes() {
+            return JobCore.size(key, job);
+        }
+
+        @Override
         public Mono<String> enqueue() {
             if (tracing == GrapevineTracing.NONE) {
                 return store(job.headers());

@@ -16,9 +16,8 @@ import reactor.core.publisher.Mono;
 /** Holds one transaction's changes to work queues until it ends. Thread-safe. */
 final class JobBuffer {
 
-    static final int MAX_CHANGES = 100_000;
-
     private static final Logger LOG = LoggerFactory.getLogger(JobBuffer.class);
+    private static final long MAX_BYTES = 64 << 20;
     private static final int MAX_IN_FLIGHT = 4_096;
     private static final int MAX_LOGGED = 100;
 
@@ -26,9 +25,10 @@ final class JobBuffer {
      * A call of a queue that waits for the commit.
      *
      * @param method the name of the queue's method
+     * @param bytes the approximate heap that the change takes
      * @param apply makes the call on subscription
      */
-    record Change(String method, String queue, String id, Mono<?> apply) {
+    record Change(String method, String queue, String id, long bytes, Mono<?> apply) {
 
         @Override
         public String toString() {
@@ -39,6 +39,7 @@ final class JobBuffer {
     private record Failure(Change change, Throwable error) {}
 
     private List<Change> changes = new ArrayList<>();
+    private long bytes;
     private @Nullable End end;
 
     /**
@@ -53,11 +54,12 @@ final class JobBuffer {
         if (end != null) {
             throw new IllegalStateException("Cannot " + change + ": its transaction has ended without a commit");
         }
-        if (changes.size() >= MAX_CHANGES) {
-            throw new BacklogFullException("Cannot " + change + ": its transaction already holds " + MAX_CHANGES
-                    + " jobs. Use several transactions, or call enqueueAll after the commit");
+        if (bytes + change.bytes() > MAX_BYTES) {
+            throw new BacklogFullException("Cannot " + change + ": its transaction already holds " + changes.size()
+                    + " jobs, and the limit is 64 MiB. Use several transactions, or call enqueueAll after the commit");
         }
         changes.add(change);
+        bytes += change.bytes();
         return true;
     }
 
@@ -67,7 +69,9 @@ final class JobBuffer {
 
     /** Discards the changes that were added since the buffer had the given size. */
     synchronized void truncate(int size) {
-        changes.subList(Math.min(size, changes.size()), changes.size()).clear();
+        while (changes.size() > size) {
+            bytes -= changes.remove(changes.size() - 1).bytes();
+        }
     }
 
     /**

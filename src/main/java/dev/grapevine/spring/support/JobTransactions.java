@@ -21,6 +21,9 @@ public final class JobTransactions {
     /** How long a blocking transaction waits for its jobs after the commit. */
     public static final Duration TIMEOUT = Duration.ofSeconds(30);
 
+    /** The approximate heap size of a change other than a job. */
+    private static final int CHANGE_BYTES = 512;
+
     private final Supplier<GrapevineTracing> tracing;
     private final Duration timeout;
 
@@ -83,7 +86,9 @@ public final class JobTransactions {
 
     private static Mono<String> hold(JobBuffer buffer, WorkQueue<?> queue, PreparedJob job, ContextView trace) {
         Mono<String> apply = Mono.defer(job::enqueue).contextWrite(trace);
-        return buffer.add(new Change("enqueue", queue.name(), job.id(), apply)) ? Mono.just(job.id()) : apply;
+        return buffer.add(new Change("enqueue", queue.name(), job.id(), job.bytes(), apply))
+                ? Mono.just(job.id())
+                : apply;
     }
 
     /**
@@ -96,7 +101,7 @@ public final class JobTransactions {
      * @return the result
      */
     public Mono<Boolean> change(String method, String queue, String id, Mono<Boolean> call) {
-        Change change = new Change(method, queue, Objects.requireNonNull(id, "id"), call);
+        Change change = new Change(method, queue, Objects.requireNonNull(id, "id"), CHANGE_BYTES, call);
         return Mono.deferContextual(subscriber -> {
             JobBuffer buffer = buffer(subscriber);
             return buffer != null && buffer.add(change) ? Mono.just(true) : call;

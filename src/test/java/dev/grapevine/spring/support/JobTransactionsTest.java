@@ -118,13 +118,13 @@ class JobTransactionsTest {
     }
 
     @Test
-    void aTransactionHoldsALimitedNumberOfJobs() {
-        Flux<String> tooMany = Flux.range(0, JobBuffer.MAX_CHANGES + 1).map(String::valueOf);
+    void aTransactionHoldsAtMost64MiBOfJobs() {
+        Flux<String> tooMany = Flux.range(1, 65).map(String::valueOf);
 
         assertThatThrownBy(() ->
                         blocking(PROPAGATION_REQUIRED, () -> enqueueAll(tooMany).blockLast()))
                 .isInstanceOf(BacklogFullException.class)
-                .hasMessageContaining("'100000' in queue 'mails'");
+                .hasMessageContaining("'65' in queue 'mails': its transaction already holds 64 jobs");
         assertThat(calls).isEmpty();
     }
 
@@ -143,7 +143,8 @@ class JobTransactionsTest {
     @Test
     void aRollbackToASavepointDiscardsOnlyTheJobsAfterIt() {
         blocking(PROPAGATION_REQUIRED, () -> {
-            rolledBack(PROPAGATION_NESTED, () -> enqueue("first, rolled back").block());
+            rolledBack(PROPAGATION_NESTED, () -> enqueueAll(Flux.range(0, 64).map(String::valueOf))
+                    .blockLast());
             enqueue("a").block();
             blocking(PROPAGATION_NESTED, () -> enqueue("b").block());
             rolledBack(
@@ -349,9 +350,9 @@ class JobTransactionsTest {
         });
     }
 
-    private record Prepared(String id, Mono<String> enqueue) implements PreparedJob {}
+    private record Prepared(String id, long bytes, Mono<String> enqueue) implements PreparedJob {}
 
-    /** A queue in which the id of a job is its value. */
+    /** A queue in which a job takes 1 MiB, and its id is its value. */
     @SuppressWarnings("unchecked")
     private WorkQueue<String> recordingQueue() {
         InvocationHandler handler = (proxy, method, arguments) -> switch (method.getName()) {
@@ -369,6 +370,6 @@ class JobTransactionsTest {
         if (job.equals("refused")) {
             throw new BacklogFullException("The queue is full");
         }
-        return new Prepared(job, call(job));
+        return new Prepared(job, 1 << 20, call(job));
     }
 }
