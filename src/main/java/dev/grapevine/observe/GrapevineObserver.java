@@ -226,7 +226,7 @@ public interface GrapevineObserver {
     /**
      * Reports the enqueued jobs of a queue in the whole cluster, within a second of a change. Every member reports them.
      *
-     * @param stats the counts, which are all 0 after the last job has ended
+     * @param stats the counts, which are all 0 after the last job has ended, and when the node stops
      */
     default void storedJobsChanged(QueueStats stats) {}
 

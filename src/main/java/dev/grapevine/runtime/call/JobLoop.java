@@ -336,6 +336,7 @@ final class JobLoop {
         agreements.close(StoppedErrors.create());
         termination.tryEmitEmpty();
         failCommands();
+        usage.close();
     }
 
     private void failCommands() {

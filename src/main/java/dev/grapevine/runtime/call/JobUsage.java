@@ -49,7 +49,7 @@ final class JobUsage {
 
     QueueStats of(String queue) {
         QueueStats stats = queues.get(queue);
-        return stats != null ? stats : new Stats(queue, 0, 0, 0, 0, 0, Optional.empty());
+        return stats != null ? stats : empty(queue);
     }
 
     List<QueueStats> all() {
@@ -96,6 +96,17 @@ final class JobUsage {
         QueueStats before = counts.bytes() == 0 ? queues.remove(counts.queue()) : queues.put(counts.queue(), stats);
         total.addAndGet(counts.bytes() - (before == null ? 0 : before.bytes()));
         unreported.put(counts.queue(), stats);
+    }
+
+    /** Reports every queue as empty, since an observer may outlive the node and serve the next one. */
+    void close() {
+        unreported.putAll(queues);
+        unreported.keySet().forEach(queue -> observer.storedJobsChanged(empty(queue)));
+        unreported.clear();
+    }
+
+    private static QueueStats empty(String queue) {
+        return new Stats(queue, 0, 0, 0, 0, 0, Optional.empty());
     }
 
     /** Notifies the observer of changes, and returns the nanoseconds until it is to be called again. */
