@@ -85,6 +85,7 @@ class PromtoolTest {
                 "Cache evictions",
                 "Failed requests",
                 "Dead letters, since startup",
+                "Stored dead letters",
                 "Dropped frames",
                 "Rejected input");
         Query.ofPanels().stream()

@@ -3,6 +3,7 @@ package dev.grapevine.monitoring;
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.micrometer.MicrometerObserver;
+import dev.grapevine.queue.JobOptions;
 import dev.grapevine.simulation.SimulatedCluster;
 import dev.grapevine.storage.SyncPolicy;
 import io.micrometer.core.instrument.Clock;
@@ -17,7 +18,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import reactor.core.publisher.Mono;
 
-/** Three simulated members that publish, write, call and send jobs, and the series that Prometheus would store of them. */
+/** Three simulated members that publish, write, call, and send and enqueue jobs, and the series that Prometheus would store of them. */
 final class ScrapedCluster {
 
     static final String JOB = "shop";
@@ -86,7 +87,9 @@ final class ScrapedCluster {
                                         .put("key" + index, cluster.time().toString()),
                                 node.service("prices", Codecs.utf8(), Codecs.utf8())
                                         .request("tea"),
-                                node.queue("mails", Codecs.utf8()).send("ada"))
+                                node.queue("mails", Codecs.utf8()).send("ada"),
+                                node.queue("mails", Codecs.utf8())
+                                        .enqueue("grace", JobOptions.defaults().withDelay(INTERVAL)))
                         .onErrorComplete() // the meters count it
                         .subscribe();
             }

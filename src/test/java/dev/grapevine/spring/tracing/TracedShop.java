@@ -14,6 +14,7 @@ import dev.grapevine.topic.Topic;
 import io.micrometer.observation.Observation;
 import io.micrometer.tracing.Tracer;
 import io.micrometer.tracing.handler.TracingObservationHandler.TracingContext;
+import io.r2dbc.spi.ConnectionFactories;
 import java.util.ArrayList;
 import java.util.List;
 import org.slf4j.Logger;
@@ -26,6 +27,8 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.event.EventListener;
 import org.springframework.core.ParameterizedTypeReference;
+import org.springframework.r2dbc.connection.R2dbcTransactionManager;
+import org.springframework.transaction.reactive.TransactionalOperator;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.RestController;
@@ -91,6 +94,8 @@ final class TracedShop {
         final Service<String, String> prices;
         final WorkQueue<String> mails;
         private final ApplicationEventPublisher events;
+        private final TransactionalOperator transaction = TransactionalOperator.create(
+                new R2dbcTransactionManager(ConnectionFactories.get("r2dbc:h2:mem:///traced")));
 
         Front(Grapevine node, GrapevineJson json, ApplicationEventPublisher events) {
             this.orders = orders(node);
@@ -109,6 +114,10 @@ final class TracedShop {
                 case "requestAll" -> prices.requestAll(value).then();
                 case "send" -> mails.send(value);
                 case "sendAll" -> mails.sendAll(Flux.just(value)).then();
+                case "enqueue" -> mails.enqueue(value).then();
+                case "enqueueAll" -> mails.enqueueAll(Flux.just(value)).then();
+                case "commit" ->
+                    mails.enqueue(value).as(transaction::transactional).then();
                 case "detached" -> Mono.fromRunnable(() -> orders.publish(value).subscribe());
                 case "event" -> Mono.fromRunnable(() -> events.publishEvent(new Changed(value)));
                 default -> throw new IllegalArgumentException(call);

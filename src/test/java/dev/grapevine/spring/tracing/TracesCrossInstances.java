@@ -121,7 +121,10 @@ abstract class TracesCrossInstances {
         "stream,     request prices, CLIENT,   process prices, SERVER",
         "requestAll, request prices, CLIENT,   process prices, SERVER",
         "send,       send mails,     PRODUCER, process mails,  CONSUMER",
-        "sendAll,    create mails,   PRODUCER, process mails,  CONSUMER"
+        "sendAll,    create mails,   PRODUCER, process mails,  CONSUMER",
+        "enqueue,    send mails,     PRODUCER, process mails,  CONSUMER",
+        "enqueueAll, create mails,   PRODUCER, process mails,  CONSUMER",
+        "commit,     send mails,     PRODUCER, process mails,  CONSUMER"
     })
     void aHandlerContinuesTheTraceOfAnHttpRequest(
             String call, String sendName, Span.Kind sendKind, String processName, Span.Kind processKind) {
@@ -206,7 +209,7 @@ abstract class TracesCrossInstances {
     }
 
     @Test
-    void anEventThatIsSentAfterTheCommitKeepsTheTraceInWhichItWasPublished() {
+    void eventsAndJobsThatAreSentAfterTheCommitKeepTheTraceOfTheirCall() {
         TransactionSynchronizationManager.initSynchronization();
         TransactionSynchronizationManager.setActualTransactionActive(true);
         String trace;
@@ -214,6 +217,7 @@ abstract class TracesCrossInstances {
         try {
             trace = observation("change").observe(() -> {
                 front.publishEvent(new Changed("committed"));
+                calls.mails.enqueue("committed-job").block(TIMEOUT);
                 return currentTrace();
             });
             waiting = TransactionSynchronizationManager.getSynchronizations();
@@ -226,6 +230,7 @@ abstract class TracesCrossInstances {
                         waiting, TransactionSynchronization.STATUS_COMMITTED));
 
         assertThat(line("called committed").traceId()).isEqualTo(trace);
+        assertThat(line("called committed-job").traceId()).isEqualTo(trace);
         FinishedSpan publish = span(trace, "publish spring.events");
         assertThat(publish.getParentId()).isEqualTo(span(trace, "change").getSpanId());
         assertThat(span(trace, "process spring.events").getParentId()).isEqualTo(publish.getSpanId());
