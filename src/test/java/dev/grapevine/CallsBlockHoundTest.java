@@ -13,6 +13,7 @@ import dev.grapevine.request.Serving;
 import dev.grapevine.test.LoopbackCluster;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -61,6 +62,7 @@ class CallsBlockHoundTest {
     }
 
     @Test
+    @Tag("full")
     void handlersMayBlockAndAreInterruptedWithoutABlockingCall() {
         BlockingHandler blocking = new BlockingHandler();
         service(0).serve(request -> blocking.handle(request.value())).block(PATIENCE);

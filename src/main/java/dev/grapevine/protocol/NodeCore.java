@@ -583,5 +583,10 @@ public final class NodeCore {
         public boolean isInInitialSync() {
             return stores.isInInitialSync();
         }
+
+        @Override
+        public boolean movesRequests(Origin peer) {
+            return capabilities.supports(peer, Capability.MOVING_REQUESTS);
+        }
     }
 }

@@ -31,7 +31,7 @@ public interface Job<T> {
 
     /**
      * Returns whether this attempt has been cancelled: by its sender, at its timeout, or because this worker is stopping.
-     * A handler that blocks should check this between its steps and return early.
+     * A handler that blocks should check this between its steps and return early; its thread is interrupted 10 s later.
      *
      * @return true if the result of this attempt will be ignored
      */

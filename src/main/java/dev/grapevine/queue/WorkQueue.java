@@ -49,8 +49,8 @@ public interface WorkQueue<T> {
      * @param concurrency the number of jobs to run at the same time, from all senders together; 1 to
      *     {@value Serving#MAX_CONCURRENCY}
      * @param handler runs a job, which is done when the returned publisher completes and is retried if it fails. It is
-     *     called on a handler thread, which it may block (up to 1,024 at a time); the thread is interrupted if the job
-     *     times out
+     *     called on a handler thread, which it may block (up to 1,024 at a time); the thread is interrupted 10 s
+     *     after the job was {@linkplain Job#isCancelled cancelled}
      * @return a {@code Mono} that emits the registration once the other members know of it, or immediately if the node
      *     has not joined yet. It fails with {@link IllegalStateException} if this node already works on the queue or is
      *     stopping

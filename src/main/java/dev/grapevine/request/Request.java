@@ -23,6 +23,11 @@ public interface Request<Q> {
         return Headers.EMPTY;
     }
 
+    /** {@return whether the caller used {@link Service#stream}, and so receives every reply instead of only the first} */
+    default boolean isStream() {
+        return false;
+    }
+
     /**
      * Returns the time until the caller's deadline, at which the handler is cancelled. It does not depend on the
      * members' clocks being synchronized.
@@ -33,7 +38,8 @@ public interface Request<Q> {
 
     /**
      * Returns whether the call has been cancelled: by its caller, at its deadline, or because the caller is gone or this
-     * responder is stopping. A handler that blocks should check this between its steps and return early.
+     * responder is stopping. A handler that blocks should check this between its steps and return early; its
+     * thread is interrupted 10 s later.
      *
      * @return true if nobody will receive the reply
      */

@@ -51,7 +51,7 @@ public interface Service<Q, R> {
      * @param concurrency the number of requests to handle at the same time, 1 to {@value Serving#MAX_CONCURRENCY};
      *     further requests wait
      * @param handler returns the replies to a request. It is called on a handler thread, which it may block (up to
-     *     1,024 at a time); the thread is interrupted if the call is cancelled
+     *     1,024 at a time); the thread is interrupted 10 s after the call was {@linkplain Request#isCancelled cancelled}
      * @return a {@code Mono} that emits the registration once the other members know of it, or immediately if the node
      *     has not joined yet. It fails with {@link IllegalStateException} if this node already serves the service or is
      *     stopping

@@ -12,6 +12,8 @@ import dev.grapevine.protocol.frame.CallMessage.Reply;
 import dev.grapevine.protocol.frame.CallMessage.Status;
 import dev.grapevine.protocol.frame.CallMessage.Sync;
 import dev.grapevine.protocol.frame.CallMessage.Synced;
+import dev.grapevine.protocol.frame.CallMessage.Waiting;
+import dev.grapevine.protocol.frame.CallMessage.Withdraw;
 import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.protocol.frame.CallSegment;
 import java.util.ArrayList;
@@ -31,6 +33,8 @@ final class CallWire {
     private static final int MORE = 7;
     private static final int GRANT = 8;
     private static final int GRANT_END = 9;
+    private static final int WAITING = 10;
+    private static final int WITHDRAW = 11;
 
     /** A type and a length. */
     private static final int MIN_MESSAGE_BYTES = 4;
@@ -70,8 +74,7 @@ final class CallWire {
         } else if (message instanceof Reply reply) {
             return openReply(out, reply);
         } else if (message instanceof More more) {
-            int block = out.open(MORE);
-            out.writeVarint(more.id(), "id");
+            int block = openWithId(out, MORE, more.id());
             out.writeVarint(more.demand(), "demand");
             return block;
         } else if (message instanceof Part part) {
@@ -84,6 +87,12 @@ final class CallWire {
             return openNamed(out, GRANT, grant.name(), grant.jobs());
         } else if (message instanceof GrantEnd end) {
             return openNamed(out, GRANT_END, end.name(), end.hasMore() ? 1 : 0);
+        } else if (message instanceof Waiting waiting) {
+            int block = openWithId(out, WAITING, waiting.id());
+            out.writeBoolean(waiting.isWaiting());
+            return block;
+        } else if (message instanceof Withdraw withdraw) {
+            return openWithId(out, WITHDRAW, withdraw.id());
         }
         return out.open(message instanceof Sync ? SYNC : SYNCED);
     }
@@ -106,6 +115,12 @@ final class CallWire {
         out.writeVarint(STATUSES.indexOf(reply.status()), "status");
         out.writeVarint(reply.window(), "window");
         out.writeBytes(reply.payload());
+        return block;
+    }
+
+    private static int openWithId(WireWriter out, int type, long id) {
+        int block = out.open(type);
+        out.writeVarint(id, "id");
         return block;
     }
 
@@ -165,6 +180,8 @@ final class CallWire {
             case MORE -> new More(in.readVarint("id"), in.readInt(CallMessage.MAX_DEMAND, "demand"));
             case GRANT -> new Grant(readName(in), in.readInt(Integer.MAX_VALUE, "jobs"));
             case GRANT_END -> new GrantEnd(readName(in), in.readBoolean("has more"));
+            case WAITING -> new Waiting(in.readVarint("id"), in.readBoolean("is waiting"));
+            case WITHDRAW -> new Withdraw(in.readVarint("id"));
             default -> null;
         };
     }

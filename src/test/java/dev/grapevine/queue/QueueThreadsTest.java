@@ -3,6 +3,7 @@ package dev.grapevine.queue;
 import static dev.grapevine.Await.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.Await;
 import dev.grapevine.BlockingHandler;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.request.Service;
@@ -12,6 +13,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -71,6 +73,7 @@ class QueueThreadsTest {
     }
 
     @Test
+    @Tag("full")
     void aTimeoutInterruptsABlockedJobAndItsRetryIsNotInterrupted() {
         List<Boolean> interruptedAtStart = new CopyOnWriteArrayList<>();
         queue(0, "slow")
@@ -90,6 +93,7 @@ class QueueThreadsTest {
     }
 
     @Test
+    @Tag("full")
     void aJobIsNotRetriedWhileItsHandlerIgnoresTheInterruption() {
         List<String> events = new CopyOnWriteArrayList<>();
         queue(0, "slow")
@@ -118,6 +122,26 @@ class QueueThreadsTest {
 
         assertThat(sent).succeedsWithin(PATIENCE);
         assertThat(events).containsExactly("start 1", "end 1", "start 2", "end 2");
+    }
+
+    @Test
+    void aBlockedJobSeesItsTimeoutWithoutBeingInterrupted() {
+        List<String> events = new CopyOnWriteArrayList<>();
+        queue(0, "slow")
+                .work(job -> Mono.fromRunnable(() -> {
+                    if (job.attempt() == 1) {
+                        Await.until("the job is cancelled", job::isCancelled);
+                    }
+                    events.add("cancelled " + job.isCancelled() + ", interrupted " + Thread.interrupted());
+                }))
+                .block(PATIENCE);
+        QueueOptions<String> brief = QueueOptions.<String>defaults()
+                .withTimeout(Duration.ofSeconds(1))
+                .withBackoff(Duration.ZERO, Duration.ZERO);
+
+        cluster.node(1).queue("slow", Codecs.utf8(), brief).send("v").block(PATIENCE);
+
+        assertThat(events).containsExactly("cancelled true, interrupted false", "cancelled false, interrupted false");
     }
 
     @Test

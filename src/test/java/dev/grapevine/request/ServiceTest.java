@@ -10,6 +10,7 @@ import dev.grapevine.simulation.SimulatedCluster;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
@@ -116,6 +117,61 @@ class ServiceTest {
                 .flatMap(tick -> at(0).request("").onErrorComplete(NoResponderException.class), 8_000);
 
         assertThat(await(replies.count())).isGreaterThan(40 * 80);
+    }
+
+    @Test
+    void aResponderUnderTwiceItsLoadKeepsItsThroughputWhenCallersCancel() {
+        await(at(1).serve(10, request -> after(100, "ok"))); // 100 requests per second
+
+        Flux<String> replies = Flux.interval(Duration.ofMillis(5), cluster.scheduler())
+                .take(4_000)
+                .flatMap(
+                        tick -> at(0).request("").timeout(Duration.ofSeconds(1), Mono.empty(), cluster.scheduler()),
+                        4_000);
+
+        assertThat(await(replies.count())).isGreaterThan(20 * 90);
+    }
+
+    @Test
+    void anOverloadedResponderKeepsItsThroughputWhenARequestTakesMostOfItsTimeout() {
+        await(at(1).serve(70, request -> after(700, "ok"))); // 100 requests per second
+        Service<String, String> brief = at(0).with(CallOptions.defaults().withTimeout(Duration.ofSeconds(1)));
+
+        Flux<String> replies = Flux.interval(Duration.ofMillis(5), cluster.scheduler())
+                .take(4_000)
+                .flatMap(tick -> brief.request("").onErrorComplete(), 4_000);
+
+        assertThat(await(replies.count())).isGreaterThan(20 * 50);
+    }
+
+    @Test
+    void requestsThatWaitBehindAnotherCallersStreamMoveToAnIdleResponderAndRunOnce() {
+        List<String> runs = new ArrayList<>();
+        await(at(1).serve(1, request -> {
+            runs.add(request.value());
+            return Flux.never();
+        }));
+        Disposable occupant = at(1).stream("occupant").subscribe();
+        await(at(2).serve(4, request -> after(20, request.value()).doOnNext(runs::add)));
+        List<String> values = IntStream.range(0, 40).mapToObj(String::valueOf).toList();
+
+        cluster.await(Flux.fromIterable(values).flatMap(at(0)::request).then(), Duration.ofSeconds(1));
+        occupant.dispose();
+        cluster.advance(Duration.ofSeconds(1));
+
+        assertThat(runs).first().isEqualTo("occupant");
+        assertThat(runs.subList(1, runs.size())).containsExactlyInAnyOrderElementsOf(values);
+    }
+
+    @Test
+    void theErrorNamesAMemberThatIsReachedOnlyThroughARelay() {
+        serveName(1);
+        cluster.faults().reject(Set.of(0), Set.of(1));
+        cluster.advance(Duration.ofSeconds(30));
+
+        assertThat(errorOf(at(0).request(""), LIMIT))
+                .isInstanceOf(NoResponderException.class)
+                .hasMessageContainingAll("Member " + cluster.node(1).self().name(), "no direct link");
     }
 
     @Test

@@ -8,14 +8,20 @@ import dev.grapevine.BlockingHandler;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.test.LoopbackCluster;
 import dev.grapevine.topic.Message;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.Pipe;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
@@ -95,6 +101,7 @@ class ServiceThreadsTest {
     }
 
     @Test
+    @Tag("full")
     void aTimeoutInterruptsABlockedHandlerAndTheNextRequestIsNotInterrupted() {
         service(0, "slow")
                 .serve(
@@ -114,6 +121,7 @@ class ServiceThreadsTest {
     }
 
     @Test
+    @Tag("full")
     void cancellingARequestInterruptsItsBlockedHandler() {
         service(0, "slow").serve(request -> blocking.handle(request.value())).block(PATIENCE);
 
@@ -126,6 +134,7 @@ class ServiceThreadsTest {
     }
 
     @Test
+    @Tag("full")
     void cancellingAStreamInterruptsAGeneratorThatBlocksOnLaterDemand() {
         service(0, "slow")
                 .serve(request -> Flux.just("first")
@@ -143,19 +152,45 @@ class ServiceThreadsTest {
     }
 
     @Test
+    void aCancelledHandlerSeesTheCancellationAndKeepsItsChannelOpen() throws IOException {
+        Pipe pipe = Pipe.open();
+        CompletableFuture<Request<String>> received = new CompletableFuture<>();
+        try (var source = pipe.source();
+                var sink = pipe.sink()) {
+            Serving serving = service(0, "slow")
+                    .serve(request -> Mono.fromCallable(() -> {
+                        received.complete(request);
+                        return "read " + source.read(ByteBuffer.allocate(1));
+                    }))
+                    .block(PATIENCE);
+            Disposable call = service(1, "slow").request("v").subscribe();
+            assertThat(received).succeedsWithin(PATIENCE).matches(request -> !request.isCancelled());
+
+            call.dispose();
+            Await.until("the handler sees the cancellation", received.join()::isCancelled);
+            sink.write(ByteBuffer.allocate(1));
+            serving.drain().block(PATIENCE);
+
+            assertThat(source.isOpen()).isTrue();
+        }
+    }
+
+    @Test
     void cancellingAStreamStopsASynchronousSource() {
         AtomicInteger produced = new AtomicInteger();
+        AtomicBoolean started = new AtomicBoolean();
         Serving serving = service(0, "slow")
                 .serve(request -> Flux.range(0, 16).map(number -> {
                     if (produced.incrementAndGet() == 1) {
-                        blocking.handle("until it is interrupted");
+                        started.set(true);
+                        Await.until("the stream is cancelled", request::isCancelled);
                     }
                     return "v";
                 }))
                 .block(PATIENCE);
 
         StepVerifier.create(service(1, "slow").stream("v"))
-                .then(() -> blocking.awaitBlocked(1))
+                .then(() -> Await.until("the source runs", started::get))
                 .thenCancel()
                 .verify(PATIENCE);
         serving.drain().block(PATIENCE);

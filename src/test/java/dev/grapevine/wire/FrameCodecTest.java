@@ -140,6 +140,8 @@ class FrameCodecTest {
                 new CallMessage.Call(most, name, most, CallMessage.MAX_DEMAND, Integer.MAX_VALUE, payload),
                 new CallMessage.Reply(most, CallMessage.Status.NOT_SERVED, Integer.MAX_VALUE, payload),
                 new CallMessage.More(most, CallMessage.MAX_DEMAND),
+                new CallMessage.Waiting(most, true),
+                new CallMessage.Withdraw(most),
                 new CallMessage.Grant(name, Integer.MAX_VALUE),
                 new CallMessage.GrantEnd(name, true))) {
             CallSegment segment = new CallSegment(most, most, most, most, List.of(message));

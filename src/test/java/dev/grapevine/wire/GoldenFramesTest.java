@@ -147,6 +147,9 @@ class GoldenFramesTest {
             new CallMessage.Grant(new CallName(true, "mail"), 3),
             new CallMessage.GrantEnd(new CallName(true, "mail"), true));
 
+    private static final List<CallMessage> MOVING_MESSAGES =
+            List.of(new CallMessage.Waiting(300, true), new CallMessage.Withdraw(300));
+
     private final FrameCodec codec = new FrameCodec();
 
     @TestFactory
@@ -190,12 +193,15 @@ class GoldenFramesTest {
 
     @Test
     void everyTypeOfCallMessageIsInAFile() {
-        assertThat(CALL_MESSAGES).extracting(Object::getClass).hasSameElementsAs(FrameTypes.callMessages());
+        assertThat(Stream.concat(CALL_MESSAGES.stream(), MOVING_MESSAGES.stream()))
+                .extracting(Object::getClass)
+                .hasSameElementsAs(FrameTypes.callMessages());
     }
 
     private static Map<String, List<Frame>> frames() {
         Map<String, List<Frame>> frames = new TreeMap<>();
         frames.put("empty", List.of());
+        frames.put("call-segment-moving-requests", List.of(new CallSegment(1, 2, 3, 4, MOVING_MESSAGES)));
         for (Frame frame : List.<Frame>of(
                 new Ping(-2, B, RUMORS),
                 new Ack(0x0102030405060708L, List.of()),

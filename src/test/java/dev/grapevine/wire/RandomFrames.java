@@ -139,7 +139,7 @@ final class RandomFrames {
         int count = (int) number() & Integer.MAX_VALUE;
         int demand = random.nextInt(CallMessage.MAX_DEMAND + 1);
         CallMessage.Status[] statuses = CallMessage.Status.values();
-        return switch (random.nextInt(9)) {
+        return switch (random.nextInt(11)) {
             case 0 -> new CallMessage.Offer(name, count);
             case 1 -> new CallMessage.Sync();
             case 2 -> new CallMessage.Synced();
@@ -149,6 +149,8 @@ final class RandomFrames {
             case 5 -> new CallMessage.Reply(number(), statuses[random.nextInt(statuses.length)], count, bytes(200));
             case 6 -> new CallMessage.More(number(), demand);
             case 7 -> new CallMessage.Grant(name, count);
+            case 8 -> new CallMessage.Waiting(number(), random.nextBoolean());
+            case 9 -> new CallMessage.Withdraw(number());
             default -> new CallMessage.GrantEnd(name, random.nextBoolean());
         };
     }

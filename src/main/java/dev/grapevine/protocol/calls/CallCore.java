@@ -75,7 +75,7 @@ public final class CallCore {
         this.directory = new Directory(sessions, cluster, step, random);
         this.requests = new RequestCaller(sessions, directory, cluster, step);
         this.jobs = new JobDispatcher(sessions, directory, step, random);
-        this.executor = new CallExecutor(sessions, step);
+        this.executor = new CallExecutor(sessions, cluster, step);
     }
 
     public void begin(Time now) {
@@ -148,7 +148,7 @@ public final class CallCore {
         if (step.hasPassed(deadline)) {
             requests.stop(false);
             jobs.stop(false);
-            executor.abandon(any -> true);
+            executor.interruptAll();
             sessions.flush();
             return true;
         }
@@ -316,6 +316,13 @@ public final class CallCore {
                 replied(session, reply);
             } else if (message instanceof CallMessage.More more) {
                 executor.more(session, more);
+            } else if (message instanceof CallMessage.Waiting waiting) {
+                requests.waiting(session, waiting);
+            } else if (message instanceof CallMessage.Withdraw withdraw) {
+                executor.withdraw(session, withdraw);
+            } else if (message instanceof CallMessage.Grant grant
+                    && !grant.name().isQueue()) {
+                requests.granted(session, grant);
             } else if (message instanceof CallMessage.Grant grant) {
                 jobs.granted(session, grant);
             } else if (message instanceof CallMessage.GrantEnd end) {

@@ -31,9 +31,19 @@ final class CallExecutor {
     /** How long the timeout of a job is withheld from its sender while the handler has not ended. */
     private static final long CANCEL_NANOS = 30_000_000_000L;
 
+    /**
+     * How long a cancelled handler may go on blocking its thread. An interrupt is the last resort, because it closes any
+     * NIO channel that the thread is using, and with it a shared connection or an embedded database.
+     */
+    private static final long INTERRUPT_NANOS = 10_000_000_000L;
+
+    /** How long a request waits until its caller is invited to find another responder. */
+    private static final long REPORT_NANOS = 50_000_000L;
+
     private record JobId(Origin sender, long id) {}
 
     private final SessionTable sessions;
+    private final ClusterView cluster;
     private final CallStep step;
 
     private final Map<CallName, Handler> offered = new LinkedHashMap<>();
@@ -54,7 +64,8 @@ final class CallExecutor {
     /** Whether only this member's own calls are accepted. */
     private boolean isLeaving;
 
-    CallExecutor(SessionTable sessions, CallStep step) {
+    CallExecutor(SessionTable sessions, ClusterView cluster, CallStep step) {
+        this.cluster = cluster;
         this.sessions = sessions;
         this.step = step;
     }
@@ -137,6 +148,19 @@ final class CallExecutor {
         running.values().stream().filter(condition).forEach(execution -> abort(execution, Status.ABANDONED));
     }
 
+    /** Cancels all running handlers without a grace period. */
+    void interruptAll() {
+        abandon(any -> true);
+        running.values().forEach(this::interrupt);
+    }
+
+    private void interrupt(Execution execution) {
+        if (!execution.isInterrupted) {
+            execution.isInterrupted = true;
+            step.emit(new CallEvent.Interrupt(execution.id));
+        }
+    }
+
     void called(Session session, Call call) {
         session.usedAt = step.now();
         Handler handler = isLeaving && !session.isLocal() ? null : offered.get(call.name());
@@ -156,7 +180,9 @@ final class CallExecutor {
                 dirty.add(handler);
             }
         } else {
-            handler.awaitGrant(session);
+            if (call.name().isQueue()) {
+                handler.awaitGrant(session);
+            }
             dirty.add(handler);
             sessions.send(session, new Reply(call.id(), Status.BUSY, handler.window(), Bytes.EMPTY));
         }
@@ -175,9 +201,12 @@ final class CallExecutor {
     private void startOrRefuse(Execution request) {
         if (request.handler.isTooLateFor(request, step.now())) {
             abort(request, Status.BUSY);
-        } else {
-            start(request);
+            return;
         }
+        if (request.isReported) {
+            sessions.send(Objects.requireNonNull(request.session), new CallMessage.Waiting(request.call.id(), false));
+        }
+        start(request);
     }
 
     private void start(Execution execution) {
@@ -202,6 +231,7 @@ final class CallExecutor {
             return; // crossed the last reply
         }
         if (more.demand() == 0) {
+            execution.handler.callerGaveUp(execution, step.now());
             abort(execution, null);
         } else if (!execution.call.isStream() || execution.demand + more.demand() > CallMessage.MAX_DEMAND) {
             step.reject(RejectReason.INVALID_RANGE, session, "demand beyond the limit of a call");
@@ -211,6 +241,14 @@ final class CallExecutor {
             if (execution.isRunning) {
                 step.emit(new CallEvent.Demand(execution.id, more.demand()));
             }
+        }
+    }
+
+    /** Returns a request to its caller, unless it has started. */
+    void withdraw(Session session, CallMessage.Withdraw withdraw) {
+        Execution execution = session.executions.get(withdraw.id());
+        if (execution != null && !execution.isRunning) {
+            abort(execution, Status.BUSY);
         }
     }
 
@@ -243,7 +281,7 @@ final class CallExecutor {
                 dirty.add(current);
             }
             dirty.add(execution.handler);
-            // An interrupted handler may complete without having done its work.
+            // A cancelled handler may complete without having done its work.
             detach(execution, execution.isAborted ? Status.TIMED_OUT : emit.status(), emit.payload());
         } else if (execution.session != null) {
             execution.demand--;
@@ -264,6 +302,7 @@ final class CallExecutor {
     private void cancel(Execution execution) {
         if (!execution.isAborted) {
             execution.isAborted = true;
+            execution.abortedAt = step.now();
             step.emit(new CallEvent.Abort(execution.id));
         }
     }
@@ -301,7 +340,7 @@ final class CallExecutor {
     void dispatch() {
         if (!dirty.isEmpty()) {
             for (Handler handler : dirty) {
-                handler.startWaiting(this::startOrRefuse);
+                handler.startWaiting(step.now(), this::startOrRefuse);
                 if (offered.get(handler.name) == handler) {
                     handler.grant(step.now(), sessions);
                 }
@@ -317,12 +356,25 @@ final class CallExecutor {
             } else if (step.hasPassed(execution.acceptedAt + RETURN_NANOS)) {
                 recall(execution);
             }
+            if (execution.isAborted && step.hasPassed(execution.abortedAt + INTERRUPT_NANOS)) {
+                interrupt(execution);
+            }
         }
         handlers.values().removeIf(handler -> handler.isIdle() && offered.get(handler.name) != handler);
         for (Handler handler : offered.values()) {
             handler.expireReservations(step.now());
             handler.waiting(request -> handler.isTooLateFor(request, step.now()))
                     .forEach(execution -> abort(execution, Status.BUSY));
+            handler.waiting(request -> !request.isReported && step.hasPassed(request.acceptedAt + REPORT_NANOS))
+                    .forEach(this::reportWaiting);
+        }
+    }
+
+    private void reportWaiting(Execution request) {
+        Session caller = Objects.requireNonNull(request.session);
+        if (caller.isLocal() || cluster.movesRequests(caller.peer.origin())) {
+            request.isReported = true;
+            sessions.send(caller, new CallMessage.Waiting(request.call.id(), true));
         }
     }
 
@@ -334,11 +386,12 @@ final class CallExecutor {
         return execution.call.timeout() != 0 && step.hasPassed(execution.deadline);
     }
 
-    /** The retry of a job, and the next job of its key, wait for a blocking handler that ignores its interruption. */
+    /** The retry of a job, and the next job of its key, wait for a blocking handler that ignores its cancellation. */
     private void timedOut(Execution execution) {
         if (execution.isJob() && !step.hasPassed(execution.deadline + CANCEL_NANOS)) {
             cancel(execution);
-        } else {
+        } else if (execution.session != null || !execution.isAborted) {
+            execution.handler.callerGaveUp(execution, step.now());
             abort(execution, Status.TIMED_OUT);
         }
     }

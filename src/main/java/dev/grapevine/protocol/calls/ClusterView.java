@@ -18,4 +18,7 @@ public interface ClusterView {
 
     /** Returns whether the initial sync is in progress, so that the node may not know its cluster's members. */
     boolean isInInitialSync();
+
+    /** Returns whether a linked peer can move its waiting requests to another responder. */
+    boolean movesRequests(Origin peer);
 }

@@ -31,6 +31,11 @@ final class Execution {
     long startedAt;
 
     boolean isAborted;
+    long abortedAt;
+    boolean isInterrupted;
+
+    /** Whether the caller was notified that this request is waiting. */
+    boolean isReported;
 
     Execution(long id, Handler handler, Session session, CallMessage.Call call, long now) {
         this.id = id;

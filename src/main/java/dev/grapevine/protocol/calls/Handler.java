@@ -3,13 +3,16 @@ package dev.grapevine.protocol.calls;
 import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.protocol.frame.CallMessage;
 import dev.grapevine.protocol.frame.CallName;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -41,7 +44,7 @@ final class Handler {
     final CallName name;
     final int concurrency;
 
-    private final Set<Execution> waiting = new LinkedHashSet<>();
+    private final NavigableSet<Execution> waiting = new TreeSet<>(Comparator.comparingLong(execution -> execution.id));
     private final Set<Session> refused = new LinkedHashSet<>();
     private final Map<Session, Reservation> reservations = new LinkedHashMap<>();
 
@@ -53,6 +56,11 @@ final class Handler {
 
     /** The moving average of the time that a request runs, in nanoseconds. */
     private long duration;
+
+    /** When a caller last gave up on a request that had waited, and for how long the newest ones start first. */
+    private long gaveUpAt;
+
+    private long newestFirstNanos;
 
     Handler(long id, CallName name, int concurrency) {
         this.id = id;
@@ -107,8 +115,12 @@ final class Handler {
     }
 
     /** Starts waiting requests while there is capacity, except those of callers that are behind on their replies. */
-    void startWaiting(Consumer<Execution> starter) {
-        for (Iterator<Execution> each = waiting.iterator(); running < concurrency && each.hasNext(); ) {
+    void startWaiting(long now, Consumer<Execution> starter) {
+        if (waiting.isEmpty()) {
+            return;
+        }
+        Iterator<Execution> each = newestFirstLeft(now) > 0 ? waiting.descendingIterator() : waiting.iterator();
+        while (running < concurrency && each.hasNext()) {
             Execution execution = each.next();
             if (execution.session == null || !execution.session.isCongested()) {
                 each.remove();
@@ -116,6 +128,21 @@ final class Handler {
                 starter.accept(execution);
             }
         }
+    }
+
+    /**
+     * Records that a request was cancelled or timed out. If it had waited, the queue is longer than its callers accept,
+     * and the oldest requests would be started only to be cancelled too. The newest then start first (adaptive LIFO),
+     * for long enough that the next cancellation of a sustained overload renews it.
+     */
+    void callerGaveUp(Execution request, long now) {
+        long waited = (request.isRunning ? request.startedAt : now) - request.acceptedAt;
+        newestFirstNanos = Math.max(newestFirstLeft(now), 2 * waited);
+        gaveUpAt = now;
+    }
+
+    private long newestFirstLeft(long now) {
+        return newestFirstNanos == 0 ? 0 : newestFirstNanos - (now - gaveUpAt);
     }
 
     /** Returns whether a call can be handed to the runtime without waiting here. */
@@ -154,15 +181,17 @@ final class Handler {
         prefetch = 0;
     }
 
-    /** Puts the sender of a job in line for a grant. */
+    /** Puts a sender in line for a grant. */
     void awaitGrant(Session sender) {
-        if (name.isQueue()) {
-            refused.add(sender);
-        }
+        refused.add(sender);
     }
 
     /** Divides the free capacity among the senders in line. */
     void grant(long now, SessionTable sessions) {
+        if (!name.isQueue()) {
+            announceSpareCapacity(sessions);
+            return;
+        }
         while (!refused.isEmpty() && free() > 0) {
             int jobs = (free() + refused.size() - 1) / refused.size();
             Session sender = refused.iterator().next();
@@ -172,6 +201,15 @@ final class Handler {
             reservation.until = now + RESERVATION_NANOS;
             reserved += jobs;
             sessions.send(sender, new CallMessage.Grant(name, jobs));
+        }
+    }
+
+    /** A responder reserves nothing, because a request that finds it full waits. */
+    private void announceSpareCapacity(SessionTable sessions) {
+        if (!refused.isEmpty() && waiting.isEmpty() && running < concurrency) {
+            int share = (concurrency - running + refused.size() - 1) / refused.size();
+            refused.forEach(caller -> sessions.send(caller, new CallMessage.Grant(name, share)));
+            refused.clear();
         }
     }
 

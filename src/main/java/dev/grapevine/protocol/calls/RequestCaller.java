@@ -62,6 +62,7 @@ final class RequestCaller {
     private final ClusterView cluster;
     private final CallStep step;
     private final Predicate<Responder> isResponsive;
+    private final RequestBalancer balancer;
 
     private final Map<Long, OpenRequest> open = new LinkedHashMap<>();
 
@@ -73,6 +74,7 @@ final class RequestCaller {
         this.directory = directory;
         this.cluster = cluster;
         this.step = step;
+        this.balancer = new RequestBalancer(sessions, directory, step);
         this.isResponsive = responder -> !responder.session.isStalled(step.now());
     }
 
@@ -118,8 +120,10 @@ final class RequestCaller {
         }
         if (call.isLookup) {
             step.emit(new CallEvent.Located(request.id(), candidates));
-        } else if (candidates.isEmpty() || isLate) {
-            fail(call, candidates.isEmpty() ? Cause.NO_RESPONDER : Cause.UNREACHABLE, Bytes.EMPTY);
+        } else if (candidates.isEmpty()) {
+            fail(call, Cause.NO_RESPONDER, unlinkedMember(request));
+        } else if (isLate) {
+            fail(call, Cause.UNREACHABLE, Bytes.EMPTY);
         } else {
             Responder responder = select(request, candidates);
             if (responder == null) {
@@ -128,6 +132,19 @@ final class RequestCaller {
             send(call, responder);
         }
         return true;
+    }
+
+    /** Returns the name of a member that may be a responder, but cannot state its offers for lack of a link. */
+    private Bytes unlinkedMember(CallCommand.Request request) {
+        if (cluster.isPartial()) {
+            return Bytes.EMPTY; // the index lists the responders without a link
+        }
+        return cluster.present().values().stream()
+                .filter(member -> request.member() == null || member.id().equals(request.member()))
+                .filter(member -> !sessions.hasLink(member.origin()))
+                .findFirst()
+                .map(member -> Bytes.utf8(member.name()))
+                .orElse(Bytes.EMPTY);
     }
 
     private List<Member> candidates(CallCommand.Request request) {
@@ -227,16 +244,45 @@ final class RequestCaller {
     }
 
     private void refused(OpenRequest call, Responder responder, CallMessage.Status status) {
+        Responder target = balancer.remove(call.request.id());
         if (call.hasReplies) {
             violated(call, responder, "a refusal after a reply");
-        } else if (status == CallMessage.Status.BUSY) {
+        } else if (status == CallMessage.Status.NOT_SERVED) {
+            directory.remove(responder);
+            resend(call, responder, null);
+        } else if (target == null || step.hasPassed(call.deadline)) {
             fail(call, Cause.OVERLOADED, Bytes.EMPTY);
         } else {
-            directory.remove(responder);
-            responder.callClosed();
-            call.responder = null;
+            resend(call, responder, target);
+        }
+    }
+
+    private void resend(OpenRequest call, Responder previous, @Nullable Responder target) {
+        previous.callClosed();
+        call.responder = null;
+        if (target != null && RequestBalancer.isOffered(target) && target.session.acceptsCalls()) {
+            send(call, target);
+            balancer.ask(target.name);
+        } else {
             routeOrPark(call);
         }
+    }
+
+    /** A request with a key or a member stays where it is. */
+    void waiting(Session session, CallMessage.Waiting notice) {
+        OpenRequest call = open.get(notice.id());
+        if (call == null || call.responder == null || call.responder.session != session) {
+            return;
+        }
+        if (!notice.isWaiting()) {
+            balancer.remove(notice.id());
+        } else if (call.request.key() == null && call.request.member() == null) {
+            balancer.add(notice.id(), call.responder);
+        }
+    }
+
+    void granted(Session session, CallMessage.Grant grant) {
+        balancer.granted(session, grant);
     }
 
     private void violated(OpenRequest call, Responder responder, String violation) {
@@ -254,6 +300,7 @@ final class RequestCaller {
     void tick() {
         select(call -> call.request.timeout() != 0 && step.hasPassed(call.deadline) && !parked.contains(call))
                 .forEach(call -> abort(call, Cause.TIMED_OUT, Bytes.EMPTY));
+        balancer.tick();
     }
 
     /** Fails the streams, or all requests. */
@@ -280,6 +327,7 @@ final class RequestCaller {
 
     private void end(OpenRequest call, CallEvent.Terminal event) {
         open.remove(call.request.id());
+        balancer.remove(call.request.id());
         if (call.responder == null) {
             parked.remove(call);
         } else {

@@ -72,6 +72,10 @@ final class Responder {
         }
     }
 
+    boolean hasRecentFailures(long now) {
+        return load(now) > open;
+    }
+
     boolean isLessBusyThan(Responder other, long now) {
         return load(now) * other.concurrency < other.load(now) * concurrency;
     }

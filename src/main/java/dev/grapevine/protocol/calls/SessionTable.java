@@ -121,6 +121,10 @@ final class SessionTable {
         return session != null && session.isIntroduced;
     }
 
+    boolean hasLink(Origin member) {
+        return member.equals(local.peer.origin()) || capable.containsKey(member) || incapable.contains(member);
+    }
+
     boolean hasPeers() {
         return !capable.isEmpty();
     }

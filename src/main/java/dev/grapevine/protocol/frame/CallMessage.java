@@ -119,7 +119,16 @@ public sealed interface CallMessage {
     /** Requests more replies of a stream, or with a demand of 0 cancels a request or stream. */
     record More(long id, int demand) implements CallMessage {}
 
-    /** Reserves capacity for a sender that was refused. It answers with at most that many jobs and a {@link GrantEnd}. */
+    /** States that a request waits for capacity at its responder, or that it has started after all. */
+    record Waiting(long id, boolean isWaiting) implements CallMessage {}
+
+    /** Asks for a waiting request back. The responder replies {@link Status#BUSY} unless the request has started. */
+    record Withdraw(long id) implements CallMessage {}
+
+    /**
+     * Reserves capacity for a sender that was refused. It answers with at most that many jobs and a {@link GrantEnd}. For
+     * a service, it only states the spare capacity.
+     */
     record Grant(CallName name, int jobs) implements CallMessage {
         @Override
         public int size() {
@@ -127,7 +136,7 @@ public sealed interface CallMessage {
         }
     }
 
-    /** Releases what is left of a {@link Grant}, and asks for another one if the sender has more jobs. */
+    /** Releases what is left of a {@link Grant}, and asks for another one if the sender has more jobs or waiting requests. */
     record GrantEnd(CallName name, boolean hasMore) implements CallMessage {
         @Override
         public int size() {

@@ -31,7 +31,8 @@ public sealed interface CallEvent {
      * A request or job ended without success.
      *
      * @param responder the member that received the last attempt, or null if none did
-     * @param detail the responder's untrusted description of a handler's failure; otherwise empty
+     * @param detail the responder's untrusted description of a handler's failure, or for {@code NO_RESPONDER} the name
+     *     of a member without a link; otherwise empty
      * @param attempts the number of attempts of a job
      */
     record Failed(long id, Cause cause, @Nullable Member responder, Bytes detail, int attempts) implements Terminal {}
@@ -101,4 +102,7 @@ public sealed interface CallEvent {
 
     /** Cancels a running handler, whose result is no longer needed. */
     record Abort(long execution) implements CallEvent {}
+
+    /** Interrupts the threads that a cancelled handler still blocks. */
+    record Interrupt(long execution) implements CallEvent {}
 }

@@ -23,10 +23,12 @@ public enum Capability {
     /** Takes part in call sessions, for requests and work queues. */
     CALLS(4),
     /** Skips the peers that have muted a stream, and accepts credit for patterns. */
-    INTEREST(5);
+    INTEREST(5),
+    /** Moves a request that waits at one responder to another. */
+    MOVING_REQUESTS(6);
 
     /** The newest protocol version of this release. */
-    public static final int LATEST_VERSION = 5;
+    public static final int LATEST_VERSION = 6;
 
     private final int since;
 

@@ -57,7 +57,7 @@ final class CallErrors {
     static RuntimeException of(CallEvent.Failed failed, CallName name, long timeout, @Nullable MemberId addressee) {
         Member responder = failed.responder();
         if (responder == null) {
-            return unsent(failed.cause(), name, addressee);
+            return unsent(failed, name, addressee);
         }
         String call = callTo(name, responder);
         return switch (failed.cause()) {
@@ -80,7 +80,8 @@ final class CallErrors {
         };
     }
 
-    private static RuntimeException unsent(CallEvent.Cause cause, CallName name, @Nullable MemberId addressee) {
+    private static RuntimeException unsent(CallEvent.Failed failed, CallName name, @Nullable MemberId addressee) {
+        CallEvent.Cause cause = failed.cause();
         if (name.isQueue()) {
             return cause == CallEvent.Cause.NO_RESPONDER
                     ? new NoResponderException("This node is stopping, and " + name + " has no worker")
@@ -89,6 +90,10 @@ final class CallErrors {
             return new NoResponderException("No responder of " + name + " was reachable before the deadline");
         } else if (cause != CallEvent.Cause.NO_RESPONDER) {
             return StoppedErrors.create();
+        } else if (failed.detail().length() > 0) {
+            return new NoResponderException("No responder of " + name + " is reachable. Member "
+                    + printable(failed.detail().utf8())
+                    + " may be one, but this node has no direct link to it, and calls do not use relays");
         }
         return new NoResponderException(
                 addressee == null ? "No member serves " + name : "Member " + addressee + " does not serve " + name);

@@ -198,6 +198,8 @@ public final class CallRuntime {
             handlers.demand(demand);
         } else if (event instanceof CallEvent.Abort abort) {
             handlers.abort(abort.execution());
+        } else if (event instanceof CallEvent.Interrupt interrupt) {
+            handlers.interrupt(interrupt.execution());
         } else if (event instanceof CallEvent.Recall recall) {
             handlers.recall(recall.execution());
         } else if (event instanceof CallEvent.Retrying retrying) {

@@ -174,7 +174,7 @@ final class Invocation implements CoreSubscriber<Object>, Runnable {
 
     /** Cancels the handler. One that blocks its thread still counts towards the concurrency until it returns. */
     void abort() {
-        boolean isInvoking = interruptInvokers(); // first, because a cancel hook may wait for a blocked handler
+        boolean isInvoking = markAborted();
         try {
             cancel();
         } finally {
@@ -184,12 +184,20 @@ final class Invocation implements CoreSubscriber<Object>, Runnable {
         }
     }
 
-    private synchronized boolean interruptInvokers() {
+    private synchronized boolean markAborted() {
         isAborted = true;
-        if (ownsThread) {
-            invokers.forEach(Thread::interrupt);
-        }
         return !invokers.isEmpty();
+    }
+
+    /** Cancels the handler and interrupts the threads that it blocks. */
+    void interrupt() {
+        synchronized (this) { // first, because a cancel hook may wait for a blocked handler
+            isAborted = true;
+            if (ownsThread) {
+                invokers.forEach(Thread::interrupt);
+            }
+        }
+        abort();
     }
 
     @Override
@@ -208,7 +216,7 @@ final class Invocation implements CoreSubscriber<Object>, Runnable {
 
     @Override
     public void onNext(Object value) {
-        if (isAborted) { // an interrupted source must not go on with its next element
+        if (isAborted) { // a cancelled source must not go on with its next element
             cancel();
             return;
         }
@@ -252,7 +260,7 @@ final class Invocation implements CoreSubscriber<Object>, Runnable {
         span.fail(error);
         Status status = error instanceof NonRetryableException ? Status.FAILED_PERMANENTLY : Status.FAILED;
         end(status, Bytes.utf8(CallErrors.describe(error)));
-        long failures = registration.failures.occurred(context.now());
+        long failures = registration.failures.occurred(context.now(), error);
         if (failures > 0) {
             log.warn(
                     "{}: the handler of {} failed (failures so far: {})",

@@ -155,6 +155,13 @@ final class LocalHandlers {
         }
     }
 
+    void interrupt(long execution) {
+        Invocation invocation = invocations.get(execution);
+        if (invocation != null) {
+            gateway.signals.add(invocation::interrupt);
+        }
+    }
+
     void beginStop() {
         isStopping = true;
     }
@@ -180,7 +187,7 @@ final class LocalHandlers {
         beginStop();
         Set<Long> executions = new TreeSet<>(invocations.keySet());
         executions.forEach(this::recall);
-        executions.forEach(this::abort);
+        executions.forEach(this::interrupt);
     }
 
     /** A handler, from its registration until its last invocation has ended. */

@@ -83,6 +83,11 @@ record ServiceView<Q, R>(
         }
 
         @Override
+        public boolean isStream() {
+            return execute.call().isStream();
+        }
+
+        @Override
         public Member sender() {
             return execute.sender();
         }

@@ -130,7 +130,7 @@ class CallFuzzTest {
         CallName name = NAMES.get(random.nextInt(NAMES.size()));
         int count = (int) Math.min(Integer.MAX_VALUE, extreme());
         int demand = Math.min(CallMessage.MAX_DEMAND, count);
-        return switch (random.nextInt(12)) {
+        return switch (random.nextInt(14)) {
             case 0 -> new Offer(name, count);
             case 1 -> random.nextBoolean() ? new Sync() : new Synced();
             case 2 -> new Part(Bytes.wrap(new byte[random.nextInt(100) == 0 ? MAX_PAYLOAD + 1 : 3]));
@@ -138,6 +138,8 @@ class CallFuzzTest {
             case 4 -> new Grant(name, count);
             case 5 -> new GrantEnd(name, random.nextBoolean());
             case 6, 7, 8 -> new Call(id(), name, extreme(), random.nextBoolean() ? 0 : demand, count, Bytes.EMPTY);
+            case 9 -> new CallMessage.Waiting(id(), random.nextBoolean());
+            case 10 -> new CallMessage.Withdraw(id());
             default -> new Reply(id(), STATUSES.get(random.nextInt(STATUSES.size())), count, Bytes.EMPTY);
         };
     }

@@ -32,6 +32,8 @@ final class CoreDriver implements ClusterView {
     final Member self;
     final List<Effect.Rejected> rejections = new ArrayList<>();
 
+    boolean peersMoveRequests = true;
+
     private final CallCore core;
     private final Map<Origin, Member> present = new LinkedHashMap<>();
     private final Map<Origin, List<CallSegment>> segments = new HashMap<>();
@@ -132,6 +134,11 @@ final class CoreDriver implements ClusterView {
     @Override
     public boolean isPartial() {
         return false;
+    }
+
+    @Override
+    public boolean movesRequests(Origin peer) {
+        return peersMoveRequests;
     }
 
     @Override
