@@ -358,6 +358,17 @@
       <artifactId>r2dbc-h2</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- For suspending handlers, which Spring invokes: the library does not compile against Kotlin. -->
+    <dependency>
+      <groupId>org.jetbrains.kotlin</groupId>
+      <artifactId>kotlin-reflect</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.jetbrains.kotlinx</groupId>
+      <artifactId>kotlinx-coroutines-reactor</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- Two real tracers, which only the execution "tracing" has. -->
     <dependency>
       <groupId>org.springframework.boot</groupId>
@@ -783,6 +794,7 @@
                 <exclude>none</exclude>
               </excludes>
               <classpathDependencyExcludes>
+                <classpathDependencyExclude>org.jetbrains.kotlin*:*</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework.boot:spring-boot-micrometer-tracing*</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework.boot:spring-boot-opentelemetry</classpathDependencyExclude>
                 <classpathDependencyExclude>io.micrometer:micrometer-tracing*</classpathDependencyExclude>
@@ -806,6 +818,7 @@
                 <exclude>none</exclude>
               </excludes>
               <classpathDependencyExcludes>
+                <classpathDependencyExclude>org.jetbrains.kotlin*:*</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework.cloud:*</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework.integration:*</classpathDependencyExclude>
               </classpathDependencyExcludes>
@@ -828,6 +841,7 @@
                 <exclude>none</exclude>
               </excludes>
               <classpathDependencyExcludes>
+                <classpathDependencyExclude>org.jetbrains.kotlin*:*</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework*:*</classpathDependencyExclude>
                 <classpathDependencyExclude>io.micrometer:*</classpathDependencyExclude>
                 <classpathDependencyExclude>io.netty:*</classpathDependencyExclude>

@@ -17,7 +17,10 @@ import java.lang.annotation.Target;
  *
  * <p>The method takes the value or its {@link dev.grapevine.request.Request}, and may block. It returns the reply, or a
  * {@code Mono}, {@code Flux} or {@code CompletableFuture} of it. The reply is empty if the method is {@code void}, or
- * returns an empty {@code Optional} or null instead of a plain value.
+ * returns an empty {@code Optional} or null instead of a plain value. A Kotlin {@code suspend} function works too.
+ *
+ * <p>A caller of {@code request} receives the first element of a {@code Flux}. If that is emitted within a transaction
+ * that is not read-only, the reply waits for the commit.
  *
  * <p>The responder starts when the application is ready, and finishes its running requests before any bean is
  * destroyed.

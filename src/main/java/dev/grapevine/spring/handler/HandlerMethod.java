@@ -8,6 +8,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Type;
+import java.lang.reflect.WildcardType;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Future;
@@ -17,7 +18,9 @@ import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import org.slf4j.LoggerFactory;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.core.CoroutinesUtils;
 import org.springframework.core.GenericTypeResolver;
+import org.springframework.core.KotlinDetector;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.MethodIntrospector.MetadataLookup;
 import org.springframework.core.ReactiveAdapter;
@@ -34,6 +37,13 @@ import reactor.core.publisher.Mono;
 record HandlerMethod(Class<?> beanClass, Method method, Annotation annotation) {
 
     private static final ReactiveAdapterRegistry ADAPTERS = ReactiveAdapterRegistry.getSharedInstance();
+
+    private static final boolean HAS_TRANSACTIONS =
+            isPresent("org.springframework.transaction.reactive.TransactionContext");
+
+    private static boolean isPresent(String className) {
+        return ClassUtils.isPresent(className, HandlerMethod.class.getClassLoader());
+    }
 
     /** Finds the workers and responders of a class, including inherited ones. */
     static List<HandlerMethod> of(Class<?> beanClass) {
@@ -62,8 +72,9 @@ record HandlerMethod(Class<?> beanClass, Method method, Annotation annotation) {
 
     /** Returns the type of the jobs or requests, or throws if the parameters do not tell it. */
     Type valueType() {
-        if (method.getParameterCount() != 1) {
-            throw invalid("it has " + method.getParameterCount() + " parameters. " + parameterRemedy(), null);
+        int parameters = method.getParameterCount() - (isSuspending() ? 1 : 0);
+        if (parameters != 1) {
+            throw invalid("it has " + parameters + " parameters. " + parameterRemedy(), null);
         }
         ResolvableType parameter = resolved(method.getGenericParameterTypes()[0]);
         ResolvableType value = takesEnvelope() ? parameter.getGeneric() : parameter;
@@ -93,8 +104,11 @@ record HandlerMethod(Class<?> beanClass, Method method, Annotation annotation) {
 
     /** Returns the type of the replies, or throws if the end of the method cannot be awaited. */
     Type replyType() {
-        ResolvableType result = resolved(method.getGenericReturnType());
-        if (isAsynchronous() || result.toClass() == Optional.class) {
+        ResolvableType result = resultType();
+        if (result.toClass().getName().equals("kotlin.Unit")) {
+            return Void.class;
+        }
+        if (ADAPTERS.getAdapter(result.toClass()) != null || result.toClass() == Optional.class) {
             ResolvableType element = result.getGeneric();
             return element.resolve() == null ? Object.class : element.getType();
         }
@@ -102,6 +116,23 @@ record HandlerMethod(Class<?> beanClass, Method method, Annotation annotation) {
             throw invalid("it returns a " + result + ". Return a CompletableFuture instead", null);
         }
         return boxed(result);
+    }
+
+    /** A suspending function declares its result in its last parameter, a {@code Continuation<? super T>}. */
+    private ResolvableType resultType() {
+        if (!isSuspending()) {
+            return resolved(method.getGenericReturnType());
+        }
+        Type continuation = method.getGenericParameterTypes()[method.getParameterCount() - 1];
+        Type result = ResolvableType.forType(continuation).getGeneric().getType();
+        return resolved(
+                result instanceof WildcardType wildcard && wildcard.getLowerBounds().length > 0
+                        ? wildcard.getLowerBounds()[0]
+                        : Object.class);
+    }
+
+    private boolean isSuspending() {
+        return KotlinDetector.isSuspendingFunction(method);
     }
 
     private boolean isAsynchronous() {
@@ -125,15 +156,31 @@ record HandlerMethod(Class<?> beanClass, Method method, Annotation annotation) {
         Method invocable = invocableOn(bean);
         ReflectionUtils.makeAccessible(invocable);
         boolean takesEnvelope = takesEnvelope();
+        Function<Object, Publisher<?>> invoker =
+                isSuspending() ? suspending(invocable, bean) : argument -> invoke(invocable, bean, argument);
         return call -> {
-            try {
-                return publisher(invocable.invoke(bean, takesEnvelope ? call : value(call)));
-            } catch (InvocationTargetException thrown) {
-                return Mono.error(thrown.getTargetException());
-            } catch (IllegalAccessException denied) {
-                return Mono.error(denied);
-            }
+            Publisher<?> result = invoker.apply(takesEnvelope ? call : value(call));
+            boolean takesFirst = call instanceof Request<?> request && !request.isStream() && !(result instanceof Mono);
+            return takesFirst && HAS_TRANSACTIONS ? CommittedReply.of(result) : result;
         };
+    }
+
+    private Publisher<?> invoke(Method invocable, Object bean, Object argument) {
+        try {
+            return publisher(invocable.invoke(bean, argument));
+        } catch (InvocationTargetException thrown) {
+            return Mono.error(thrown.getTargetException());
+        } catch (IllegalAccessException denied) {
+            return Mono.error(denied);
+        }
+    }
+
+    private Function<Object, Publisher<?>> suspending(Method invocable, Object bean) {
+        if (!KotlinDetector.isKotlinReflectPresent() || !isPresent("kotlinx.coroutines.reactor.MonoKt")) {
+            throw invalid("it is a suspending function. Add kotlin-reflect and kotlinx-coroutines-reactor", null);
+        }
+        // The second argument stands for the continuation.
+        return argument -> CoroutinesUtils.invokeSuspendingFunction(invocable, bean, new Object[] {argument, null});
     }
 
     private static Object value(Object call) {
