@@ -9,6 +9,8 @@ import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationConvention;
 import io.micrometer.observation.ObservationRegistry;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -43,7 +45,9 @@ public final class MicrometerTracing implements GrapevineTracing {
     private final DestinationTags tags;
     private final @Nullable ObservationConvention<PublishContext> publish;
     private final @Nullable ObservationConvention<ProcessContext> process;
-    private final AtomicBoolean hasWarned = new AtomicBoolean();
+
+    /** The names of the exception classes that were logged, of which the class path has only so many. */
+    private final Set<String> warned = ConcurrentHashMap.newKeySet();
 
     /**
      * Creates an instance with the default conventions, which tags up to
@@ -160,7 +164,7 @@ public final class MicrometerTracing implements GrapevineTracing {
 
     /** The warning names only the class, because the message may quote a received header. */
     private void failed(RuntimeException error) {
-        if (hasWarned.compareAndSet(false, true)) {
+        if (warned.add(error.getClass().getName())) {
             log.warn(
                     "An observation failed with {}, so a trace is incomplete. Enable DEBUG to see each failure",
                     error.getClass().getName());

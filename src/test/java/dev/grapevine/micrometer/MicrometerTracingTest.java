@@ -3,6 +3,7 @@ package dev.grapevine.micrometer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.LogLines;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.header.Headers;
 import dev.grapevine.queue.DeadLetter;
@@ -407,7 +408,15 @@ class MicrometerTracingTest {
         prices.serve(request -> Mono.just(String.valueOf(registry.getCurrentObservation() != null)))
                 .block(TIMEOUT);
 
-        assertThat(prices.request("tea").block(TIMEOUT)).isEqualTo("true");
+        List<String> warnings = LogLines.of(MicrometerTracing.class.getName(), () -> {
+            assertThat(prices.request("tea").block(TIMEOUT)).isEqualTo("true");
+            assertThat(prices.request("tea").block(TIMEOUT)).isEqualTo("true");
+        });
+
+        assertThat(warnings)
+                .satisfiesExactly(
+                        line -> assertThat(line).contains("IllegalArgumentException"),
+                        line -> assertThat(line).contains("IllegalStateException"));
     }
 
     private Headers sent(Mono<Void> publish) {

@@ -3,6 +3,7 @@ package dev.grapevine.spring.web;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
@@ -21,7 +22,10 @@ final class StreamCounts {
     final LongAdder refused = new LongAdder();
     final Map<ResetReason, LongAdder> resets = new EnumMap<>(ResetReason.class);
     private final AtomicLong nextRefusalWarning = new AtomicLong();
-    private final AtomicLong nextFailureWarning = new AtomicLong();
+
+    /** By the name of the exception class, so that a frequent failure does not hide a rare one. */
+    private final Map<String, AtomicLong> nextFailureWarnings = new ConcurrentHashMap<>();
+
     private final LongSupplier clock;
 
     StreamCounts(LongSupplier clock) {
@@ -45,7 +49,7 @@ final class StreamCounts {
     }
 
     void failed(RuntimeException error) {
-        if (isDue(nextFailureWarning)) {
+        if (isDue(nextFailureWarnings.computeIfAbsent(error.getClass().getName(), name -> new AtomicLong()))) {
             log.warn("The filter or mapper of a browser stream failed, so its client misses a value", error);
         }
     }
