@@ -276,6 +276,20 @@ public final class SimulatedCluster {
     }
 
     /**
+     * Restarts a member under a new id, as a real process does by default. It keeps its address and its disk.
+     *
+     * @param node the index of a member that has crashed or stopped
+     * @throws IllegalStateException if the member is running
+     */
+    public void replace(int node) {
+        if (isRunning(node)) {
+            throw new IllegalStateException("Node " + node + " is running; crash or stop it first");
+        }
+        nodes.get(node).renewId();
+        restart(node);
+    }
+
+    /**
      * Pauses a member's process; see {@link Faults#stall}.
      *
      * @param node the member

@@ -13,8 +13,8 @@ abstract class SimulatedMember {
 
     private final SimulationContext context;
     private final String name;
-    private final MemberId id;
     private final long skew;
+    private MemberId id;
     private SimulatedHost host;
     private int lives;
     private long epoch;
@@ -37,6 +37,12 @@ abstract class SimulatedMember {
     /** Sets the host on which the member starts next. */
     final void moveTo(SimulatedHost other) {
         host = other;
+    }
+
+    /** Gives the member a new id for its next run. */
+    final void renewId() {
+        SimulationRandom random = SimulationRandom.derive(context.seed(), "id of " + name + " after life " + lives);
+        id = new MemberId(random.nextLong(), random.nextLong());
     }
 
     /** Begins a run with a new process and a higher epoch. */

@@ -37,6 +37,25 @@ class DeadJobTest {
     }
 
     @Test
+    void theDefaultsRetryForAboutADay() {
+        QueueOptions<String> defaults = QueueOptions.defaults();
+        int scale = 1_000;
+        workUnlessDown(0);
+
+        jobs.await(jobs.queue(
+                        0,
+                        defaults.withBackoff(
+                                defaults.minBackoff().dividedBy(scale),
+                                defaults.enqueueMaxBackoff().dividedBy(scale)))
+                .enqueue("mail"));
+        jobs.settle(0);
+
+        assertThat(jobs.runs).hasSize(100);
+        assertThat(jobs.runs.get(99).at().minus(jobs.runs.get(0).at()).multipliedBy(scale))
+                .isBetween(Duration.ofHours(23), Duration.ofHours(27));
+    }
+
+    @Test
     void theAttemptsAndTheBackoffSurviveTheOwner() {
         workUnlessDown(1);
         Duration minute = Duration.ofMinutes(1);

@@ -1,0 +1,43 @@
+package dev.grapevine.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.TestScale;
+import org.junit.jupiter.api.Test;
+
+class EnqueueSimulationTest {
+
+    @Test
+    void deploysLoseRepeatAndReorderNoJob() {
+        Seeds.run("EnqueueSimulationTest", 100, seed -> {
+            EnqueueLedger ledger = run(seed, true, false);
+
+            assertThat(ledger.violations()).isEmpty();
+            assertThat(ledger.accepted()).isEqualTo(ledger.size());
+        });
+    }
+
+    @Test
+    void everyAcceptedJobIsDoneOrADeadLetterAfterPartitionsCrashesAndPauses() {
+        Seeds.run("EnqueueSimulationTest", TestScale.size(150, 1_000), seed -> {
+            EnqueueLedger ledger = run(seed, false, false);
+
+            assertThat(ledger.violations()).isEmpty();
+            assertThat(ledger.accepted()).isGreaterThan(ledger.size() / 4);
+        });
+    }
+
+    @Test
+    void theLedgerFindsTheJobsThatSendLoses() {
+        assertThat(run(1, false, true).violations()).anyMatch(violation -> violation.endsWith("is lost"));
+    }
+
+    private static EnqueueLedger run(long seed, boolean isGraceful, boolean usesSend) {
+        EnqueueScenario scenario = new EnqueueScenario(seed, isGraceful, usesSend);
+        scenario.run();
+        if (seed % 20 == 1) {
+            scenario.awaitEmptyStore();
+        }
+        return scenario.ledger;
+    }
+}
