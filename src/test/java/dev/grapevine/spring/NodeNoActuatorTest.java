@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.codec.Codecs;
 import dev.grapevine.observe.NodeState;
+import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -52,6 +54,8 @@ class NodeNoActuatorTest {
                             "grapevineCachesLifecycle",
                             "grapevineCachesReadiness",
                             "grapevineConnectionDetails",
+                            "grapevineDeadJobLifecycle",
+                            "grapevineQueuePostProcessor",
                             "grapevineEventScheduler",
                             "grapevineEventsLifecycle",
                             "grapevineEventTopic",
@@ -72,6 +76,19 @@ class NodeNoActuatorTest {
                             "grapevine.tls-dev.grapevine.spring.GrapevineTlsProperties");
         }
         assertThat(grapevine.state()).isEqualTo(NodeState.STOPPED);
+    }
+
+    @Test
+    void aJobIsEnqueuedWithoutSpringsTransactionSupport() {
+        try (ConfigurableApplicationContext context = new SpringApplicationBuilder(App.class)
+                .web(WebApplicationType.NONE)
+                .properties(Map.of("spring.application.name", "plain", "grapevine.bind", "127.0.0.1:0"))
+                .run()) {
+            var mails = context.getBean(Grapevine.class).queue("mails", Codecs.utf8());
+
+            assertThat(mails.enqueue("ada").flatMap(mails::cancel).block(Duration.ofSeconds(20)))
+                    .isTrue();
+        }
     }
 
     @Test
