@@ -45,6 +45,8 @@ function show() {
   // Prefer an instance that LiveCluster restarts over one that was started manually.
   const victim = others.filter(member => /^live-\d$/.test(member.name)).pop() ?? others[others.length - 1] ?? present[0];
   if (victim?.pid) byId('kill').textContent = `kill -9 ${victim.pid}`;
+  const self = present.find(member => member.id === members.self);
+  if (self?.pid) byId('kill-sender').textContent = `kill -9 ${self.pid}`;
   mesh.draw();
 }
 

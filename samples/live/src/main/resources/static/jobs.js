@@ -1,4 +1,5 @@
-// The jobs panel: a column per instance, with the backlog of the jobs it sent and the latest attempts it ran.
+// The jobs panel: a column per instance, with the unfinished jobs in its replica and the latest attempts it ran.
+// The instances are polled directly, so the panel keeps working when the page's own instance is killed.
 
 import {byId, element} from './dom.js';
 import {send} from './send.js';
@@ -14,7 +15,7 @@ export class Jobs {
     byId('workers').replaceChildren(...this.copies.answering().map(({copy}) => this.column(copy)));
   }
 
-  column({name, cutSince, backlog, attempts}) {
+  column({name, cutSince, unfinished, attempts}) {
     const column = element('li', 'worker');
     column.dataset.name = name;
     column.dataset.cut = cutSince > 0;
@@ -22,7 +23,7 @@ export class Jobs {
     head.append(
       element('span', 'copy-name', name),
       element('span', 'sees', cutSince > 0 ? 'isolated' : ''),
-      element('span', 'value backlog', `backlog ${backlog}`));
+      element('span', 'value unfinished', `${unfinished} unfinished`));
     const list = element('ol', 'attempts');
     list.append(...attempts.map(each => this.row(each)));
     column.append(head, list);

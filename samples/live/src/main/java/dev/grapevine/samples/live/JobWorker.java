@@ -39,7 +39,7 @@ class JobWorker {
     private synchronized Attempt begin(Job<Jobs.Task> job) {
         long now = System.currentTimeMillis();
         Attempt attempt = new Attempt(
-                job.sender().name(), job.value().number(), job.attempt(), now, now + JOB_DURATION.toMillis(), false);
+                job.value().sender(), job.value().number(), job.attempt(), now, now + JOB_DURATION.toMillis(), false);
         attempts.add(0, attempt);
         if (attempts.size() > HISTORY_SIZE) {
             attempts.remove(HISTORY_SIZE);

@@ -102,9 +102,9 @@ public final class LiveCluster {
                     .append('\n');
         }
         text.append("\nIsolate an instance on any page, change flags on both sides, then heal the partition.\n");
-        text.append("Submit jobs and isolate another instance to see its jobs move.\n");
-        text.append("Kill an instance and watch the others:  kill -9 ")
-                .append(instances[SIZE - 1].pid())
+        text.append("Enqueue jobs on the first page, then kill their sender. The others finish them.\n");
+        text.append("Kill the first instance:                kill -9 ")
+                .append(instances[0].pid())
                 .append('\n');
         text.append("Add a fourth from a second terminal:    mvn -Prun-live,one -Dport=8084")
                 .append(DemoTls.isEnabled() ? " -Dlive.tls\n" : "\n");

@@ -42,7 +42,7 @@ class LiveController {
     /** A request to set a flag. */
     record FlagRequest(boolean enabled) {}
 
-    /** A request to submit jobs. */
+    /** A request to enqueue jobs. */
     record JobsRequest(int count) {}
 
     /** A request to isolate this instance or to heal the partition. */
@@ -113,12 +113,12 @@ class LiveController {
 
     @PostMapping("/jobs")
     @ResponseStatus(HttpStatus.ACCEPTED)
-    void submit(@RequestBody JobsRequest request) {
+    Mono<Void> enqueue(@RequestBody JobsRequest request) {
         if (request.count() < 1 || request.count() > MAX_JOBS) {
             throw new ResponseStatusException(
                     HttpStatus.BAD_REQUEST, "count must be 1 to " + MAX_JOBS + ", but was " + request.count());
         }
-        jobs.submit(request.count());
+        return jobs.enqueue(request.count());
     }
 
     @GetMapping("/replica")

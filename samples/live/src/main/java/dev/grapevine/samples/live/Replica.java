@@ -19,7 +19,7 @@ class Replica {
      * @param cutSince the start of the partition in epoch milliseconds, or 0 if there is none
      * @param sees the number of members in this instance's view, including itself
      * @param flags the contents of the local replica
-     * @param backlog the number of unfinished jobs that this instance has sent
+     * @param unfinished the number of unfinished jobs in the local replica
      * @param attempts the latest jobs that this instance has run
      * @param ports the HTTP ports of all instances seen so far, so that the page can also poll unreachable members
      */
@@ -28,7 +28,7 @@ class Replica {
             long cutSince,
             int sees,
             Map<String, Flags.Flag> flags,
-            long backlog,
+            long unfinished,
             List<JobWorker.Attempt> attempts,
             Set<String> ports) {}
 
@@ -56,7 +56,7 @@ class Replica {
                 partition.since(),
                 grapevine.members().size(),
                 flags.snapshot(),
-                jobs.backlog(),
+                jobs.unfinished(),
                 worker.attempts(),
                 Set.copyOf(ports));
     }

@@ -105,15 +105,17 @@ class LiveApiTest {
                 .expectComplete()
                 .verify(SOON);
 
-        StepVerifier.create(named("flag")
-                        .filter(shown -> shown.get("value") == null)
-                        .next())
+        StepVerifier.create(named("flag").take(2))
+                .expectNextCount(1) // the current value, so the stream is open before the removal
                 .then(() -> client.delete()
                         .uri("/api/flags/beta")
                         .exchange()
                         .expectStatus()
                         .isNoContent())
-                .assertNext(shown -> assertThat(shown).containsEntry("key", "beta"))
+                .assertNext(shown -> {
+                    assertThat(shown).containsEntry("key", "beta");
+                    assertThat(shown.get("value")).isNull();
+                })
                 .expectComplete()
                 .verify(SOON);
     }
@@ -164,7 +166,7 @@ class LiveApiTest {
         await().atMost(SOON).untilAsserted(() -> replica()
                 .jsonPath("$.attempts[*].done")
                 .isEqualTo(List.of(false, true, true))
-                .jsonPath("$.backlog")
+                .jsonPath("$.unfinished")
                 .isEqualTo(1));
     }
 

@@ -6,8 +6,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -176,7 +178,7 @@ class LivePageTest {
                 .allMatch(name -> texts(".worker[data-name=" + name + "] [data-state=running]")
                                 .size()
                         == 2));
-        assertThat(texts(".backlog").get(0)).matches("backlog [1-9]\\d?");
+        assertThat(texts(".unfinished")).allMatch(text -> text.matches("[1-9]\\d? unfinished"));
         cutButton("live-3").click();
         toggle("dark-launch", "live-3"); // so that the README's screenshot also shows diverged replicas
 
@@ -184,11 +186,11 @@ class LivePageTest {
         assertThat(texts(".worker[data-name=live-3] .job")).containsAll(texts(".retried .job"));
         shoot("jobs-moved", "light");
         shoot("jobs-moved-dark", "dark");
-        await("the others to finish all jobs", () -> texts(".backlog")
-                .equals(List.of("backlog 0", "backlog 0", "backlog 0")));
+        await("the others to finish all jobs", () -> unfinished().equals(List.of(0, 0)));
 
         cutButton("live-3").click();
         await("the third to be seen", () -> alive().equals(List.of("live-1", "live-2", "live-3")));
+        await("the third to learn that they are done", () -> unfinished().equals(List.of(0, 0, 0)));
     }
 
     @Test
@@ -243,6 +245,30 @@ class LivePageTest {
 
     @Test
     @Order(9)
+    void theJobsOfAKilledSenderFinishOnTheOtherInstances() throws Exception {
+        browser.switchTo().window(secondTab);
+        await("the command", () -> texts("#kill-sender")
+                .equals(List.of("kill -9 " + cluster.instance(1).pid())));
+        await("three idle instances", () -> unfinished().equals(List.of(0, 0, 0)));
+        browser.findElement(By.id("submit-jobs")).click();
+        await("all to have the jobs", () -> unfinished().stream().allMatch(count -> count > 6));
+        cluster.kill(1);
+
+        Set<String> done = new HashSet<>();
+        await("the others to finish all jobs", () -> {
+            texts(".worker:not([data-name=live-2]) [data-state=done] .job").stream()
+                    .filter(job -> job.startsWith("live-2 "))
+                    .forEach(done::add);
+            return done.size() == 18 && unfinished().equals(List.of(0, 0));
+        });
+        shoot("sender-killed", "light");
+
+        cluster.start(1);
+        await("the sender to be back, without jobs", () -> unfinished().equals(List.of(0, 0, 0)));
+    }
+
+    @Test
+    @Order(10)
     void thePageFitsATelephoneAndHasNoErrorsOfItsOwn() throws IOException {
         browser.switchTo().window(firstTab);
         await("three members", () -> alive().size() == 3);
@@ -257,7 +283,7 @@ class LivePageTest {
     }
 
     @Test
-    @Order(10)
+    @Order(11)
     void theFlagsSurviveTheDeathOfAllInstances() throws Exception {
         for (int index = 0; index < Cluster.SIZE; index++) {
             cluster.kill(index);
@@ -276,6 +302,13 @@ class LivePageTest {
         assertThat(List.of(isOn("beta-search"), isOn("dark-launch"), isOn("new-checkout")))
                 .containsExactly(true, false, true);
         shoot("all-restarted", "light");
+    }
+
+    /** The unfinished jobs according to each instance that is running and not isolated. */
+    private static List<Integer> unfinished() {
+        return texts(".worker[data-cut=false] .unfinished").stream()
+                .map(text -> Integer.valueOf(text.replace(" unfinished", "")))
+                .toList();
     }
 
     /** What makes the page or its table scroll sideways. */
