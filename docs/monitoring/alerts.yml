@@ -197,7 +197,7 @@ groups:
           remedy: List them with `deadJobs()`, then `retry` or `drop` each. They are deleted after 14 days by default.
 
       - alert: GrapevineQueueNearCapacity
-        # Three quarters of the default capacity.
+        # Near the limit of a queue with a heap of 512 MiB. The default capacity is 256 MiB.
         expr: max by (cluster, namespace, job, application, queue) (grapevine_jobs_stored_bytes) > 96 * 1024 * 1024
         for: 5m
         labels: {severity: warning}

@@ -30,7 +30,7 @@ public interface DeadJob<T> {
     /** {@return the number of attempts} */
     int attempts();
 
-    /** {@return the description of the last failure; for a handler's error, its simple class name and message} */
+    /** {@return the description of the last failure; for a handler's error, the simple class names and messages of it and its root cause} */
     String error();
 
     /** {@return when the job was enqueued, or last run again with {@link WorkQueue#retry}} */

@@ -36,7 +36,8 @@ public final class JobOptions {
 
     /**
      * Returns a copy with the job's id. While a job with this id is delayed, waiting, running or being retried in the
-     * queue, enqueuing another one succeeds and changes nothing. A dead letter with this id is replaced.
+     * queue, enqueuing another one succeeds and changes nothing. A dead letter with this id is replaced, and so is a job
+     * whose own handler enqueues its id.
      *
      * @param id 1 to {@value #MAX_ID_LENGTH} characters
      * @return the modified copy

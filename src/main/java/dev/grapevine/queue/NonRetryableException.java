@@ -18,7 +18,7 @@ public class NonRetryableException extends RuntimeException {
      * Creates the exception with a cause.
      *
      * @param message the reason, which the sender receives
-     * @param cause the cause, which only the worker logs
+     * @param cause the cause, which the worker logs, and the dead letter of an enqueued job names
      */
     public NonRetryableException(String message, Throwable cause) {
         super(message, cause);

@@ -82,7 +82,7 @@ public interface WorkQueue<T> {
      * @return a {@code Mono}, as for {@link #enqueue(Object)}
      */
     default Mono<String> enqueue(T job, JobOptions options) {
-        return Mono.defer(() -> prepare(job, options).enqueue());
+        return prepare(job, options).flatMap(PreparedJob::enqueue);
     }
 
     /**
@@ -91,12 +91,10 @@ public interface WorkQueue<T> {
      *
      * @param job the job
      * @param options the options
-     * @return the job, which holds no resources
-     * @throws BacklogFullException if the queue is full
-     * @throws IllegalArgumentException if the job is too large or cannot be encoded
-     * @throws IllegalStateException if the node is not bound or has stopped
+     * @return a {@code Mono} that emits the job on the subscriber's thread, or fails as {@link #enqueue(Object)} does
+     *     for a job that it refuses. The job holds no resources
      */
-    default PreparedJob prepare(T job, JobOptions options) {
+    default Mono<PreparedJob> prepare(T job, JobOptions options) {
         throw unsupported();
     }
 

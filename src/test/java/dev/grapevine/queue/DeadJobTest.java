@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import dev.grapevine.header.Headers;
+import java.net.ConnectException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -159,6 +160,29 @@ class DeadJobTest {
         assertThat(jobs.queue(2).stats().dead()).isOne();
         jobs.cluster.advance(Duration.ofMinutes(1));
         assertThat(jobs.cluster.node(2).queueStats()).isEmpty();
+    }
+
+    @Test
+    void aClockThatJumpsAheadExpiresNoDeadLetter() {
+        deadLetter(ONCE);
+
+        jobs.cluster.faults().clock(2, Duration.ofDays(30));
+        jobs.cluster.advance(Duration.ofSeconds(30));
+
+        assertThat(jobs.queue(0).stats().dead()).isOne();
+    }
+
+    @Test
+    void theErrorNamesTheRootCause() {
+        jobs.work(
+                job -> Mono.error(new RuntimeException("Mail failed", new Exception(new ConnectException("refused")))),
+                1);
+
+        jobs.await(jobs.queue(0, ONCE).enqueue("mail"));
+        jobs.settle(0);
+
+        assertThat(jobs.await(jobs.queue(0).deadJobs().single()).error())
+                .isEqualTo("RuntimeException: Mail failed; caused by ConnectException: refused");
     }
 
     private String deadLetter(QueueOptions<String> options) {

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -89,6 +90,64 @@ class EnqueueTest {
         jobs.settle(2);
 
         assertThat(jobs.started()).containsExactly("first", "second");
+    }
+
+    @Test
+    void aHandlerReschedulesItsOwnId() {
+        JobOptions later = JobOptions.defaults().withId("sync").withDelay(Duration.ofSeconds(10));
+        jobs.work(
+                job -> job.value().length() == 3
+                        ? Mono.empty()
+                        : jobs.sleep(Duration.ofSeconds(1)).then(jobs.queue(1).enqueue(job.value() + "+", later)),
+                1);
+
+        jobs.await(jobs.queue(0).enqueue("a", later));
+        jobs.settle(0);
+
+        assertThat(jobs.started()).containsExactly("a", "a+", "a++");
+    }
+
+    @Test
+    void aFullQueueTakesDuplicatesAndFollowUpJobsAndSoDrains() {
+        QueueOptions<String> small = QueueOptions.<String>defaults().withCapacityBytes(100_000);
+        Function<Integer, Mono<String>> enqueue =
+                i -> jobs.queue(0, small).enqueue("first", JobOptions.defaults().withId("job" + i));
+        long accepted = jobs.await(Flux.range(0, 200)
+                .concatMap(enqueue)
+                .onErrorComplete(BacklogFullException.class)
+                .count());
+        assertThat(jobs.await(enqueue.apply(0))).isEqualTo("job0");
+
+        jobs.work(job -> job.value().equals("first") ? jobs.queue(1, small).enqueue("second") : Mono.empty(), 1);
+        jobs.settle(0);
+
+        assertThat(accepted).isLessThan(200);
+        assertThat(jobs.done).filteredOn("second"::equals).hasSize((int) accepted);
+    }
+
+    @Test
+    void manySmallBulksDoNotOvertakeAnEarlierSingleJob() {
+        jobs.enqueue(0, 10);
+        jobs.await(Flux.range(0, 100)
+                .concatMap(i -> jobs.queue(0).enqueue("single"))
+                .then());
+        jobs.await(Flux.range(0, 100)
+                .flatMap(i -> jobs.queue(0).enqueueAll(Flux.just("a", "b")))
+                .then());
+
+        jobs.work(Duration.ofSeconds(1), 1);
+        jobs.settle(0);
+
+        assertThat(jobs.started().subList(10, 110)).containsOnly("single");
+    }
+
+    @Test
+    void aBulkWithAnIdleSourceFailsWhenTheNodeStops() {
+        StepVerifier.create(jobs.queue(0).enqueueAll(Flux.just("a").concatWith(Flux.never())))
+                .then(() -> jobs.stop(0))
+                .expectNextCount(1)
+                .expectError(IllegalStateException.class)
+                .verify(Duration.ofSeconds(30));
     }
 
     @Test
@@ -188,7 +247,9 @@ class EnqueueTest {
                 .collectList());
         jobs.cluster.advance(Duration.ofSeconds(1));
 
-        assertThatThrownBy(() -> jobs.queue(2, small).prepare("more", JobOptions.defaults()))
+        assertThatThrownBy(() -> jobs.queue(2, small)
+                        .prepare("more", JobOptions.defaults())
+                        .block())
                 .isInstanceOf(BacklogFullException.class)
                 .hasMessageContainingAll(
                         "'mails' is full and has no worker", "of 20000 bytes", accepted.size() + " waiting");
@@ -243,7 +304,7 @@ class EnqueueTest {
     void headersThatLeaveNoSpaceForTheIdAreRefused() {
         JobOptions options = JobOptions.defaults().withHeaders(Headers.of("a", "x".repeat(Headers.MAX_BYTES - 10)));
 
-        assertThatThrownBy(() -> jobs.queue(0).prepare("mail", options))
+        assertThatThrownBy(() -> jobs.queue(0).prepare("mail", options).block())
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("bytes of headers");
     }
@@ -255,7 +316,8 @@ class EnqueueTest {
                 .verifyErrorSatisfies(error -> assertThat(error).hasMessageContaining("not bound"));
         unbound.stop().block();
 
-        PreparedJob prepared = jobs.queue(0).prepare("mail", JobOptions.defaults());
+        PreparedJob prepared =
+                jobs.queue(0).prepare("mail", JobOptions.defaults()).block();
         jobs.stop(0);
         assertThatThrownBy(() -> jobs.await(prepared.enqueue())).hasStackTraceContaining("stopped");
     }

@@ -94,6 +94,37 @@ class JobHandoverTest {
     }
 
     @Test
+    void aTimeoutAfterTheSenderHasGoneCountsAsAFailedAttempt() {
+        JobCluster jobs = new JobCluster(3);
+        jobs.work(job -> Mono.never(), 1);
+        QueueOptions<String> once =
+                QueueOptions.<String>defaults().withMaxAttempts(1).withTimeout(Duration.ofSeconds(30));
+        jobs.await(jobs.queue(0, once).enqueue("mail"));
+
+        jobs.cluster.crash(0);
+        jobs.settle(1);
+
+        assertThat(jobs.runs).hasSize(1);
+        assertThat(jobs.await(jobs.queue(2).deadJobs().single()).error()).contains("timed out");
+    }
+
+    @Test
+    void repeatedKillsNeitherGiveUpNorSerializeJobsThatNeverRan() {
+        JobCluster jobs = new JobCluster(1, builder -> builder.storage(SyncPolicy.EVERY_SECOND));
+        jobs.enqueue(0, 160);
+        for (int i = 0; i < 5; i++) {
+            jobs.cluster.crash(0);
+            jobs.restart(0);
+            jobs.cluster.advance(Duration.ofMinutes(1));
+        }
+
+        jobs.work(Duration.ofSeconds(1), 0);
+        jobs.cluster.advance(Duration.ofSeconds(11));
+
+        assertThat(jobs.done).hasSize(160);
+    }
+
+    @Test
     void theOrderOfAKeyHoldsAcrossARollingRestart() {
         JobCluster jobs = new JobCluster(3);
         jobs.work(JOB, 0, 1, 2);

@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 /** Accounts for every job of a simulation, from outside the cluster. */
 final class EnqueueLedger {
 
+    /** Stands for the id of a job of {@code send}, which its sender does not learn. */
+    static final String SENT = "sent";
+
     enum Kind {
         PLAIN,
         DELAYED,
@@ -86,7 +89,7 @@ final class EnqueueLedger {
 
     Entry started(String value, String id, Duration now) {
         Entry entry = entries.get(Integer.parseInt(value));
-        check(entry.id == null || entry.id.equals(id), entry + " ran under the id " + id);
+        check(entry.id == null || entry.id.equals(SENT) || entry.id.equals(id), entry + " ran under the id " + id);
         check(now.compareTo(entry.notBefore) >= 0, entry + " ran at " + now + ", before " + entry.notBefore);
         if (isGraceful) {
             Entry predecessor = predecessors.get(entry);

@@ -217,7 +217,7 @@ final class EnqueueScenario {
         String value = String.valueOf(entry.number);
         if (usesSend) {
             queue.send(value).onErrorComplete().subscribe();
-            entry.id = "";
+            ledger.accepted(entry, EnqueueLedger.SENT, null);
             return;
         }
         queue.enqueue(value, options)

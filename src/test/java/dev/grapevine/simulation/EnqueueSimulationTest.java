@@ -3,6 +3,8 @@ package dev.grapevine.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.TestScale;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class EnqueueSimulationTest {
@@ -29,7 +31,10 @@ class EnqueueSimulationTest {
 
     @Test
     void theLedgerFindsTheJobsThatSendLoses() {
-        assertThat(run(1, false, true).violations()).anyMatch(violation -> violation.endsWith("is lost"));
+        Stream<String> violations =
+                LongStream.rangeClosed(1, 20).boxed().flatMap(seed -> run(seed, false, true).violations().stream());
+
+        assertThat(violations.findFirst()).get().asString().endsWith("was accepted and is lost");
     }
 
     private static EnqueueLedger run(long seed, boolean isGraceful, boolean usesSend) {

@@ -2,6 +2,7 @@ package dev.grapevine.protocol.jobs;
 
 import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.protocol.step.CallCommand;
 import dev.grapevine.protocol.step.CallEvent;
 import java.util.ArrayList;
@@ -21,12 +22,17 @@ final class AttemptScheduler implements JobIndex.Listener {
     /** The number of jobs of one lane that are submitted at a time. */
     private static final int WINDOW = 8_192;
 
+    /** The number of suspects of one queue that run at a time, so that a crash narrows them down. */
+    private static final int SUSPECT_WINDOW = 16;
+
+    private static final long[] SUSPECT_GROUPS = {JobLane.SUSPECTS, JobLane.SOLITARY};
     private static final long MILLISECOND = 1_000_000;
 
     private final JobIndex index;
     private final JobTable table;
     private final RetryPolicy retries;
     private final Predicate<JobEntry> isRunningHere;
+    private final Predicate<CallName> hasWorker;
     private final JobEffects out;
 
     private final Map<Long, JobEntry> calls = new LinkedHashMap<>();
@@ -40,11 +46,17 @@ final class AttemptScheduler implements JobIndex.Listener {
     private int agreements;
 
     AttemptScheduler(
-            JobIndex index, JobTable table, RetryPolicy retries, Predicate<JobEntry> isRunningHere, JobEffects out) {
+            JobIndex index,
+            JobTable table,
+            RetryPolicy retries,
+            Predicate<JobEntry> isRunningHere,
+            Predicate<CallName> hasWorker,
+            JobEffects out) {
         this.index = index;
         this.table = table;
         this.retries = retries;
         this.isRunningHere = isRunningHere;
+        this.hasWorker = hasWorker;
         this.out = out;
     }
 
@@ -91,9 +103,19 @@ final class AttemptScheduler implements JobIndex.Listener {
     }
 
     private void resumeSuspects(QueueIndex queue) {
-        JobLane suspects = ownLane(queue, JobLane.SUSPECTS);
-        if (suspects != null) {
-            dirty.add(suspects);
+        for (long group : SUSPECT_GROUPS) {
+            JobLane suspects = ownLane(queue, group);
+            if (suspects != null) {
+                dirty.add(suspects);
+            }
+        }
+    }
+
+    /** Suspects wait for a worker before they are marked as running. */
+    void workersChanged() {
+        JobOwner self = index.findOwner(index.self);
+        if (self != null) {
+            dirty.addAll(self.lanes.values());
         }
     }
 
@@ -125,15 +147,22 @@ final class AttemptScheduler implements JobIndex.Listener {
     }
 
     private boolean hasCapacity(JobLane lane) {
+        if (!lane.hasSuspects()) {
+            return lane.inFlight < WINDOW;
+        }
+        JobLane running = ownLane(lane.key.queue(), JobLane.RUNNING);
+        if (running == null) {
+            return hasWorker.test(lane.key.queue().name);
+        }
         return lane.key.group() == JobLane.SUSPECTS
-                ? ownLane(lane.key.queue(), JobLane.RUNNING) == null
-                : lane.inFlight < WINDOW;
+                && running.due.size() < SUSPECT_WINDOW
+                && running.due.stream().allMatch(entry -> entry.state.crashes() <= JobIndex.SUSPECT_CRASHES);
     }
 
     private void start(JobEntry entry, JobLane lane) {
         if (entry.orderKey != null && entry.state.position() == 0) {
             table.update(entry, entry.state.withPosition(index.nextPosition()));
-        } else if (lane.key.group() == JobLane.SUSPECTS) {
+        } else if (lane.hasSuspects()) {
             table.update(entry, entry.state.with(JobState.Phase.RUNNING, index.self));
         } else {
             entry.call = out.submit(id -> attempt(id, entry));

@@ -130,7 +130,7 @@ final class JobAdopter {
         Time lostAt = lane.owner.absentSince;
         return lostAt != null
                 && lane.owner.releasedAt == null
-                && lane.key.group() != JobLane.SUSPECTS
+                && !lane.hasSuspects()
                 && lane.suspected < SUSPECTS_PER_LANE
                 && entry.state.time() <= lostAt.wallMillis()
                 && !entry.queue.isBlocked(entry);

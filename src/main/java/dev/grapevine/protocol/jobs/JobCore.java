@@ -5,6 +5,7 @@ import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.CallMessage;
+import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.protocol.step.CallEvent;
 import dev.grapevine.protocol.step.Time;
 import java.util.List;
@@ -62,11 +63,13 @@ public final class JobCore {
      *
      * @param expectedMembers the expected size of the cluster, or 0 if it is not configured
      * @param isOpen tests whether this member has opened a queue
+     * @param hasWorker tests whether a queue has a worker; {@link #workersChanged} must follow each change
      */
     public JobCore(
             Origin self,
             int expectedMembers,
             Predicate<String> isOpen,
+            Predicate<CallName> hasWorker,
             RandomGenerator random,
             Time now,
             JobEffects out) {
@@ -74,7 +77,7 @@ public final class JobCore {
         this.table = new JobTable(index, out);
         this.retries = new RetryPolicy(index, table, random, out);
         this.workers = new WorkerTracker(index, table, retries, out);
-        this.attempts = new AttemptScheduler(index, table, retries, workers::isRunning, out);
+        this.attempts = new AttemptScheduler(index, table, retries, workers::isRunning, hasWorker, out);
         this.adopter = new JobAdopter(index, table, retries, expectedMembers, isOpen, out);
         this.out = out;
         this.sweepAt = now.nanos();
@@ -83,7 +86,7 @@ public final class JobCore {
 
     /** Returns the bytes of heap that a job counts against the limits. */
     public static long size(Bytes key, NewJob job) {
-        return JobEntry.size(key, JobFormat.length(job));
+        return JobEntry.size(key, JobFormat.length(job), job.orderKey());
     }
 
     /** Begins a turn. Returns false if the store has more changes than one turn reads, which ends the turn. */
@@ -102,10 +105,14 @@ public final class JobCore {
         table.written(store);
     }
 
-    /** Stores a job, unless one with its id exists that is not a dead letter. */
-    public void enqueue(Bytes key, NewJob job) {
+    /**
+     * Stores a job, unless one with its id exists that is not a dead letter.
+     *
+     * @param replaced the serial of a job that the new one replaces in any case, or 0
+     */
+    public void enqueue(Bytes key, NewJob job, long replaced) {
         JobEntry existing = index.get(key);
-        if (existing == null || existing.state.isDead()) {
+        if (existing == null || existing.state.isDead() || existing.state.serial() == replaced) {
             long position = job.orderKey() != null && job.delay() > 0 ? 0 : index.nextPosition();
             long serial = JobIds.unique(index.self, ++lastSerial);
             table.add(
@@ -113,9 +120,12 @@ public final class JobCore {
         }
     }
 
-    /** Returns whether another member owns a job with this key, which may therefore have ended without this one knowing. */
-    public boolean isOwnedElsewhere(Bytes key) {
+    /** Returns whether the job with this key may have ended elsewhere, or the one to be replaced has yet to arrive. */
+    public boolean mayBeOutdated(Bytes key, long replaced) {
         JobEntry entry = index.get(key);
+        if (replaced != 0) {
+            return entry == null || entry.state.serial() != replaced;
+        }
         return entry != null && !entry.state.isDead() && !index.isMine(entry);
     }
 
@@ -136,7 +146,7 @@ public final class JobCore {
             return false;
         }
         NewJob job = entry.decode().job();
-        enqueue(key, new NewJob(true, 0, job.orderKey(), job.bulk(), job.policy(), job.headers(), job.payload()));
+        enqueue(key, new NewJob(true, 0, job.orderKey(), job.bulk(), job.policy(), job.headers(), job.payload()), 0);
         return true;
     }
 
@@ -147,6 +157,10 @@ public final class JobCore {
     /** Takes the result of an attempt that this member submitted; {@code error} describes a failure. */
     public void attemptEnded(CallEvent.Terminal result, String error) {
         attempts.ended(result, error);
+    }
+
+    public void workersChanged() {
+        attempts.workersChanged();
     }
 
     /** Takes note that a local worker has received an attempt, from any member. */

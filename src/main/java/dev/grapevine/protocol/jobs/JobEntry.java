@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
 final class JobEntry {
 
     /** The heap that a job takes on a member beside its key and value, in the store and the index, with a state. */
-    private static final int OVERHEAD_BYTES = 800;
+    private static final int OVERHEAD_BYTES = 600;
+
+    /** The heap of the order of a key. */
+    private static final int ORDER_BYTES = 200;
 
     static final Comparator<JobEntry> BY_POSITION = (one, other) -> {
         int order = Long.compare(one.state.position(), other.state.position());
@@ -56,13 +59,13 @@ final class JobEntry {
     }
 
     /** The key is counted again for the state. */
-    static long size(Bytes key, int valueLength) {
-        return OVERHEAD_BYTES + 2L * key.length() + valueLength;
+    static long size(Bytes key, int valueLength, @Nullable Long orderKey) {
+        return OVERHEAD_BYTES + (orderKey == null ? 0 : ORDER_BYTES) + 2L * key.length() + valueLength;
     }
 
     /** An error is held as bytes and as text. */
     long size() {
-        return size(key, value.length()) + 2L * state.error().length();
+        return size(key, value.length(), orderKey) + 2L * state.error().length();
     }
 
     StoredJob decode() {

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /** The jobs of all members by key, owner, queue and due time. It makes no decisions, and writes nothing. */
 final class JobIndex {
 
-    /** A job is a suspect after this many crashes, and then runs without other suspects. */
+    /** A job is a suspect after this many crashes. After one more, it runs without other suspects. */
     static final int SUSPECT_CRASHES = 2;
 
     /** Follows the changes that concern this member's own attempts. */
@@ -34,6 +34,7 @@ final class JobIndex {
 
     final Origin self;
 
+    private final Time start;
     private final Map<Bytes, JobEntry> entries = new HashMap<>();
     private final Map<String, QueueIndex> queues = new HashMap<>();
     private final Map<Origin, JobOwner> owners = new LinkedHashMap<>();
@@ -52,6 +53,7 @@ final class JobIndex {
 
     JobIndex(Origin self, Time now) {
         this.self = self;
+        this.start = now;
         this.now = now;
     }
 
@@ -159,9 +161,9 @@ final class JobIndex {
     }
 
     private void enterLane(JobEntry entry, JobOwner owner, StoredJob job) {
-        long group = entry.state.crashes() >= SUSPECT_CRASHES
-                ? JobLane.SUSPECTS
-                : job.job().bulk();
+        int crashes = entry.state.crashes();
+        long suspects = crashes == SUSPECT_CRASHES ? JobLane.SUSPECTS : JobLane.SOLITARY;
+        long group = crashes < SUSPECT_CRASHES ? job.job().bulk() : suspects;
         JobLane.Key key = new JobLane.Key(entry.queue, entry.state.isRunning() ? JobLane.RUNNING : group);
         JobLane lane = owner.lanes.get(key);
         if (lane == null) {
@@ -225,14 +227,21 @@ final class JobIndex {
     }
 
     @Nullable JobEntry expiredDeadLetter() {
-        return !deadLetters.isEmpty() && deadLetters.first().time <= now.wallMillis() ? deadLetters.first() : null;
+        return !deadLetters.isEmpty() && deadLetters.first().time + clockJump() <= now.wallMillis()
+                ? deadLetters.first()
+                : null;
     }
 
     /** Returns the wall-clock time at which the next job is due or dead letter expires, or {@code Long.MAX_VALUE}. */
     long nextTime() {
         return Math.min(
                 timers.isEmpty() ? Long.MAX_VALUE : timers.first().time,
-                deadLetters.isEmpty() ? Long.MAX_VALUE : deadLetters.first().time);
+                deadLetters.isEmpty() ? Long.MAX_VALUE : deadLetters.first().time + clockJump());
+    }
+
+    /** Returns how far the wall clock has gained on the monotonic one. One member's jump must not expire dead letters. */
+    private long clockJump() {
+        return Math.max(0, now.wallMillis() - start.wallMillis() - (now.nanos() - start.nanos()) / 1_000_000);
     }
 
     private JobOwner owner(Origin origin) {

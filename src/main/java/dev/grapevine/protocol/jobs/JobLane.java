@@ -8,6 +8,9 @@ final class JobLane {
     /** The group of the jobs that may crash their worker. Other groups are a bulk, or 0 for the single jobs. */
     static final long SUSPECTS = -1;
 
+    /** The group of the suspects that one more crash makes dead letters. */
+    static final long SOLITARY = -3;
+
     /** The group of the jobs whose state says that they are running. */
     static final long RUNNING = -2;
 
@@ -36,6 +39,11 @@ final class JobLane {
         this.owner = owner;
         this.key = key;
         this.changedAt = now;
+    }
+
+    /** Returns whether its jobs are marked as running before they start. */
+    boolean hasSuspects() {
+        return key.group == SUSPECTS || key.group == SOLITARY;
     }
 
     void endAdoption() {

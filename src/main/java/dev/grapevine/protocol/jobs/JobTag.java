@@ -1,7 +1,9 @@
 package dev.grapevine.protocol.jobs;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.header.Headers;
+import dev.grapevine.protocol.frame.CallMessage;
 import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
@@ -11,6 +13,11 @@ public record JobTag(long serial, String id) {
     public static final String HEADER = "grapevine-job";
 
     private static final int SERIAL_DIGITS = 16;
+
+    /** Returns the tag of a call, or null if it is not an attempt of an enqueued job. */
+    public static @Nullable JobTag of(CallMessage.Call call) {
+        return call.name().isQueue() ? of(Headers.fromBytes(HeaderedBytes.headersOf(call.payload()))) : null;
+    }
 
     /** Returns the tag in the headers of an attempt, or null if the job was not enqueued. */
     public static @Nullable JobTag of(Headers headers) {

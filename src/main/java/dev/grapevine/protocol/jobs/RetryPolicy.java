@@ -8,7 +8,7 @@ import java.util.random.RandomGenerator;
 /** Records an attempt that ended without success, and decides when the next one is due, if there is one. */
 final class RetryPolicy {
 
-    /** Two crashes make a job a suspect, and two more, without other suspects, a dead letter. */
+    /** Two crashes make a job a suspect, a third a solitary one, and a fourth a dead letter. */
     private static final int MAX_CRASHES = JobIndex.SUSPECT_CRASHES + 2;
 
     /** Lets crashed members restart, so that one job does not take down the cluster and its jobs. */

@@ -100,6 +100,8 @@ final class WorkerTracker {
     private void record(JobEntry entry, Run run, Status status, String error) {
         if (status == Status.FAILED || status == Status.FAILED_PERMANENTLY) {
             retries.failed(entry, run.attempt, index.self, error, status == Status.FAILED);
+        } else if (status == Status.TIMED_OUT) {
+            retries.failed(entry, run.attempt, index.self, "The job timed out (QueueOptions.withTimeout)", true);
         } else if (entry.call == 0) {
             retries.interrupted(entry, status == Status.BUSY ? entry.state.attempts() : run.attempt);
         }

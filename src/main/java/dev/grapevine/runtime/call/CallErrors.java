@@ -21,12 +21,29 @@ final class CallErrors {
 
     private static final int MAX_REASON_CHARS = 512;
 
+    /** Ends a cyclic chain of causes. */
+    private static final int MAX_CAUSES = 16;
+
     private CallErrors() {}
 
     /** Describes an error for another member, without its stack trace. */
     static String describe(Throwable error) {
         String type = error.getClass().getSimpleName();
         return printable(error.getMessage() == null ? type : type + ": " + error.getMessage());
+    }
+
+    /** Like {@link #describe}, followed by the root cause. */
+    static String describeWithCause(Throwable error) {
+        Throwable root = error;
+        for (int depth = 0; depth < MAX_CAUSES && root.getCause() != null; depth++) {
+            root = root.getCause();
+        }
+        if (error.getCause() == null) {
+            return describe(error);
+        }
+        String outer = describe(error);
+        return printable(
+                outer.substring(0, Math.min(outer.length(), MAX_REASON_CHARS / 2)) + "; caused by " + describe(root));
     }
 
     /** Returns the error of a handler without the wrappers that Reactor and futures add. */

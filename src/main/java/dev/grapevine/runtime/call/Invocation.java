@@ -2,7 +2,9 @@ package dev.grapevine.runtime.call;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.observe.TraceSpan;
+import dev.grapevine.protocol.frame.CallMessage;
 import dev.grapevine.protocol.frame.CallMessage.Status;
+import dev.grapevine.protocol.jobs.JobTag;
 import dev.grapevine.protocol.step.CallCommand;
 import dev.grapevine.protocol.step.CallEvent;
 import dev.grapevine.queue.NonRetryableException;
@@ -24,12 +26,13 @@ import reactor.core.CoreSubscriber;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Operators;
 import reactor.util.context.Context;
+import reactor.util.context.ContextView;
 
 /** Runs a handler for one call, subscribes to its result, and passes the signals to the core. */
 final class Invocation implements CoreSubscriber<Object>, Runnable {
 
     private static final Logger log = LoggerFactory.getLogger(Invocation.class);
-    private static final ThreadLocal<Boolean> IS_INVOKING = ThreadLocal.withInitial(() -> false);
+    private static final ThreadLocal<CallMessage.@Nullable Call> CURRENT = new ThreadLocal<>();
 
     final LocalHandlers.Registration registration;
 
@@ -70,8 +73,9 @@ final class Invocation implements CoreSubscriber<Object>, Runnable {
         this.ownsThread = ownsThread;
     }
 
-    static boolean isOnHandlerThread() {
-        return IS_INVOKING.get();
+    /** Returns the call whose handler is subscribing, or null if it is no handler. */
+    static CallMessage.@Nullable Call current(ContextView subscriber) {
+        return subscriber.getOrDefault(Invocation.class, CURRENT.get());
     }
 
     @Override
@@ -114,13 +118,13 @@ final class Invocation implements CoreSubscriber<Object>, Runnable {
     private synchronized boolean enter() {
         if (!isAborted) {
             invokers.add(Thread.currentThread());
-            IS_INVOKING.set(true);
+            CURRENT.set(execute.call());
         }
         return !isAborted;
     }
 
     private void exit() {
-        IS_INVOKING.set(false);
+        CURRENT.set(null);
         boolean wasAborted;
         synchronized (this) {
             invokers.remove(Thread.currentThread());
@@ -202,7 +206,7 @@ final class Invocation implements CoreSubscriber<Object>, Runnable {
 
     @Override
     public Context currentContext() {
-        return span.addTo(LocalHandlers.HANDLER_CONTEXT);
+        return span.addTo(Context.of(Invocation.class, execute.call()));
     }
 
     @Override
@@ -259,7 +263,8 @@ final class Invocation implements CoreSubscriber<Object>, Runnable {
         }
         span.fail(error);
         Status status = error instanceof NonRetryableException ? Status.FAILED_PERMANENTLY : Status.FAILED;
-        end(status, Bytes.utf8(CallErrors.describe(error)));
+        boolean isStored = JobTag.of(execute.call()) != null; // its dead letter outlives this member's log
+        end(status, Bytes.utf8(isStored ? CallErrors.describeWithCause(error) : CallErrors.describe(error)));
         long failures = registration.failures.occurred(context.now(), error);
         if (failures > 0) {
             log.warn(

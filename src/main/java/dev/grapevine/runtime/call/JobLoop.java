@@ -1,14 +1,13 @@
 package dev.grapevine.runtime.call;
 
 import dev.grapevine.bytes.Bytes;
-import dev.grapevine.bytes.HeaderedBytes;
-import dev.grapevine.header.Headers;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.CallMessage;
 import dev.grapevine.protocol.jobs.DeadEntry;
 import dev.grapevine.protocol.jobs.JobCore;
 import dev.grapevine.protocol.jobs.JobEffects;
 import dev.grapevine.protocol.jobs.JobFormat;
+import dev.grapevine.protocol.jobs.JobIds;
 import dev.grapevine.protocol.jobs.JobTag;
 import dev.grapevine.protocol.step.CallCommand;
 import dev.grapevine.protocol.step.CallEvent;
@@ -23,6 +22,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.RejectedExecutionException;
@@ -47,6 +47,7 @@ import reactor.core.scheduler.Scheduler;
 final class JobLoop {
 
     private static final int COMMANDS_PER_TURN = 2_048;
+    private static final int MAX_BULKS = 64;
 
     /** Jobs are written while no more than this waits for its second copy, so that they do not overflow the links. */
     private static final long MAX_UNCOPIED_BYTES = 8 << 20;
@@ -69,10 +70,10 @@ final class JobLoop {
             @Nullable Barrier barrier,
             MonoSink<R> sink) {}
 
-    final Origin self;
     final JobStore store;
     final Scheduler eventLoop;
 
+    private final Origin self;
     private final CallGateway gateway;
     private final Environment environment;
     private final JobUsage usage;
@@ -82,7 +83,8 @@ final class JobLoop {
     private final Barrier agreements = new Barrier();
     private final Sinks.Empty<Void> termination = Sinks.empty();
     private final AtomicBoolean isScheduled = new AtomicBoolean();
-    private final AtomicLong lastNumber = new AtomicLong();
+    private final AtomicLong lastId = new AtomicLong();
+    private final AtomicLong lastBulk = new AtomicLong();
 
     /** Bounded by the capacity of the queues, and by the calls that applications have in flight. */
     private final Queue<Command<?>> commands = new ConcurrentLinkedQueue<>();
@@ -90,8 +92,11 @@ final class JobLoop {
     /** The results that arrived within steps. */
     private final Queue<Runnable> events = new ArrayDeque<>();
 
-    /** Whether each local execution of an enqueued job has been aborted. */
-    private final Map<Long, Boolean> executions = new HashMap<>();
+    /** The deadlines of the local executions of enqueued jobs. */
+    private final Map<Long, Long> executions = new HashMap<>();
+
+    /** The results of those that were aborted: such a handler may complete without having done its work. */
+    private final Map<Long, CallMessage.Status> aborted = new HashMap<>();
 
     private List<Input.Write> writes = new ArrayList<>();
     private long uncopiedBytes;
@@ -119,7 +124,13 @@ final class JobLoop {
         this.usage = usage;
         this.reporter = reporter;
         this.core = new JobCore(
-                self, expectedMembers, reporter::isOpen, environment.random(), environment.now(), new Effects(context));
+                self,
+                expectedMembers,
+                reporter::isOpen,
+                queue -> !context.respondersOf(queue).isEmpty(),
+                environment.random(),
+                environment.now(),
+                new Effects(context));
     }
 
     /** Runs until the node stops. Fails after an internal error. */
@@ -131,9 +142,14 @@ final class JobLoop {
                 changes, copies.run(store::copied, this::wake), agreements.run(store::agreed, this::wake), closed());
     }
 
-    /** Returns a number that this member has not used for a job or a bulk. Thread-safe. */
-    long nextNumber() {
-        return lastNumber.incrementAndGet();
+    /** Returns a new job id. Thread-safe. */
+    String nextId() {
+        return JobIds.id(self, lastId.incrementAndGet());
+    }
+
+    /** Returns the group of a bulk. Groups are reused in turn, which bounds the number of lanes. Thread-safe. */
+    long nextBulk() {
+        return JobIds.unique(self, lastBulk.incrementAndGet() % MAX_BULKS);
     }
 
     boolean isClosed() {
@@ -271,24 +287,29 @@ final class JobLoop {
         }
     }
 
-    /** Follows the local executions of enqueued jobs. */
+    /** Follows the workers, and the local executions of enqueued jobs. */
     void observe(CallEvent event) {
-        if (event instanceof CallEvent.Execute execute && execute.call().name().isQueue()) {
+        if (event instanceof CallEvent.Execute execute) {
             CallMessage.Call call = execute.call();
-            JobTag tag = JobTag.of(Headers.fromBytes(HeaderedBytes.headersOf(call.payload())));
+            JobTag tag = JobTag.of(call);
             if (tag != null) {
-                executions.put(execute.execution(), false);
+                executions.put(execute.execution(), execute.deadline());
                 post(() -> core.workerStarted(execute.execution(), call.name().name(), tag, call.attempt()));
             }
+        } else if (event instanceof CallEvent.RespondersChanged && isActive) {
+            post(core::workersChanged);
         } else if (event instanceof CallEvent.Abort abort) {
-            executions.replace(abort.execution(), true);
+            Long deadline = executions.get(abort.execution());
+            if (deadline != null) {
+                boolean isLate = environment.nanos().getAsLong() - deadline >= 0;
+                aborted.put(abort.execution(), isLate ? CallMessage.Status.TIMED_OUT : CallMessage.Status.ABANDONED);
+            }
         }
     }
 
     void observe(CallCommand.Emit emit) {
-        Boolean isAborted = executions.isEmpty() ? null : executions.remove(emit.execution());
-        if (isAborted != null) { // an aborted handler may complete without having done its work
-            CallMessage.Status status = isAborted ? CallMessage.Status.ABANDONED : emit.status();
+        if (!executions.isEmpty() && executions.remove(emit.execution()) != null) {
+            CallMessage.Status status = Objects.requireNonNullElse(aborted.remove(emit.execution()), emit.status());
             post(() -> core.workerEnded(emit.execution(), status, emit.payload().utf8()));
         }
     }

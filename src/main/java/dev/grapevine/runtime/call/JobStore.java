@@ -11,6 +11,7 @@ import reactor.core.publisher.Mono;
 /** The replicated store of enqueued jobs, and the node around it. Confined to the event loop, unless noted. */
 public interface JobStore {
 
+    /** Thread-safe. */
     SortedTree<Siblings> entries();
 
     JobCore.Context context();

@@ -61,19 +61,34 @@ final class JobUsage {
     /** Returns whether a job stays within a share of both limits. An empty queue takes a job above its own. */
     boolean fits(String queue, long size, long capacity, double share) {
         long used = reserved.getOrDefault(queue, 0L) + of(queue).bytes();
-        return (used == 0 || used + size <= capacity * share) && total.get() + size <= maxBytes * share;
+        return (used == 0 || used + size <= limit(capacity) * share) && total.get() + size <= maxBytes * share;
+    }
+
+    /** One queue leaves a tenth of the total to the others. */
+    private long limit(long capacity) {
+        return Math.min(capacity, maxBytes / 10 * 9);
     }
 
     BacklogFullException full(String queue, long capacity, String circumstance) {
-        QueueStats stats = of(queue);
-        long used = reserved.getOrDefault(queue, 0L) + stats.bytes();
-        String limit = (double) used / capacity >= (double) total.get() / maxBytes
-                ? "Its jobs take " + used + " of " + capacity + " bytes (QueueOptions.withCapacityBytes)"
-                : "The jobs of all queues take " + total.get() + " of " + maxBytes
-                        + " bytes, a quarter of the heap (-Xmx)";
-        return new BacklogFullException("Queue '" + queue + "' is full" + circumstance + ". " + limit + ". It has "
-                + stats.waiting() + " waiting, " + stats.delayed() + " delayed, " + stats.retrying() + " retrying and "
-                + stats.dead() + " dead jobs");
+        long used = reserved.getOrDefault(queue, 0L) + of(queue).bytes();
+        String full = "Queue '" + queue + "' is full" + circumstance + ". ";
+        if ((double) used / limit(capacity) >= (double) total.get() / maxBytes) {
+            String setting =
+                    limit(capacity) == capacity ? "QueueOptions.withCapacityBytes" : "its share of the heap, -Xmx";
+            return new BacklogFullException(full + "Its jobs take " + used + " of " + limit(capacity) + " bytes ("
+                    + setting + "). It has " + counts(of(queue)));
+        }
+        QueueStats largest = queues.values().stream()
+                .max(Comparator.comparingLong(QueueStats::bytes))
+                .orElse(of(queue));
+        return new BacklogFullException(full + "The jobs of all queues take " + total.get() + " of " + maxBytes
+                + " bytes (a quarter of the heap, -Xmx). The largest, '" + largest.queue() + "', has "
+                + counts(largest));
+    }
+
+    private static String counts(QueueStats stats) {
+        return stats.waiting() + " waiting, " + stats.delayed() + " delayed, " + stats.retrying() + " retrying and "
+                + stats.dead() + " dead jobs";
     }
 
     /** Counts bytes that are on their way to the store, or with a negative number that have arrived. */

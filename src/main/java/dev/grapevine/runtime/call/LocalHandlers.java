@@ -23,7 +23,6 @@ import org.reactivestreams.Publisher;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.MonoSink;
 import reactor.core.scheduler.Scheduler;
-import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
 /** The responders and workers of a node, and their running invocations. Thread-safe. */
@@ -31,9 +30,6 @@ final class LocalHandlers {
 
     /** The limit of threads that one handler can block, so that it does not starve the others. */
     private static final int MAX_THREADS = Service.DEFAULT_CONCURRENCY;
-
-    /** Marks the subscriber context of a handler. */
-    static final Context HANDLER_CONTEXT = Context.of(LocalHandlers.class, true);
 
     private final CallContext context;
     private final CallGateway gateway;
@@ -176,8 +172,7 @@ final class LocalHandlers {
     void checkAccepting(ContextView subscriber) {
         if (isStopping
                 && (gateway.isClosed()
-                        || !(subscriber.hasKey(LocalHandlers.class)
-                                || Invocation.isOnHandlerThread()
+                        || !(Invocation.current(subscriber) != null
                                 || invocations.keySet().stream().anyMatch(id -> id <= lastBeforeStop)))) {
             throw StoppedErrors.create();
         }

@@ -128,7 +128,7 @@ final class QueueView<T> implements WorkQueue<T> {
     }
 
     @Override
-    public PreparedJob prepare(T job, JobOptions jobOptions) {
+    public Mono<PreparedJob> prepare(T job, JobOptions jobOptions) {
         return stored.prepare(job, jobOptions);
     }
 

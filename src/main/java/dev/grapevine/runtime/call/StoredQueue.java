@@ -6,6 +6,7 @@ import dev.grapevine.header.Headers;
 import dev.grapevine.observe.Destination;
 import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.observe.TraceSpan;
+import dev.grapevine.protocol.frame.CallMessage;
 import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.protocol.jobs.DeadEntry;
 import dev.grapevine.protocol.jobs.JobCore;
@@ -20,10 +21,12 @@ import dev.grapevine.queue.PreparedJob;
 import dev.grapevine.queue.QueueOptions;
 import dev.grapevine.queue.QueueStats;
 import dev.grapevine.replicated.NotConfirmedException;
+import dev.grapevine.runtime.support.StoppedErrors;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
@@ -40,6 +43,12 @@ final class StoredQueue<T> {
 
     /** The share of the capacity that bulks may fill. */
     private static final double BULK_SHARE = 0.9;
+
+    /** What a worker's follow-up jobs may add to a share. Without it, a full queue whose jobs have some never drains. */
+    private static final double FOLLOW_UP_SHARE = 0.2;
+
+    /** The first jobs of a bulk count as single ones, so that many small bulks do not crowd those out. */
+    private static final int SINGLES_PER_BULK = 16;
 
     private static final int BULK_WINDOW = 2_048;
     private static final Duration BULK_POLL = Duration.ofMillis(20);
@@ -84,12 +93,14 @@ final class StoredQueue<T> {
         return Math.min(NewJob.MAX_MILLIS, (CallContext.toNanos(duration) + 999_999) / 1_000_000);
     }
 
-    PreparedJob prepare(T job, JobOptions jobOptions) {
-        Draft draft = new Draft(loop.get(), job, jobOptions, 0);
-        if (!draft.fits(1)) {
-            throw usage.full(name.name(), options.capacityBytes(), workerHint());
-        }
-        return draft;
+    Mono<PreparedJob> prepare(T job, JobOptions jobOptions) {
+        return Mono.deferContextual(subscriber -> {
+            CallMessage.Call parent = Invocation.current(subscriber);
+            Draft draft = new Draft(loop.get(), job, jobOptions, 0, parent);
+            return draft.fits(1)
+                    ? Mono.just(draft)
+                    : Mono.error(usage.full(name.name(), options.capacityBytes(), workerHint()));
+        });
     }
 
     private String workerHint() {
@@ -101,19 +112,31 @@ final class StoredQueue<T> {
         Objects.requireNonNull(optionsOf, "options");
         return Flux.deferContextual(subscriber -> {
             JobLoop running = loop.get();
-            long bulk = JobIds.unique(running.self, running.nextNumber());
-            ContextView parent = tracing.capture(subscriber);
+            CallMessage.Call parent = Invocation.current(subscriber);
+            ContextView trace = tracing.capture(subscriber);
+            AtomicLong bulk = new AtomicLong();
             AtomicReference<Throwable> failure = new AtomicReference<>(); // it follows the ids of the jobs in flight
             return Flux.<T>from(jobs)
-                    .concatMap(job -> new Draft(running, job, optionsOf.apply(job), bulk).awaitCapacity())
+                    .takeUntilOther(onSignalThread(running.closed()).then(Mono.error(StoppedErrors::create)))
+                    .index((index, job) -> {
+                        if (index == SINGLES_PER_BULK) {
+                            bulk.set(running.nextBulk());
+                        }
+                        return new Draft(running, job, optionsOf.apply(job), bulk.get(), parent);
+                    })
+                    .concatMap(Draft::awaitCapacity)
                     .doOnError(failure::set)
                     .onErrorComplete()
                     .flatMapSequential(
-                            draft -> draft.store(tracing.create(destination, draft.job.headers(), parent)),
+                            draft -> draft.store(tracing.create(destination, draft.job.headers(), trace)),
                             BULK_WINDOW,
                             1)
                     .concatWith(Mono.defer(() -> Mono.justOrEmpty(failure.get()).flatMap(Mono::error)));
         });
+    }
+
+    private <R> Mono<R> onSignalThread(Mono<R> result) {
+        return result.publishOn(Schedulers.fromExecutor(context.gateway().signals));
     }
 
     Mono<Boolean> cancel(String id) {
@@ -181,13 +204,20 @@ final class StoredQueue<T> {
         private final String id;
         private final Bytes key;
         private final NewJob job;
+        private final boolean isFollowUp;
 
-        Draft(JobLoop running, T value, JobOptions jobOptions, long bulk) {
+        /** The serial of the job whose handler enqueues its own id, or 0. */
+        private final long replaced;
+
+        Draft(JobLoop running, T value, JobOptions jobOptions, long bulk, CallMessage.@Nullable Call parent) {
             String given = Objects.requireNonNull(jobOptions, "options").id();
             Bytes payload = context.encode(codec, value, name);
             Object order = options.key() == null ? null : options.key().apply(value);
             this.running = running;
-            this.id = given != null ? given : JobIds.id(running.self, running.nextNumber());
+            this.id = given != null ? given : running.nextId();
+            this.isFollowUp = parent != null && parent.name().isQueue();
+            JobTag tag = given == null || parent == null || !parent.name().equals(name) ? null : JobTag.of(parent);
+            this.replaced = tag != null && tag.id().equals(id) ? tag.serial() : 0;
             this.key = JobFormat.key(name.name(), id);
             this.job = new NewJob(
                     given != null,
@@ -217,18 +247,23 @@ final class StoredQueue<T> {
         }
 
         boolean fits(double share) {
-            return usage.fits(name.name(), JobCore.size(key, job), options.capacityBytes(), share);
+            return usage.fits(
+                            name.name(),
+                            JobCore.size(key, job),
+                            options.capacityBytes(),
+                            isFollowUp ? share + FOLLOW_UP_SHARE : share)
+                    || (job.isNamed() && running.store.entries().get(key) != null); // a duplicate adds nothing
         }
 
         Mono<Draft> awaitCapacity() {
             if (fits(BULK_SHARE)) {
                 return Mono.just(this);
             }
-            return Flux.interval(BULK_POLL, running.eventLoop)
+            Mono<Boolean> polled = Flux.interval(BULK_POLL, running.eventLoop)
                     .take(BULK_TIMEOUT.dividedBy(BULK_POLL))
                     .takeUntilOther(running.closed())
-                    .any(poll -> fits(BULK_SHARE))
-                    .publishOn(Schedulers.fromExecutor(context.gateway().signals))
+                    .any(poll -> fits(BULK_SHARE));
+            return onSignalThread(polled)
                     .flatMap(hasCapacity -> hasCapacity || running.isClosed()
                             ? Mono.just(this)
                             : Mono.error(usage.full(
@@ -263,10 +298,10 @@ final class StoredQueue<T> {
             NewJob stored = problem(traced).isEmpty() ? traced : job; // a trace must not fail a job
             Function<Boolean, Mono<String>> attempt =
                     isCurrent -> running.write(name.name(), JobCore.size(key, stored), core -> {
-                        if (!isCurrent && core.isOwnedElsewhere(key)) {
+                        if (!isCurrent && core.mayBeOutdated(key, replaced)) {
                             return null;
                         }
-                        core.enqueue(key, stored);
+                        core.enqueue(key, stored, replaced);
                         return id;
                     });
             Mono<String> accepted = job.isNamed()

@@ -148,8 +148,8 @@ public final class NodeShutdown {
         long letters = node.calls().unconsumedDeadLetters();
         if (letters > 0) {
             log.warn(
-                    "{}: stopped with {} dead letters not yet consumed by subscribers; they are lost if the process"
-                            + " exits now",
+                    "{}: stopped with {} dead letters not yet consumed by subscribers; those of send are lost if"
+                            + " the process exits now",
                     node.log().node(),
                     letters);
         }

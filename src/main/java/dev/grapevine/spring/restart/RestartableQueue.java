@@ -47,7 +47,7 @@ record RestartableQueue<T>(Supplier<WorkQueue<T>> queue, JobTransactions transac
     }
 
     @Override
-    public PreparedJob prepare(T job, JobOptions options) {
+    public Mono<PreparedJob> prepare(T job, JobOptions options) {
         return queue.get().prepare(job, options);
     }
 

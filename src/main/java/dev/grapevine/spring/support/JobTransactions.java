@@ -53,11 +53,9 @@ public final class JobTransactions {
             JobBuffer buffer = buffer(subscriber);
             return buffer == null
                     ? direct
-                    : hold(
-                            buffer,
-                            queue,
-                            queue.prepare(job, options),
-                            tracing.get().capture(subscriber));
+                    : queue.prepare(job, options)
+                            .flatMap(prepared ->
+                                    hold(buffer, queue, prepared, tracing.get().capture(subscriber)));
         });
     }
 
@@ -79,8 +77,8 @@ public final class JobTransactions {
                 return direct;
             }
             ContextView trace = tracing.get().capture(subscriber);
-            return Flux.<T>from(jobs)
-                    .concatMap(job -> hold(buffer, queue, queue.prepare(job, options.apply(job)), trace));
+            return Flux.<T>from(jobs).concatMap(job -> queue.prepare(job, options.apply(job))
+                    .flatMap(prepared -> hold(buffer, queue, prepared, trace)));
         });
     }
 

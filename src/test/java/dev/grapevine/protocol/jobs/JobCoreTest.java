@@ -47,7 +47,8 @@ class JobCoreTest {
     private SortedTree<Siblings> store = SortedTree.empty();
     private long millis = 1_000;
     private long writes;
-    private final JobCore core = new JobCore(SELF, 0, queue -> true, new SplittableRandom(1), now(), new Effects());
+    private final JobCore core =
+            new JobCore(SELF, 0, queue -> true, queue -> true, new SplittableRandom(1), now(), new Effects());
 
     @Test
     void version1OfTheStoredFormatIsReadAndWritten() {
@@ -152,7 +153,8 @@ class JobCoreTest {
         for (int i = 0; i < 1_000; i++) {
             core.enqueue(
                     JobFormat.key("mails", "job" + i),
-                    new NewJob(false, 60_000 + i, null, 0, policy, Headers.EMPTY, Bytes.EMPTY));
+                    new NewJob(false, 60_000 + i, null, 0, policy, Headers.EMPTY, Bytes.EMPTY),
+                    0);
         }
 
         assertThat(core.advance()).isEqualTo(Duration.ofSeconds(10).toNanos());

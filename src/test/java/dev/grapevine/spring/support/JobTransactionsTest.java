@@ -359,7 +359,7 @@ class JobTransactionsTest {
             case "name" -> "mails";
             case "enqueue" -> call((String) arguments[0]);
             case "enqueueAll" -> Flux.from((Publisher<String>) arguments[0]).concatMap(this::call);
-            case "prepare" -> prepare((String) arguments[0]);
+            case "prepare" -> Mono.fromSupplier(() -> prepare((String) arguments[0]));
             default -> throw new UnsupportedOperationException(method.getName());
         };
         return (WorkQueue<String>)
