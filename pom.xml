@@ -63,14 +63,20 @@
     <!-- The latest release (0.3.0), built from the git history for the API comparison and the rolling-upgrade tests. -->
     <grapevine.released>2a4c14c62cd7</grapevine.released>
     <grapevine.released.jars>${project.basedir}/target-released/${grapevine.released}</grapevine.released.jars>
+    <!-- After the unit tests, unless they include tests that need the release. -->
+    <grapevine.released.phase>pre-integration-test</grapevine.released.phase>
     <!-- Whether the build fails where that history is not there, rather than leave these comparisons out. -->
     <grapevine.released.required>false</grapevine.released.required>
     <!-- What it counts makes simulations slower by a third: -Djacoco.skip=false for the report. -->
     <jacoco.skip>true</jacoco.skip>
     <jacoco.agent/>
     <errorprone.disabled>-Xep:MissingSummary:OFF -Xep:InvalidBlockTag:OFF -Xep:EqualsGetClass:OFF -Xep:StringSplitter:OFF -Xep:AnnotateFormatMethod:OFF -Xep:InlineMeSuggester:OFF -Xep:UnnecessaryParentheses:OFF -Xep:EmptyBlockTag:OFF -Xep:EscapedEntity:OFF</errorprone.disabled>
-    <!-- .ci/lint-tests overrides this to enable the warnings for new test files. -->
-    <errorprone.tests>-XepDisableAllWarnings</errorprone.tests>
+    <!-- The compiler argument for main sources; empty to compile without Error Prone. -->
+    <errorprone.main>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=dev.grapevine -XepOpt:NullAway:CheckOptionalEmptiness=true ${errorprone.disabled}</errorprone.main>
+    <!-- The same for tests, which the profile lint-tests sets. -->
+    <errorprone.tests/>
+    <!-- Only the full run builds the Javadoc. -->
+    <javadoc.phase>none</javadoc.phase>
     <javadoc.doclint>all</javadoc.doclint>
     <!-- Without C2, which takes a second core to compile what runs for seconds only. -->
     <test.jvm>-Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MarkSweepDeadRatio=0 --enable-native-access=ALL-UNNAMED</test.jvm>
@@ -549,7 +555,7 @@
                 <arg>-Werror</arg>
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=dev.grapevine -XepOpt:NullAway:CheckOptionalEmptiness=true ${errorprone.disabled}</arg>
+                <arg>${errorprone.main}</arg>
               </compilerArgs>
             </configuration>
           </execution>
@@ -559,7 +565,9 @@
               <compilerArgs>
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-Xplugin:ErrorProne ${errorprone.tests} ${errorprone.disabled} -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:MissingOverride:ERROR</arg>
+                <arg>-Xmaxwarns</arg>
+                <arg>100000</arg>
+                <arg>${errorprone.tests}</arg>
               </compilerArgs>
             </configuration>
           </execution>
@@ -680,6 +688,7 @@
             <exclude>**/*TracerTest.java</exclude>
             <exclude>**/*NativeTlsTest.java</exclude>
             <exclude>**/*OldVersionsTest.java</exclude>
+            <exclude>**/*UpgradeProcessTest.java</exclude>
           </excludes>
           <classpathDependencyExcludes>
             <classpathDependencyExclude>org.springframework.cloud:*</classpathDependencyExclude>
@@ -703,7 +712,7 @@
           <execution>
             <!-- Every test here runs with BlockHound on: a blocking call on an event loop is an error. -->
             <id>blockhound</id>
-            <phase>process-test-classes</phase>
+            <phase>integration-test</phase>
             <goals>
               <goal>test</goal>
             </goals>
@@ -728,7 +737,7 @@
           <execution>
             <!-- Who has netty-tcnative on the class path has TLS of BoringSSL, not of the JDK. -->
             <id>native-tls</id>
-            <phase>process-test-classes</phase>
+            <phase>integration-test</phase>
             <goals>
               <goal>test</goal>
             </goals>
@@ -753,7 +762,7 @@
           <execution>
             <!-- The optional jars are really gone here, which a filtered class loader only imitates. -->
             <id>bare-classpath</id>
-            <phase>process-test-classes</phase>
+            <phase>integration-test</phase>
             <goals>
               <goal>test</goal>
             </goals>
@@ -781,7 +790,7 @@
           <execution>
             <!-- Spring Cloud changes every application that finds it, so it is here only. -->
             <id>spring-cloud</id>
-            <phase>process-test-classes</phase>
+            <phase>integration-test</phase>
             <goals>
               <goal>test</goal>
             </goals>
@@ -805,7 +814,7 @@
           <execution>
             <!-- So does a tracer. -->
             <id>tracing</id>
-            <phase>process-test-classes</phase>
+            <phase>integration-test</phase>
             <goals>
               <goal>test</goal>
             </goals>
@@ -827,7 +836,7 @@
           <execution>
             <!-- Spring Boot 3.5 and Netty 4.1 replace the supported versions, to test the failure that users get with them. -->
             <id>old-versions</id>
-            <phase>process-test-classes</phase>
+            <phase>integration-test</phase>
             <goals>
               <goal>test</goal>
             </goals>
@@ -861,9 +870,26 @@
             </configuration>
           </execution>
           <execution>
+            <!-- These start members of the latest release, which the short run builds after the unit tests. -->
+            <id>upgrade</id>
+            <phase>integration-test</phase>
+            <goals>
+              <goal>test</goal>
+            </goals>
+            <configuration>
+              <skipTests>${grapevine.special-tests.skip}</skipTests>
+              <includes>
+                <include>**/*UpgradeProcessTest.java</include>
+              </includes>
+              <excludes>
+                <exclude>none</exclude>
+              </excludes>
+            </configuration>
+          </execution>
+          <execution>
             <!-- Vert.x's own suites, with Grapevine as their cluster manager. They mostly wait, so two JVMs run them. -->
             <id>vertx-suites</id>
-            <phase>process-test-classes</phase>
+            <phase>integration-test</phase>
             <goals>
               <goal>test</goal>
             </goals>
@@ -893,7 +919,7 @@
           <execution>
             <!-- Spring Boot is here, and what it offers besides an application is gone. -->
             <id>no-actuator</id>
-            <phase>process-test-classes</phase>
+            <phase>integration-test</phase>
             <goals>
               <goal>test</goal>
             </goals>
@@ -963,7 +989,7 @@
           <execution>
             <!-- Builds the release once. If the git history lacks it, the API comparison is skipped. -->
             <id>released</id>
-            <phase>process-test-classes</phase>
+            <phase>${grapevine.released.phase}</phase>
             <goals>
               <goal>run</goal>
             </goals>
@@ -1103,7 +1129,7 @@
         <executions>
           <execution>
             <id>javadoc</id>
-            <phase>verify</phase>
+            <phase>${javadoc.phase}</phase>
             <goals>
               <goal>jar</goal>
             </goals>
@@ -1200,7 +1226,16 @@
       <properties>
         <grapevine.excluded-tags/>
         <grapevine.full>true</grapevine.full>
+        <grapevine.released.phase>process-test-classes</grapevine.released.phase>
         <grapevine.vertx-suites.skip>${grapevine.special-tests.skip}</grapevine.vertx-suites.skip>
+        <javadoc.phase>verify</javadoc.phase>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Error Prone on the tests. .ci/lint-tests uses it, and decides which warnings fail the build. -->
+      <id>lint-tests</id>
+      <properties>
+        <errorprone.tests>-Xplugin:ErrorProne -Xep:NullAway:OFF ${errorprone.disabled} -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:MissingOverride:ERROR</errorprone.tests>
       </properties>
     </profile>
     <profile>
@@ -1451,6 +1486,7 @@
         <!-- A named test runs as it does with -Pfull. -->
         <grapevine.excluded-tags/>
         <grapevine.full>true</grapevine.full>
+        <grapevine.released.phase>process-test-classes</grapevine.released.phase>
       </properties>
     </profile>
     <profile>
@@ -1462,6 +1498,9 @@
         </property>
       </activation>
       <properties>
+        <!-- Maven does not recompile when only compiler arguments change, so later builds would accept unchecked classes. -->
+        <grapevine.build>target-quick</grapevine.build>
+        <errorprone.main/>
         <maven.test.skip>true</maven.test.skip>
         <grapevine.special-tests.skip>true</grapevine.special-tests.skip>
         <forbiddenapis.skip>true</forbiddenapis.skip>
