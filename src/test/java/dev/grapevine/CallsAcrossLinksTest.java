@@ -13,11 +13,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Requests, streams and jobs in both directions survive the replacement of their link. */
+@Tag("full")
 class CallsAcrossLinksTest extends SecureNodes {
 
     private final BlockingHandler blocking = new BlockingHandler();

@@ -121,6 +121,7 @@ class LinkRenewalTest extends SecureNodes {
     }
 
     @Test
+    @Tag("full")
     void aLinkIsRenewedBeforeThePeersCertificateEnds() {
         Instant begin = Instant.now().minusSeconds(43);
         Instant end = begin.plusSeconds(60);

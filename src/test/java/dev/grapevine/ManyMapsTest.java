@@ -12,12 +12,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
 class ManyMapsTest extends LoopbackNodes {
 
     @Test
+    @Tag("full")
     void aMapForEachJobCostsNothingOnceItIsEmptyAndOutOfUse() {
         List<Grapevine> nodes = started(2);
         WeakReference<ReplicatedMap<String, String>> first = new WeakReference<>(job(nodes.get(0), 0));

@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -136,6 +137,7 @@ class TlsPolicyTest extends SecureNodes {
     }
 
     @Test
+    @Tag("full")
     void aRuleThatThrowsIsLoggedOnceAndCounted() {
         Grapevine seed = start(faulty("rule"));
         Grapevine dialler = start(orders(), address(seed));
@@ -153,6 +155,7 @@ class TlsPolicyTest extends SecureNodes {
     }
 
     @Test
+    @Tag("full")
     void aClosedPortOrAProxyThatClosesIsNoRefusal() {
         Grapevine gone = start(orders());
         String closed = address(gone);
@@ -173,6 +176,7 @@ class TlsPolicyTest extends SecureNodes {
     }
 
     @Test
+    @Tag("full")
     void unusableCertificatesAreReportedAtStartAndRefusedAtRenewal() {
         List<Grapevine> renewing = new ArrayList<>();
         for (String fault : List.of("expired", "server only", "client only", "no intermediate", "new CA key")) {
@@ -247,6 +251,7 @@ class TlsPolicyTest extends SecureNodes {
     }
 
     @Test
+    @Tag("full")
     void membersThatTrustOnlyEachOtherFormAClusterAndRenew() {
         X509Bundle other = Certificates.authority("other");
         AtomicReference<Tls> own = new AtomicReference<>(Certificates.tls(Certificates.signed(other, "orders"), ROOT));
@@ -259,6 +264,7 @@ class TlsPolicyTest extends SecureNodes {
 
     @ParameterizedTest
     @CsvSource({"Ed25519, 255", "EC, 521", "EC, 384", "RSA, 2048", "RSASSA-PSS, 2048"})
+    @Tag("full")
     void everyKeyTypeOfTheJdkWorks(String algorithm, int bits) throws Exception {
         KeyPairGenerator generator = KeyPairGenerator.getInstance(algorithm);
         generator.initialize(bits);

@@ -6,6 +6,7 @@ import dev.grapevine.Grapevine;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -40,6 +41,7 @@ class ProcessEndTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"stop", "stop later", "exit", "daemon"})
+    @Tag("full")
     void itEndsOnceTheNodeIsStoppedOrDoesNotCount(String then) throws Exception {
         Process process = start(then);
         assertThat(process.waitFor()).isZero();

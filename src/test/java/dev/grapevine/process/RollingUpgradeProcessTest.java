@@ -3,6 +3,7 @@ package dev.grapevine.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.grapevine.TestScale;
 import java.io.File;
 import java.io.IOException;
 import java.net.URISyntaxException;
@@ -27,7 +28,7 @@ class RollingUpgradeProcessTest {
     private static final String RELEASED = "grapevine.released.jars";
 
     private static final Duration SETTLED = Duration.ofSeconds(60);
-    private static final int MEMBERS = 3;
+    private static final int MEMBERS = TestScale.size(2, 3);
 
     private final ProcessCluster cluster = new ProcessCluster();
     private final List<String> addresses = ProcessCluster.freeAddresses(MEMBERS);

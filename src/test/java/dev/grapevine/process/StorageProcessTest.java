@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -60,6 +61,7 @@ class StorageProcessTest {
     }
 
     @Test
+    @Tag("full")
     void aMemberWithStorageKeepsTheWritesOfAReleasedMemberAndRestoresThemToItsSuccessor() throws Exception {
         MemberProcess released = launchReleased("released");
         released.say(StoredMember.FILL + 400);

@@ -42,6 +42,7 @@ class WriteSpreadTest {
     }
 
     @Test
+    @Tag("full")
     void whatEpidemicsMissAndTheNetworkLosesIsFoundByAntiEntropy() {
         WriteRace race = new WriteRace(MEMBERS, by("push"), true, 0.3, 1);
         for (int i = 0; i < 3; i++) {
@@ -56,6 +57,7 @@ class WriteSpreadTest {
     }
 
     @Test
+    @Tag("full")
     void whereThereIsNoStoreNobodyIsAskedForWrites() {
         CoreNetwork network = new CoreNetwork(1, FEW_LINKS, change -> {});
         network.start(MEMBERS, new Address[] {CoreNetwork.address(0)});

@@ -16,6 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -37,6 +38,7 @@ class ServiceLoadTest {
     }
 
     @Test
+    @Tag("full")
     void aBurstOfTheLargestRequestsAndRepliesArrivesIntact() {
         byte[] payload = largestPayload();
         binary(0).serve(request -> Mono.just(request.value())).block(PATIENCE);

@@ -16,6 +16,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.reactivestreams.Publisher;
 import reactor.core.Disposable;
@@ -417,6 +418,7 @@ class ServiceTest {
     }
 
     @Test
+    @Tag("full")
     void withPartialViewsANewHandlerIsFoundAtAMemberWhoseLinkWasJustReleased() {
         SimulatedCluster large = SimulatedCluster.builder()
                 .members(24)

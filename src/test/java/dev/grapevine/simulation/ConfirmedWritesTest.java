@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
@@ -110,6 +111,7 @@ class ConfirmedWritesTest {
     }
 
     @Test
+    @Tag("full")
     void whatAMajorityHasConfirmedIsSeenByWhoeverCatchesUpWithOneLater() {
         Seeds.run("ConfirmedWritesTest", 5, seed -> {
             SimulatedCluster cluster = start(5, seed);

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -59,6 +60,7 @@ class DataTypeLivesTest {
     }
 
     @Test
+    @Tag("full")
     void aMemberAloneKeepsAllTypesForItself() {
         SimulatedCluster cluster = start(1);
         fill(cluster.node(0)).forEach(Mono::subscribe);

@@ -8,6 +8,7 @@ import dev.grapevine.replicated.Replicas;
 import dev.grapevine.replicated.ReplicatedFlag;
 import java.time.Duration;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -51,6 +52,7 @@ class EmptyStoresTest extends StateScenario {
     }
 
     @Test
+    @Tag("full")
     void aReadyReplacementHasEveryPageOfTheEmptyStores() {
         start(3, 1);
         cluster.stop(1);

@@ -9,9 +9,11 @@ import dev.grapevine.protocol.step.ProtocolEvent;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Topics among whole nodes of which each has links to a few others only: everything has to be forwarded. */
+@Tag("full")
 class FewLinksTopicsTest {
 
     private static final int MEMBERS = 40;

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 
@@ -83,6 +84,7 @@ class LargeMessagesSimulationTest {
     }
 
     @Test
+    @Tag("full")
     void theirPublisherWaitsSoThatNoneIsLostThoughTheWindowHoldsOnlyThree() {
         begin();
         List<Delivery<byte[]>> got = new ArrayList<>();
@@ -166,6 +168,7 @@ class LargeMessagesSimulationTest {
     }
 
     @Test
+    @Tag("full")
     void whereLinksAreFewTheyComeWholeToEveryMemberThoughFramesAreLostAndMembersDie() {
         int members = 20;
         SimulatedCluster few = SimulatedCluster.builder()

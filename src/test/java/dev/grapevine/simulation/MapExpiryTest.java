@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -105,6 +106,7 @@ class MapExpiryTest extends StateScenario {
     }
 
     @Test
+    @Tag("full")
     void aPartitionedMemberNeitherExpiresNorRevivesEntriesOfTheMajority() {
         await(expiring(2).putAll(Map.of("active", "v", "removed", "v")));
         pass(1);
@@ -175,6 +177,7 @@ class MapExpiryTest extends StateScenario {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 3, 200})
+    @Tag("full")
     void aWriterThatIsCutOffOrStalledJustBeforeExpiryKeepsATouchedEntry(int stallSeconds) {
         pass(200);
         await(expiring(2).put("k", "v").then(expiring(2).touch("k")));
@@ -249,6 +252,7 @@ class MapExpiryTest extends StateScenario {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("full")
     void aCutOffOrStalledMemberKeepsATouchedEntryWithoutATtl(boolean stalled) {
         await(map(0).put("k", "v"));
         roll(0);
@@ -272,6 +276,7 @@ class MapExpiryTest extends StateScenario {
     }
 
     @Test
+    @Tag("full")
     void entriesWithoutATtlExpireAlthoughNoMemberLivesThatLong() {
         MapOptions<String> options = TTL.withTimeToLive(Duration.ofSeconds(10_000));
         IntFunction<ReplicatedMap<String, String>> open =

@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -238,6 +239,7 @@ class PatternTest {
     /** The messages take several times the backlog, and the publisher ends only shortly before the handler. */
     @ParameterizedTest
     @CsvSource({"0, 10, 256", "0, 3000, 1000", "1, 3000, 256"})
+    @Tag("full")
     void backpressureCoversAllMatchingTopicsTogether(int publisher, int topics, int concurrency) {
         int count = 3_000;
         String value = "x".repeat(10_000);

@@ -91,6 +91,7 @@ class ShortLivedCountersTest extends StateScenario {
     }
 
     @Test
+    @Tag("full")
     void resetCountersDoNotCountAgainstTheLimitAndAreReleased() {
         start(3, 1);
         for (int i = 0; i < 1200; i++) {
@@ -118,6 +119,7 @@ class ShortLivedCountersTest extends StateScenario {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("full")
     void aResetHoldsWhileAPartitionedMemberKeepsAdding(boolean othersRestart) {
         start(3, 1);
         await(counter(2).add(100));
@@ -136,6 +138,7 @@ class ShortLivedCountersTest extends StateScenario {
     }
 
     @Test
+    @Tag("full")
     void onlyTheLatestResetCountersOfAbsentWritersAreKept() {
         start(3, 1);
         List<String> names = IntStream.range(0, 1100).mapToObj(i -> "c" + i).toList();
@@ -157,6 +160,7 @@ class ShortLivedCountersTest extends StateScenario {
     }
 
     @Test
+    @Tag("full")
     void writesAcceptedNearTheLimitOutliveARollingRestart() {
         start(3, 1);
         for (int i = 0; i < 1000; i++) {

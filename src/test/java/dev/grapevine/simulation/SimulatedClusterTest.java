@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class SimulatedClusterTest {
@@ -117,6 +118,7 @@ class SimulatedClusterTest {
     }
 
     @Test
+    @Tag("full")
     void bothSidesOfAnHourLongSplitMergeAlthoughTheSeedsNeverComeBack() {
         SimulatedCluster cluster =
                 SimulatedCluster.builder().members(6).seed(12).start();

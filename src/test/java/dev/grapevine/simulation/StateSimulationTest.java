@@ -12,6 +12,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Majority operations and emptied stores under start-up faults, clock skew, partitions and restarts. */
@@ -22,6 +23,7 @@ class StateSimulationTest {
     private static final Duration PAUSE = Duration.ofMillis(300);
 
     @Test
+    @Tag("full")
     void confirmedOperationsKeepTheirOrderAndEmptiedStoresStayEmpty() {
         Seeds.run("StateSimulationTest", 100, seed -> new Scenario(seed).run());
     }

@@ -9,6 +9,7 @@ import dev.grapevine.storage.SyncPolicy;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -19,6 +20,7 @@ class StorageSimulationTest {
     private record Coverage(int snapshots, int interruptions, boolean damageReported, int restored) {}
 
     @Test
+    @Tag("full")
     void membersKeepWhatTheirSyncPolicyPromisesAndConverge() {
         Queue<Coverage> runs = new ConcurrentLinkedQueue<>();
         Seeds.run("StorageSimulationTest", 1000, seed -> {
@@ -45,6 +47,7 @@ class StorageSimulationTest {
     }
 
     @Test
+    @Tag("full")
     void aSeedWithDiskFaultsReplaysExactly() {
         for (long seed = 1; seed <= 3; seed++) {
             assertThat(new StorageScenario(seed, ALWAYS, ALWAYS).run().traceHash())

@@ -1,5 +1,6 @@
 package dev.grapevine.simulation;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -8,6 +9,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Muting streams costs no guarantee of topics. {@link SubscriptionChecker} states what a subscription is owed. After a
  * change to muting, run it with {@code -Dgrapevine.simulation.seeds=1000}.
  */
+@Tag("full")
 class SubscriptionChurnTest {
 
     private static final String NAME = "SubscriptionChurnTest";

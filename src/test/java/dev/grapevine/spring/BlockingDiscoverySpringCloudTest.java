@@ -15,6 +15,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -64,6 +65,7 @@ class BlockingDiscoverySpringCloudTest {
     }
 
     @Test
+    @Tag("full")
     void theBlockingClientIsNotCalledIfTheReactiveOneKnowsTheService() {
         String instance = "spring.cloud.discovery.client.simple.instances.shop[0].";
         try (ConfigurableApplicationContext context = run(
@@ -76,6 +78,7 @@ class BlockingDiscoverySpringCloudTest {
     }
 
     @Test
+    @Tag("full")
     void aFailedLookupIsLoggedAndRetried(CapturedOutput output) {
         AtomicBoolean down = new AtomicBoolean(true);
         try (ConfigurableApplicationContext context = run(service -> {
@@ -90,6 +93,7 @@ class BlockingDiscoverySpringCloudTest {
     }
 
     @Test
+    @Tag("full")
     void aHangingLookupDelaysNeitherShutdownNorJvmExit() throws InterruptedException {
         Thread caller;
         try (ConfigurableApplicationContext context = run(

@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.ApplicationRunner;
 import org.springframework.boot.SpringApplication.AbandonedRunException;
@@ -111,6 +112,7 @@ class GrapevineReadinessTest {
     }
 
     @Test
+    @Tag("full")
     void whatIsWaitedForStandsInTheDetailsAndTheEndpoint() throws Exception {
         start(Map.of(
                 "management.endpoint.health.show-details", "always",

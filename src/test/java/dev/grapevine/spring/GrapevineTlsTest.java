@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -181,6 +182,7 @@ class GrapevineTlsTest {
     }
 
     @Test
+    @Tag("full")
     void everyRuleOfTheApplicationHasToAgree() {
         X509Bundle own = Certificates.signed(ROOT, "orders");
         secured(own)
@@ -299,6 +301,7 @@ class GrapevineTlsTest {
         "enabled-protocols, TLSv1.3, TLSv1.2, protocol versions",
         "ciphers, TLS_AES_256_GCM_SHA384, TLS_AES_128_GCM_SHA256, cipher suites"
     })
+    @Tag("full")
     void theOptionsOfABundleApply(String option, String enabled, String other, String cause) {
         ApplicationContextRunner restricted = secured(Certificates.signed(ROOT, "orders"))
                 .withPropertyValues(PEM + "options." + option + "=" + enabled);

@@ -19,6 +19,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.WebApplicationType;
@@ -168,6 +169,7 @@ class RealNodeTest {
     }
 
     @Test
+    @Tag("full")
     void anApplicationWhoseSeedsDoNotAnswerIsUpAndSaysSo() throws IOException {
         int nobody;
         try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
@@ -205,6 +207,7 @@ class RealNodeTest {
     }
 
     @Test
+    @Tag("full")
     void theOthersAreToldWhichPortTheWebServerTook() {
         try (ConfigurableApplicationContext first = run(Map.of("grapevine.name", "first"));
                 ConfigurableApplicationContext web = new SpringApplicationBuilder(App.class, NoHandler.class)

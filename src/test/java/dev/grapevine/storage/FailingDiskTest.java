@@ -10,6 +10,7 @@ import dev.grapevine.storage.InterceptedDisk.Operation;
 import java.nio.file.Path;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -65,6 +66,7 @@ class FailingDiskTest extends StoredNodes {
 
     @ParameterizedTest
     @EnumSource(names = {"CREATE", "APPEND", "SYNC", "RENAME"})
+    @Tag("full")
     void aFailedSnapshotIsReportedAndRetriedAndLeavesNoPartialFile(Operation operation) {
         Grapevine node = start(inMemory().storage(disk, SyncPolicy.EVERY_SECOND));
         disk.fail(operation, ".snapshot", "No space left on device");

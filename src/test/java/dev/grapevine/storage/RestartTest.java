@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -168,6 +169,7 @@ class RestartTest extends StoredNodes {
         "current, stale, empty", "current, empty, stale", "stale, current, empty",
         "stale, empty, current", "empty, current, stale", "empty, stale, current"
     })
+    @Tag("full")
     void nothingRemovedReturnsWhateverTheOrderOfRestarts(String first, String second, String third) {
         Grapevine current = start(stored("current"));
         Grapevine stale = start(stored("stale", current));
@@ -209,6 +211,7 @@ class RestartTest extends StoredNodes {
 
     @ParameterizedTest(name = "the peer restarts too: {0}")
     @ValueSource(booleans = {false, true})
+    @Tag("full")
     void aRestartedMemberFetchesOnlyWhatItMissed(boolean peerRestarts) {
         int entries = 20_000;
         Grapevine peer = start(stored("peer"));

@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -67,6 +68,7 @@ class SlowDiskTest extends StoredNodes {
     }
 
     @Test
+    @Tag("full")
     void aStalledDiskBoundsItsQueueWithoutSlowingPeersAndCatchesUp() {
         Grapevine node = start(inMemory().storage(disk, SyncPolicy.EVERY_SECOND));
         Grapevine peer = start(inMemory(node));

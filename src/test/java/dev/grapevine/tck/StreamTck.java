@@ -2,12 +2,14 @@ package dev.grapevine.tck;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.TestScale;
 import java.lang.ref.WeakReference;
 import java.util.function.LongConsumer;
 import org.reactivestreams.Publisher;
 import org.reactivestreams.Subscriber;
 import org.reactivestreams.tck.PublisherVerification;
 import org.reactivestreams.tck.TestEnvironment;
+import org.reactivestreams.tck.flow.support.Function;
 import org.testng.annotations.Test;
 import reactor.core.publisher.Flux;
 
@@ -50,6 +52,12 @@ public abstract class StreamTck<T> extends PublisherVerification<T> {
         subscriber.requestNextElement();
         subscriber.cancel();
         return new WeakReference<>(subscriber);
+    }
+
+    /** Scales the kit's repetitions, most of which start a node. */
+    @Override
+    public void stochasticTest(int runs, Function<Integer, Void> body) throws Throwable {
+        super.stochasticTest(TestScale.size(5, runs), body);
     }
 
     /** There is none: what a stream could fail with is an overflow, which takes elements first. */

@@ -14,6 +14,7 @@ import java.util.Base64;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -133,6 +134,7 @@ class CredentialFormatsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"certificate", "key", "trusted"})
+    @Tag("full")
     void aFileCutAnywhereInItsLastBlockIsRefused(String role) throws IOException {
         Path file = folder.resolve(role);
         CredentialFiles files = new CredentialFiles(

@@ -92,6 +92,7 @@ class RegistryTest {
     }
 
     @Test
+    @Tag("full")
     void withPartialViewsACompletedRegistrationIsRoutedByEveryNode() {
         start(SimulatedCluster.builder()
                 .members(20)

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What the two cores promise together, each over many seeds; a failure names its seed. */
@@ -236,6 +237,7 @@ class ClusterTest {
     }
 
     @Test
+    @Tag("full")
     void noObserverAloneRemovesAMemberWhileAnotherCouldConfirm() {
         for (long seed = 0; seed < SEEDS; seed++) {
             ClusterHarness cluster = new ClusterHarness(seed);

@@ -29,6 +29,7 @@ import dev.grapevine.protocol.step.RejectReason;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What each kind of claim changes, what it takes to remove a member, and what is merely counted. */
@@ -359,6 +360,7 @@ class RumorRulesTest {
     }
 
     @Test
+    @Tag("full")
     void tombstonesAreForgottenAfterTheirRetention() {
         SwimScript script = linkedTo(two);
         script.gossip(two, dead(three, 0, two));

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
  * A corner of the comparison with plain SWIM that stands in docs/benchmarks.md#failures: 128 members of which 16 stall for 16 s at
  * a time with a millisecond between.
  */
+@Tag("full")
 class StalledMembersTest {
 
     private static final int MEMBERS = 128;
@@ -36,7 +37,6 @@ class StalledMembersTest {
     }
 
     @Test
-    @Tag("full")
     void whereSendsAndReceivesBlockFewOfPlainSwimsFalsePositivesAreLeftAndDetectionTakesHalfAsLong() {
         for (long seed = 1; seed <= TestScale.seeds(2); seed++) {
             Outcome plain = run(Watch.PLAIN_SWIM, Anomaly.IO, seed);

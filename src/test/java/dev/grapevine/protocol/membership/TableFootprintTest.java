@@ -2,9 +2,11 @@ package dev.grapevine.protocol.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The heap that the docs on membership promise, measured, with references of 4 bytes. */
+@Tag("full")
 class TableFootprintTest {
 
     private final TableFootprint footprint = new TableFootprint(10_000);

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Who died is looked for, as long as it can be found and no harder than serves. */
@@ -63,6 +64,7 @@ class LostMembersTest {
     }
 
     @Test
+    @Tag("full")
     void aFewThatWereLostAreDialledEveryTenSecondsAndAThousandTogetherNoMoreOftenThanThese() {
         core.join(List.of(), false, now(), effects::add);
         for (int i = 100; i < 116; i++) {
@@ -83,6 +85,7 @@ class LostMembersTest {
     }
 
     @Test
+    @Tag("full")
     void aSeedIsDialledAtTheSamePaceHoweverManyWereLost() {
         Address seed = new Address("seed", 1);
         core.join(List.of(seed), false, now(), effects::add);

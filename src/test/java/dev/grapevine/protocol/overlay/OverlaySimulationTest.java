@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.TestScale;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The published figures of HyParView in small; {@code OverlayBenchmark} prints them for 10,000 members. */
@@ -35,6 +36,7 @@ class OverlaySimulationTest {
     }
 
     @Test
+    @Tag("full")
     void itHealsFromFailuresOfUpToFourInFiveWithinTwoCyclesWithoutAWordFromMembership() {
         for (double share : new double[] {0.1, 0.5, 0.8}) {
             for (long seed = 1; seed <= TestScale.seeds(2); seed++) {
@@ -57,6 +59,7 @@ class OverlaySimulationTest {
     }
 
     @Test
+    @Tag("full")
     void withMembershipsWordItIsWholeAgainAfterOneCycle() {
         SimulatedOverlay overlay = settled(1, true);
         overlay.fail(overlay.drawAlive(0.8));

@@ -33,6 +33,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What no correct peer sends is counted under its reason, and the store stays as it was. */
@@ -157,6 +158,7 @@ class FrameRejectionTest {
     }
 
     @Test
+    @Tag("full")
     void storesBeyondTheLimit() {
         for (int i = 1; i < 65_536; i++) {
             assertThat(rejections(at.receive(PEER, new Operations("s" + i, List.of(put(PEER, 1, 0, "k", "x"))))))

@@ -24,6 +24,7 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Whatever changes the stores of a member, its files replay to the same state. A failure names the seed. */
@@ -53,6 +54,7 @@ class JournalReplayTest {
     }
 
     @Test
+    @Tag("full")
     void underRandomWritesPartitionsAndRestarts() {
         List<Cluster> clusters = forSeeds(30, cluster -> {
             for (int step = 0; step < 400; step++) {
@@ -104,6 +106,7 @@ class JournalReplayTest {
     }
 
     @Test
+    @Tag("full")
     void acrossPruningAndTheReturnOfABackupWithAnotherPrunedHistory() {
         List<Cluster> clusters = forSeeds(10, cluster -> {
             cluster.restartInTurn(12);

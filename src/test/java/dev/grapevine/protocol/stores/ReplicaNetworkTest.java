@@ -8,6 +8,7 @@ import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
 import java.util.Map;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Whole clusters of cores over many seeds; a failure names the seed. */
@@ -106,6 +107,7 @@ class ReplicaNetworkTest {
     }
 
     @Test
+    @Tag("full")
     void whatWasRemovedInAPartitionStaysRemovedAfterItWithAndWithoutAStateTransfer() {
         for (long logBytes : new long[] {0, 1 << 20}) {
             for (long seed = 0; seed < 50; seed++) {

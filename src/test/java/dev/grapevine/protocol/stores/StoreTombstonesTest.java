@@ -7,6 +7,7 @@ import dev.grapevine.protocol.step.RejectReason;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -37,6 +38,7 @@ class StoreTombstonesTest {
     }
 
     @Test
+    @Tag("full")
     void whatHoldsNothingIsLetGoEverywhereAndTakesNoPlace() {
         CoreNetwork network = network(3, 1);
         network.maxLatencyMillis = 1; // links keep the order

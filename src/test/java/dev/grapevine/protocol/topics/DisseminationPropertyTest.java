@@ -8,6 +8,7 @@ import dev.grapevine.protocol.step.RejectReason;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.function.LongConsumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class DisseminationPropertyTest {
@@ -43,6 +44,7 @@ class DisseminationPropertyTest {
     }
 
     @Test
+    @Tag("full")
     void whereLinksAreFewEveryMemberIsGivenWhatIsRetainedOnceInOrderAndToldOfTheRest() {
         forEachSeed(
                 120,
@@ -55,6 +57,7 @@ class DisseminationPropertyTest {
     }
 
     @Test
+    @Tag("full")
     void largeMessagesAreGivenWholeOnceInOrderAmongTheOthers() {
         forEachSeed(
                 50,

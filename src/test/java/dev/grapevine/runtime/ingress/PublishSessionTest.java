@@ -10,6 +10,7 @@ import dev.grapevine.topic.Priority;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -286,6 +287,7 @@ class PublishSessionTest {
 
     /** Two threads that meet at every distance: without the fence one payload in a million waits for the next. */
     @Test
+    @Tag("full")
     void aPayloadThatComesAloneIsGivenWithoutWaitingForTheNext() {
         Scheduler node = Schedulers.newSingle("node");
         try {

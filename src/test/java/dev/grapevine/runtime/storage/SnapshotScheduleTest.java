@@ -9,6 +9,7 @@ import dev.grapevine.storage.log.MemoryDisk;
 import dev.grapevine.storage.log.Start;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** When snapshots are taken, and what that means for the disk use. */
@@ -57,6 +58,7 @@ class SnapshotScheduleTest {
     }
 
     @Test
+    @Tag("full")
     void aLargeStateIsSnapshottedAfterAQuarterOfItsSizeAndTakesLessThanThreeTimesAsMuch() {
         write(80, LARGE);
         writesUntilSnapshot();

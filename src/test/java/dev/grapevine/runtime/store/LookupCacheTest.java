@@ -20,6 +20,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class LookupCacheTest {
@@ -131,6 +132,7 @@ class LookupCacheTest {
     }
 
     @Test
+    @Tag("full")
     void noReaderFindsAnOldValueAfterANewOne() throws Exception {
         int keys = 500; // enough for the table to grow while they are read
         fill(keys, LookupCacheTest::key);

@@ -25,6 +25,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.reactivestreams.Subscription;
 import reactor.core.publisher.BaseSubscriber;
@@ -343,6 +344,7 @@ class StoreViewTest {
     }
 
     @Test
+    @Tag("full")
     void soIsOneOnAThreadOfItsOwnBesideTheNodes() throws Exception {
         Scheduler delivery = Schedulers.newParallel("delivery", 2);
         try {

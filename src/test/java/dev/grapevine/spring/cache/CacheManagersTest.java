@@ -18,6 +18,7 @@ import javax.cache.annotation.CacheRemove;
 import javax.cache.annotation.CacheResolverFactory;
 import javax.cache.annotation.CacheResult;
 import javax.cache.annotation.CacheValue;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -78,6 +79,7 @@ class CacheManagersTest {
                 ProxyFactory.class,
                 XmlAdvice.class
             })
+    @Tag("full")
     void evictionsPutsAndLoadsInFlightWork(Class<?> setup) {
         try (CachingApplications applications = new CachingApplications(App.class, setup)) {
             assertShared(
@@ -108,6 +110,7 @@ class CacheManagersTest {
 
     @ParameterizedTest
     @ValueSource(classes = {TransactionAware.class, Composite.class, CacheBeans.class, Decorating.class})
+    @Tag("full")
     void evictionsByHandReachTheOtherApplicationAndDoNotEcho(Class<?> setup) {
         try (CachingApplications applications = new CachingApplications(App.class, setup)) {
             cache(applications.there).put("rice", 1);
@@ -121,6 +124,7 @@ class CacheManagersTest {
     }
 
     @Test
+    @Tag("full")
     void aResetIsSentEachTimeAndACacheThatWasDroppedIsStillEvicted() {
         try (CachingApplications applications = new CachingApplications(App.class, LazyManager.class)) {
             Cache held = cache(applications.there);
@@ -134,6 +138,7 @@ class CacheManagersTest {
     }
 
     @Test
+    @Tag("full")
     void aCacheWithALoaderEvictsKeysThatOnlyItsLoaderStored() {
         try (CachingApplications applications = new CachingApplications(App.class, Loading.class)) {
             CaffeineCache there = (CaffeineCache) cache(applications.there);
@@ -200,6 +205,7 @@ class CacheManagersTest {
     }
 
     @Test
+    @Tag("full")
     void aChildContextSharesTheCachesOfItsOwnManager() {
         try (CachingApplications applications = new CachingApplications(App.class);
                 var here = childOf(applications.here);

@@ -21,6 +21,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -169,6 +170,7 @@ class LoadsInFlightTest {
     }
 
     @Test
+    @Tag("full")
     void aMethodThatEvictsAndThenPutsKeepsItsValueAndEvictsElsewhereAtItsEnd() {
         // Applications of its own, since this sends one or two messages and the other tests count them.
         try (CachingApplications own = new CachingApplications(App.class)) {

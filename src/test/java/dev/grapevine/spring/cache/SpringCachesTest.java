@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -135,6 +136,7 @@ class SpringCachesTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("full")
     void everyWayToEvictReachesTheOtherApplication(Way way) {
         start();
         cache(there).put("apple", "old");
@@ -146,6 +148,7 @@ class SpringCachesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"simple", "caffeine"})
+    @Tag("full")
     void whatWasLoadedIsNotEvictedElsewhere(String type) {
         start("spring.cache.type", type);
         assertThat(here.getBean(Prices.class).find("apple")).isEqualTo("apple 1");
@@ -157,6 +160,7 @@ class SpringCachesTest {
     }
 
     @Test
+    @Tag("full")
     void severalArgumentsAndNumbersAreKeysToo() {
         start();
         Prices other = there.getBean(Prices.class);
@@ -168,6 +172,7 @@ class SpringCachesTest {
     }
 
     @Test
+    @Tag("full")
     void aKeyThatIsNotSentClearsTheCacheOfTheOther() {
         start();
         cache(there).put("apple", "old");
@@ -195,6 +200,7 @@ class SpringCachesTest {
     }
 
     @Test
+    @Tag("full")
     void aTransactionThatIsRolledBackIsToldToNobodyAndLeavesNothingBehind() {
         start();
         TransactionTemplate transaction = new TransactionTemplate(here.getBean(NoDatabase.class));
@@ -208,6 +214,7 @@ class SpringCachesTest {
     }
 
     @Test
+    @Tag("full")
     void aContextThatWasStoppedAndStartedFollowsTheOthersAgain() {
         start();
         there.stop();
@@ -219,6 +226,7 @@ class SpringCachesTest {
     }
 
     @Test
+    @Tag("full")
     void aNameWithoutACacheIsSaidOnceCountedAndHarmsNoOther(CapturedOutput output) {
         start("grapevine.caches", " prices, pirces,", "spring.cache.cache-names", "prices");
         assertThat(output.getOut().split("Cache 'pirces' is listed in", -1)).hasSize(1 + 2); // one an application
@@ -259,6 +267,7 @@ class SpringCachesTest {
     }
 
     @Test
+    @Tag("full")
     void aFinalManagerIsLeftAsItIsAndItsCachesForgetEverywhereToo() {
         start(OwnManager.class);
         andHeard(prices -> prices.evict("apple"));

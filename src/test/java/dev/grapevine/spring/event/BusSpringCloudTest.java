@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.WebApplicationType;
@@ -105,6 +106,7 @@ class BusSpringCloudTest {
     }
 
     @Test
+    @Tag("full")
     void aBurstOfEventsArrivesWhole() {
         int events = 5_000;
         for (int i = 0; i < events; i++) {
@@ -118,6 +120,7 @@ class BusSpringCloudTest {
     }
 
     @Test
+    @Tag("full")
     void busrefreshRefreshesTheInstanceThatIsItsDestination() {
         post("busrefresh/app:2", "");
         one.publishEvent(new Greeting(this, "app:1", "**"));
@@ -129,6 +132,7 @@ class BusSpringCloudTest {
     }
 
     @Test
+    @Tag("full")
     void busshutdownStopsTheInstanceThatIsItsDestination(CapturedOutput output) {
         post("busshutdown/app:2", "");
 
@@ -139,6 +143,7 @@ class BusSpringCloudTest {
     }
 
     @Test
+    @Tag("full")
     void anEventThatCannotBeReadDoesNotSilenceTheBus() {
         var topic = Applications.node(one).topic("springCloudBus", Codecs.bytes());
         topic.publish(Bytes.utf8("no event")).block(Applications.SOON);
@@ -153,6 +158,7 @@ class BusSpringCloudTest {
     }
 
     @Test
+    @Tag("full")
     void whereTheBusOrTheNodeIsSwitchedOffTheApplicationStarts() {
         try (ConfigurableApplicationContext noBus = start("app:3", Map.of("spring.cloud.bus.enabled", false));
                 ConfigurableApplicationContext noNode = start("app:4", Map.of("grapevine.enabled", false))) {

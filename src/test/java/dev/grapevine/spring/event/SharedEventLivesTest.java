@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.shared.Events;
 import dev.grapevine.shared.Events.Said;
 import dev.grapevine.spring.event.EventCounts.Outcome;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.InitializingBean;
 import org.springframework.beans.factory.annotation.Value;
@@ -77,6 +78,7 @@ class SharedEventLivesTest {
     }
 
     @Test
+    @Tag("full")
     void instancesThatAreReplacedOneByOneHearEachOther() {
         try (Applications applications = new Applications(App.class)) {
             ConfigurableApplicationContext old = applications.startAll("0", "0b")[0];

@@ -9,6 +9,7 @@ import dev.grapevine.spring.event.EventCounts.Outcome;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
@@ -71,6 +72,7 @@ class SharedEventsTest {
     }
 
     @Test
+    @Tag("full")
     void allEventsOfALoopArriveInOrder() {
         try (Applications applications = new Applications(App.class)) {
             ConfigurableApplicationContext[] two = applications.startAll("one", "two");

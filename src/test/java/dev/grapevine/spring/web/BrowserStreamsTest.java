@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.test.StepVerifier;
 
@@ -112,6 +113,7 @@ class BrowserStreamsTest {
     }
 
     @Test
+    @Tag("full")
     void aCursorStaysValidForHoursOnAQuietTopicButNotOnceItsMessagesHaveExpired() {
         Browser<String> browser = site.open(site.news(0));
         site.publish(1, "a");
@@ -171,6 +173,7 @@ class BrowserStreamsTest {
     }
 
     @Test
+    @Tag("full")
     void aClientThatNeverReadsHoldsNothingAndABusyTopicDoesNotEvictAQuietOne() {
         Browser<String> quiet = site.open(site.streams(0).of(site.topic(0, "quiet")));
         quiet.disconnect();

@@ -23,6 +23,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.boot.WebApplicationType;
@@ -165,6 +166,7 @@ class ServerSentEventsTest {
     }
 
     @Test
+    @Tag("full")
     void aClientThatNeverReadsDelaysNeitherOthersNorTheShutdown() throws Exception {
         try (ConfigurableApplicationContext app = start("spring.lifecycle.timeout-per-shutdown-phase=5m");
                 Socket stalled = new Socket(

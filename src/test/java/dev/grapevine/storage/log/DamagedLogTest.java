@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Whatever happens to a log, it loads as what was written or with holes that a peer fills. */
@@ -97,6 +98,7 @@ class DamagedLogTest {
     }
 
     @Test
+    @Tag("full")
     void everyFlippedBitOfALogThatTookOverATailLeavesOnlyHoles() {
         write(2);
         history.play(List.of(more -> more.write("s", 1, "f", "2").write("s", 1, "a", null)), new Start(disk));

@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
@@ -105,6 +106,7 @@ class RSocketAddressesTest {
     }
 
     @Test
+    @Tag("full")
     void nobodyListensOnlyIfEveryAddressSaysSo() throws IOException {
         white.close();
         assertFails(dial(FIRST, LAST), DialFailure.CONNECTION_REFUSED);

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -181,6 +182,7 @@ class RSocketFailureTest {
     }
 
     @Test
+    @Tag("full")
     void noBufferIsLostWhateverEndsALink() {
         Queue<String> leaks = new ConcurrentLinkedQueue<>();
         ResourceLeakDetector.Level before = ResourceLeakDetector.getLevel();

@@ -21,6 +21,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -83,6 +84,7 @@ class TlsHandshakeTest {
     }
 
     @Test
+    @Tag("full")
     void aDiallerAlwaysLearnsThatItsCertificateIsRefused() {
         Tls foreign = Certificates.tls(Certificates.signed(Certificates.authority("other"), "grapes"), ROOT);
         try (Node seed = Node.secured("seed", LinkLimits.DEFAULT, TLS);

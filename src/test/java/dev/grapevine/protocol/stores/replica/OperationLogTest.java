@@ -13,6 +13,7 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -32,6 +33,7 @@ class OperationLogTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 100, 4000})
+    @Tag("full")
     void theLogsOfAllStoresTakeNoMoreMemoryThanTheirBudget(int valueBytes) {
         long budget = 64 << 20;
         LogBudget logs = new LogBudget(budget);

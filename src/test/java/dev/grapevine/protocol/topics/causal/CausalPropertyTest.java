@@ -8,6 +8,7 @@ import dev.grapevine.protocol.topics.LossyMesh;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongFunction;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class CausalPropertyTest {
@@ -54,11 +55,13 @@ class CausalPropertyTest {
     }
 
     @Test
+    @Tag("full")
     void whereLinksAreFewAndMessagesAreGivenUpWhatDependsOnThemIsNotHeldBackForEver() {
         forEachSeed(seed -> LossyMesh.sparse(seed, many(seed), 3, CHAT, false, false, seed % 2 == 0), GIVEN_UP_MILLIS);
     }
 
     @Test
+    @Tag("full")
     void whereMembersComeAndGoWhatTheyPublishComesBeforeWhatDependsOnIt() {
         forEachSeed(
                 seed -> {

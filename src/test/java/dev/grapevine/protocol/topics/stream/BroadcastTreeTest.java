@@ -57,6 +57,7 @@ class BroadcastTreeTest {
     }
 
     @Test
+    @Tag("full")
     void betweenRegionsMessagesTakeTheShorterWaysOnceTheLinksAreMeasured() {
         for (long seed = 1; seed <= TestScale.seeds(2); seed++) {
             TreeCosts.Cost cost = steady(simulation(seed, Distances.REGIONS), 3, 10);
@@ -82,6 +83,7 @@ class BroadcastTreeTest {
     }
 
     @Test
+    @Tag("full")
     void membersThatComeAndGoMakeNobodyMissAMessage() {
         for (long seed = 1; seed <= TestScale.seeds(2); seed++) {
             TreeSimulation simulation = simulation(seed, Distances.MIXED);
@@ -117,6 +119,7 @@ class BroadcastTreeTest {
     }
 
     @Test
+    @Tag("full")
     void whatEachLinkLosesNowAndThenIsRepairedWithinSeconds() {
         TreeSimulation simulation = simulation(1, Distances.MIXED);
         simulation.publish(3, 10, 2);
