@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
@@ -119,6 +120,7 @@ class ConvergenceTest {
     }
 
     @Test
+    @Tag("full")
     void whileMuchIsWrittenWhatIsOnItsWayIsNoOldDifference() {
         SimulatedCluster cluster = start(3, 3);
         List<Comparison> seen = new ArrayList<>();

@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -220,6 +221,7 @@ class DataTypesTest {
     }
 
     @Test
+    @Tag("full")
     void anEntryIsHiddenByAllWhenItsTimeIsOverAlsoWithoutItsWriter() {
         for (int members : List.of(1, 2, TestScale.size(3, 10))) {
             SimulatedCluster cluster = start(members);

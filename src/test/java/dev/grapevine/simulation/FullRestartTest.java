@@ -10,6 +10,7 @@ import dev.grapevine.storage.SyncPolicy;
 import java.time.Duration;
 import java.util.Map;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 
@@ -51,6 +52,7 @@ class FullRestartTest {
     }
 
     @Test
+    @Tag("full")
     void theDirectoryShrinksWithValuesThatAreOverwrittenInOneRunOrInMany() {
         for (int keysPerRun : new int[] {900, 150}) {
             SimulatedCluster cluster = start(1);

@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.Disposable;
 
@@ -50,6 +51,7 @@ class ManyTopicsTest {
     }
 
     @Test
+    @Tag("full")
     void topicsThatAreUsedOneAfterTheOtherWorkWithoutEnd() {
         cluster.awaitMembership(Duration.ofSeconds(10));
         for (int number = 0; number < NAMES; number++) {

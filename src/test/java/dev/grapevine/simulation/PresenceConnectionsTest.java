@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -31,6 +32,7 @@ class PresenceConnectionsTest extends StateScenario {
 
     @ParameterizedTest
     @CsvSource({"3, 90", "4, 90", "5, 90", "3, 4000"})
+    @Tag("full")
     void aPartitionRemovesNobodyFromTheirOwnSide(int members, int seconds) {
         start(members, 1);
         List<String> falseLeaves = new ArrayList<>();
@@ -72,6 +74,7 @@ class PresenceConnectionsTest extends StateScenario {
     }
 
     @Test
+    @Tag("full")
     void moreConnectionsThanWritesInFlightComeAndGoAtOnce() {
         start(2, 1);
         Presence<String, String> users = users(0);

@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.reactivestreams.Subscription;
 import reactor.core.Disposable;
@@ -200,6 +201,7 @@ class RetainedStartTest {
     }
 
     @Test
+    @Tag("full")
     void aNodeHasSoManyOfThemAndAnEndedOneMakesRoom() {
         SimulatedCluster cluster = cluster(2, NodeSettings.DEFAULT);
         Flux<Message<String>> messages = news(cluster, 1).from(Start.RETAINED).messages();
@@ -217,6 +219,7 @@ class RetainedStartTest {
     }
 
     @Test
+    @Tag("full")
     void beyondAMeshAMemberThatStartsLaterIsGivenWhatNeighboursRetainThoughTheLinksLose() {
         NodeSettings fewLinks = NodeSettings.DEFAULT.withOverlay(
                 overlay -> overlay.withMaxPeers(8).withViews(views -> views.withViews(4, 12)));

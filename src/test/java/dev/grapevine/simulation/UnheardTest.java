@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -50,6 +51,7 @@ class UnheardTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("full")
     void whoWasCutOffIsToldThatAPublisherMayHaveSaidMore(End end) {
         Seeds.run("UnheardTest", 2, seed -> {
             for (int members : List.of(2, 3, 10)) {
@@ -69,6 +71,7 @@ class UnheardTest {
     }
 
     @Test
+    @Tag("full")
     void soItIsWhereEachMemberHasLinksToAFew() {
         // The others may still have what came meanwhile, and hand it on before or after they tell of the death.
         Seeds.run("UnheardTest", 1, seed -> {
