@@ -163,7 +163,11 @@ final class MemberProcess {
 
     /** Waits until it has told something that begins like this and has not been told of before; what follows the beginning. */
     String awaitNews(String beginning, int before) {
-        Told news = awaitUntil(PATIENCE, beginning, () -> told.stream()
+        return awaitNews(PATIENCE, beginning, before);
+    }
+
+    String awaitNews(Duration timeout, String beginning, int before) {
+        Told news = awaitUntil(timeout, beginning, () -> told.stream()
                 .filter(one -> one.what().startsWith(beginning))
                 .skip(before)
                 .findFirst()
@@ -229,7 +233,7 @@ final class MemberProcess {
         return result;
     }
 
-    private synchronized String output() {
+    synchronized String output() {
         return String.join("\n", output) + (ended ? "\nand it ended" : "");
     }
 

@@ -1,0 +1,161 @@
+package dev.grapevine.process;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.queue.JobOptions;
+import dev.grapevine.queue.QueueStats;
+import dev.grapevine.queue.WorkQueue;
+import dev.grapevine.replicated.ReplicatedMap;
+import dev.grapevine.request.Service;
+import dev.grapevine.spring.GrapevineJson;
+import dev.grapevine.spring.handler.GrapevineResponder;
+import dev.grapevine.spring.handler.GrapevineWorker;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import org.springframework.beans.factory.annotation.Value;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.http.ResponseEntity;
+import org.springframework.web.bind.annotation.ExceptionHandler;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RequestParam;
+import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.bind.annotation.RestControllerAdvice;
+import reactor.core.publisher.Mono;
+
+/** The WebFlux application of a {@link Deployment}, written as the manual recommends. Each feature has a controller. */
+@Configuration(proxyBeanMethods = false)
+@EnableAutoConfiguration
+@Import({
+    DeployedApplication.MailController.class,
+    DeployedApplication.OrderController.class,
+    DeployedApplication.PriceController.class,
+    DeployedApplication.Errors.class
+})
+class DeployedApplication {
+
+    /** The property with the file of the {@link EffectLog}. */
+    static final String EFFECTS = "deployment.effects";
+
+    record Mail(String id) {}
+
+    record Price(String item) {}
+
+    /** Takes the name of the instance. Reports the membership, and when it is ready its HTTP port and cluster size. */
+    public static void main(String[] args) {
+        Thread watchdog = new Thread(DeployedApplication::haltAtEndOfInput, "watchdog");
+        watchdog.setDaemon(true);
+        watchdog.start();
+        System.setProperty("deployment.instance", args[0]);
+        ApplicationContext context = SpringApplication.run(DeployedApplication.class);
+        Grapevine node = context.getBean(Grapevine.class);
+        String port = context.getEnvironment().getProperty("local.server.port");
+        MemberMain.tell(StoredMember.READY + port + " " + node.members().size(), node.self());
+        node.membership().subscribe(event -> MemberMain.tell(event.type().toString(), event.member()));
+    }
+
+    /** No instance outlives the test's JVM. */
+    private static void haltAtEndOfInput() {
+        try {
+            System.in.transferTo(OutputStream.nullOutputStream());
+        } catch (IOException e) {
+            System.err.println("Cannot read the standard input: " + e);
+        }
+        Runtime.getRuntime().halt(0);
+    }
+
+    @Bean
+    EffectLog.Writer effects(@Value("${" + EFFECTS + "}") String file, @Value("${deployment.instance}") String name) {
+        return new EffectLog.Writer(Path.of(file), name);
+    }
+
+    @Bean
+    WorkQueue<Mail> mails(Grapevine grapevine, GrapevineJson json) {
+        return grapevine.queue("mails", json.codec(Mail.class));
+    }
+
+    @Bean
+    ReplicatedMap<String, String> orders(Grapevine grapevine, GrapevineJson json) {
+        return grapevine.map("orders", json.codec(String.class));
+    }
+
+    @Bean
+    Service<String, Price> prices(Grapevine grapevine, GrapevineJson json) {
+        return grapevine.service("prices", json.codec(String.class), json.codec(Price.class));
+    }
+
+    @RestController
+    record MailController(WorkQueue<Mail> queue, EffectLog.Writer effects) {
+
+        @PostMapping("/mails/enqueue/{id}")
+        Mono<String> enqueue(@PathVariable("id") String id, @RequestParam("delay") Duration delay) {
+            return queue.enqueue(new Mail(id), JobOptions.defaults().withDelay(delay));
+        }
+
+        @PostMapping("/mails/send/{id}")
+        void send(@PathVariable("id") String id) {
+            queue.send(new Mail(id)).subscribe();
+        }
+
+        @GetMapping("/mails/unfinished")
+        long unfinished() {
+            QueueStats stats = queue.stats();
+            return stats.waiting() + stats.delayed() + stats.retrying() + queue.backlog();
+        }
+
+        /** Slow, so that a backlog costs little CPU time and every shutdown meets running jobs. */
+        @GrapevineWorker("mails")
+        Mono<Void> deliver(Mail mail) {
+            effects.record(JobWorkload.STARTED, mail.id());
+            return Mono.delay(Duration.ofSeconds(1))
+                    .then(Mono.fromRunnable(() -> effects.record(JobWorkload.FINISHED, mail.id())));
+        }
+    }
+
+    @RestController
+    record OrderController(ReplicatedMap<String, String> map) {
+
+        @PostMapping("/orders/{id}")
+        Mono<Void> put(@PathVariable("id") String id, @RequestParam("value") String value) {
+            return map.put(id, value);
+        }
+
+        @GetMapping("/orders")
+        Map<String, String> all() {
+            return map.snapshot();
+        }
+    }
+
+    @RestController
+    record PriceController(Service<String, Price> service, EffectLog.Writer effects) {
+
+        @PostMapping("/prices/{item}")
+        Mono<String> request(@PathVariable("item") String item) {
+            return service.request(item).map(Price::item);
+        }
+
+        @GrapevineResponder("prices")
+        Mono<Price> price(String item) {
+            effects.record(RequestWorkload.HANDLED, item);
+            return Mono.just(new Price(item)).delayElement(Duration.ofMillis(200));
+        }
+    }
+
+    /** The ledger needs the type of an error, which the default response omits. */
+    @RestControllerAdvice
+    static class Errors {
+
+        @ExceptionHandler
+        ResponseEntity<String> describe(RuntimeException error) {
+            return ResponseEntity.internalServerError().body(error.toString());
+        }
+    }
+}

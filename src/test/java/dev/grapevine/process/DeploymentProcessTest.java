@@ -1,0 +1,151 @@
+package dev.grapevine.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.grapevine.process.DeploymentLedger.Impact;
+import dev.grapevine.process.JobWorkload.Method;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Takes a Spring Boot application on default settings through deploys and faults, under load. Each {@link
+ * DeploymentWorkload} states its promises, which are audited after every phase.
+ */
+@Tag("full")
+@Timeout(value = 20, unit = TimeUnit.MINUTES)
+class DeploymentProcessTest {
+
+    private static final int INSTANCES = 3;
+    private static final Duration PAUSE = Duration.ofSeconds(40);
+
+    @TempDir
+    Path folder;
+
+    private DeploymentLedger ledger;
+    private Deployment deployment;
+    private JobWorkload jobs;
+    private DeploymentLoad load;
+    private DeploymentAuditor auditor;
+
+    private void deploy(int instances, Method method) throws IOException {
+        ledger = new DeploymentLedger(new EffectLog(folder.resolve("effects")));
+        deployment = new Deployment(folder, ledger.effects.file());
+        jobs = new JobWorkload(ledger, method);
+        List<DeploymentWorkload> workloads = List.of(jobs, new RequestWorkload(ledger), new WriteWorkload(ledger));
+        auditor = new DeploymentAuditor(deployment, ledger, workloads);
+        load = new DeploymentLoad(deployment, ledger, workloads);
+        deployment.start(instances);
+    }
+
+    @AfterEach
+    void undeploy() throws Exception {
+        try {
+            load.stop();
+        } finally {
+            deployment.close();
+        }
+    }
+
+    @Test
+    void acceptedJobsWritesAndRequestsSurviveDeploysAndFaults() throws Exception {
+        deploy(INSTANCES, Method.ENQUEUE);
+        deployment.awaitStable();
+
+        phase("rolling deploy", Impact.GRACEFUL, this::rollingDeploy);
+        phase("scale to one and back", Impact.GRACEFUL, this::scaleToOneAndBack);
+        phase("kill -9", Impact.FAULT, this::killAndReplace);
+        phase("pause", Impact.FAULT, this::pauseAndResume);
+        phase("full restart", Impact.OUTAGE, this::fullRestart);
+
+        auditor.awaitLoaded();
+        load.stop();
+        auditor.finalAudit();
+    }
+
+    @Test
+    void theLedgerReportsLostJobsWhenTheyUseSend() throws Exception {
+        deploy(2, Method.SEND);
+        deployment.awaitStable();
+        auditor.awaitLoaded();
+        DeployedInstance sender = deployment.serving().get(0);
+
+        ledger.begin("kill -9", Impact.FAULT);
+        deployment.kill(sender);
+        load.stop();
+
+        assertThatThrownBy(auditor::finalAudit)
+                .isInstanceOf(AssertionError.class)
+                .hasMessageContaining(JobWorkload.LOST + "; offered to " + sender);
+    }
+
+    private interface Step {
+        void run() throws Exception;
+    }
+
+    private void phase(String name, Impact impact, Step step) throws Exception {
+        auditor.awaitLoaded();
+        ledger.begin(name, impact);
+        step.run();
+        deployment.awaitStable();
+        auditor.audit();
+        ledger.begin("after " + name, Impact.GRACEFUL);
+    }
+
+    /** With {@code maxSurge: 1} and {@code maxUnavailable: 0}. The next instance starts while the last one terminates. */
+    private void rollingDeploy() throws Exception {
+        for (DeployedInstance old : deployment.serving()) {
+            deployment.start(1);
+            deployment.terminate(List.of(old));
+        }
+    }
+
+    private void scaleToOneAndBack() throws Exception {
+        deployment.terminate(deployment.serving().subList(1, INSTANCES));
+        deployment.awaitStable();
+        auditor.awaitLoaded();
+        deployment.start(INSTANCES - 1);
+    }
+
+    /** The instance's directory is lost with it. */
+    private void killAndReplace() throws Exception {
+        deployment.kill(deployment.serving().get(0));
+        deployment.start(1);
+    }
+
+    /** The others have to finish the paused instance's jobs before it returns. */
+    private void pauseAndResume() throws Exception {
+        DeployedInstance paused = deployment.serving().get(0);
+        deployment.pause(paused);
+        Instant since = Instant.now();
+        deployment.awaitStable();
+        auditor.audit(jobs, since.toEpochMilli());
+        assertThat(paused.process.endsWithin(Duration.between(Instant.now(), since.plus(PAUSE))))
+                .isFalse();
+        deployment.resume(paused);
+    }
+
+    private void fullRestart() throws Exception {
+        List<DeployedInstance> old = deployment.serving();
+        deployment.terminate(old);
+        deployment.awaitStable();
+        Instant start = Instant.now();
+        List<DeployedInstance> restarted =
+                deployment.start(old.stream().map(each -> each.directory).toList());
+        // An instance that is ready before all have started cannot know which jobs they finished last.
+        if (restarted.stream().anyMatch(each -> each.membersWhenReady < INSTANCES)) {
+            ledger.begin("staggered start", Impact.FAULT, start);
+        } else {
+            ledger.begin("joint start", Impact.GRACEFUL, start);
+        }
+    }
+}
