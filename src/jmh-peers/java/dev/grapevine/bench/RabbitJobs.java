@@ -8,16 +8,21 @@ import reactor.core.publisher.Flux;
  * A classic RabbitMQ queue without persistence or publisher confirms. Workers acknowledge each job, and prefetch as
  * many as {@code --prefetch} says.
  */
-final class RabbitJobs implements Jobs {
+class RabbitJobs implements Jobs {
 
-    private static final String QUEUE = "load";
+    static final String QUEUE = "load";
+
     private static final int PREFETCH = Integer.parseInt(Arguments.passed("prefetch", "300"));
 
-    private final Channel channel;
+    final Channel channel;
 
     RabbitJobs(Placement placement, Tally tally) throws Exception {
+        this(placement, tally, /* durable= */ false);
+    }
+
+    RabbitJobs(Placement placement, Tally tally, boolean durable) throws Exception {
         channel = RabbitFanout.factory(placement).newConnection().createChannel();
-        channel.queueDeclare(QUEUE, /* durable= */ false, /* exclusive= */ false, /* autoDelete= */ false, null);
+        channel.queueDeclare(QUEUE, durable, /* exclusive= */ false, /* autoDelete= */ false, null);
         if (!placement.publishesHere()) {
             channel.basicQos(PREFETCH);
             channel.basicConsume(
@@ -32,7 +37,7 @@ final class RabbitJobs implements Jobs {
     }
 
     @Override
-    public void sendAll(Flux<byte[]> jobs) throws IOException {
+    public void sendAll(Flux<byte[]> jobs) throws IOException, InterruptedException {
         for (byte[] job : jobs.toIterable()) {
             channel.basicPublish("", QUEUE, null, job);
         }

@@ -36,6 +36,14 @@ public final class Arguments {
                 .toArray();
     }
 
+    /** A copy with one more argument. */
+    Arguments with(String name, String value) {
+        Arguments copy = new Arguments(new String[0]);
+        copy.values.putAll(values);
+        copy.values.put(name, value);
+        return copy;
+    }
+
     /** Options that pass these arguments on to a further process, see {@link #passed}. */
     List<String> options() {
         return values.entrySet().stream()

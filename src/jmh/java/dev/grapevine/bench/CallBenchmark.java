@@ -56,7 +56,7 @@ public final class CallBenchmark {
         }
     }
 
-    private void compare(Map<String, Class<?>> kinds, CallLoad... loads) throws IOException, InterruptedException {
+    void compare(Map<String, Class<?>> kinds, CallLoad... loads) throws IOException, InterruptedException {
         Map<String, CallCluster> clusters = new LinkedHashMap<>();
         try {
             for (String kind : kinds.keySet()) {
@@ -124,13 +124,13 @@ public final class CallBenchmark {
         }
     }
 
-    private static void printHeaps(long done, CallCluster cluster) throws IOException {
+    static void printHeaps(long done, CallCluster cluster) throws IOException {
         long[] bytes = cluster.heaps();
         System.out.printf(
                 Locale.ROOT, "| %,d | %.1f | %.1f | %.1f |%n", done, bytes[0] / 1e6, bytes[1] / 1e6, bytes[2] / 1e6);
     }
 
-    private CallCluster start(String kind, Class<?> member) throws IOException {
+    CallCluster start(String kind, Class<?> member) throws IOException {
         List<String> options = new ArrayList<>(arguments.options());
         options.addAll(List.of(("-Xms512m -Xmx512m " + arguments.text("options", "")).split(" +")));
         return new CallCluster(kind, member, options);

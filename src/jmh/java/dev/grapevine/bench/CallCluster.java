@@ -58,6 +58,19 @@ final class CallCluster implements AutoCloseable {
         }
     }
 
+    /** Waits until every member holds exactly this many stored jobs. */
+    void awaitStored(long count) throws IOException {
+        long start = System.nanoTime();
+        for (Host host : hosts) {
+            while (Long.parseLong(host.ask("stored")) != count) {
+                if (System.nanoTime() - start > Fanout.PATIENCE.toNanos()) {
+                    throw new IllegalStateException(kind + " stores " + host.ask("stored") + " jobs, not " + count);
+                }
+                LockSupport.parkNanos(POLL_NANOS);
+            }
+        }
+    }
+
     /** Fails unless every call so far was handled exactly once. */
     void verify() throws IOException {
         checksum += LongStream.range(verified, sent).map(Tally::hash).sum();

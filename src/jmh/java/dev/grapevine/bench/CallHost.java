@@ -66,6 +66,11 @@ public final class CallHost {
                 yield "started";
             }
             case "finish" -> sending.get(Fanout.PATIENCE.toSeconds(), TimeUnit.SECONDS);
+            case "delay" -> {
+                ((GrapevineStoredJobs) member).delayAll(messages(command));
+                yield "done";
+            }
+            case "stored" -> Long.toString(((GrapevineStoredJobs) member).stored());
             default -> throw new IllegalArgumentException(command[0]);
         };
     }

@@ -1,6 +1,7 @@
 package dev.grapevine.bench;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.GrapevineBuilder;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.request.Service;
@@ -22,12 +23,19 @@ final class GrapevineRequests implements Requests {
         }
     }
 
-    /** Starts the node of this process, and waits until it knows all members. */
-    static Grapevine join(Placement placement) {
-        Grapevine node = Grapevine.builder("bench")
+    static GrapevineBuilder builder(Placement placement) {
+        return Grapevine.builder("bench")
                 .bind(placement.address(placement.first()))
-                .seeds(placement.address(0))
-                .build();
+                .seeds(placement.address(0));
+    }
+
+    static Grapevine join(Placement placement) {
+        return join(builder(placement), placement);
+    }
+
+    /** Starts the node of this process, and waits until it knows all members. */
+    static Grapevine join(GrapevineBuilder builder, Placement placement) {
+        Grapevine node = builder.build();
         node.start().block(Fanout.PATIENCE);
         node.views().takeUntil(view -> view.size() == placement.members()).blockLast(Fanout.PATIENCE);
         return node;
