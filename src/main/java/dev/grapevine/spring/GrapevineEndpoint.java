@@ -6,13 +6,9 @@ import dev.grapevine.membership.NodeHealth;
 import dev.grapevine.observe.NodeState;
 import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
-import dev.grapevine.queue.QueueStats;
 import dev.grapevine.replicated.Comparison;
-import dev.grapevine.runtime.SystemEnvironment;
 import dev.grapevine.storage.StorageStatus;
-import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -27,7 +23,6 @@ import org.springframework.boot.actuate.endpoint.annotation.Selector;
 public final class GrapevineEndpoint {
 
     private final Grapevine grapevine;
-    private final InstantSource clock;
 
     /**
      * Creates an endpoint for a node.
@@ -35,12 +30,7 @@ public final class GrapevineEndpoint {
      * @param grapevine the node
      */
     public GrapevineEndpoint(Grapevine grapevine) {
-        this(grapevine, SystemEnvironment.wallClock());
-    }
-
-    GrapevineEndpoint(Grapevine grapevine, InstantSource clock) {
         this.grapevine = grapevine;
-        this.clock = clock;
     }
 
     /**
@@ -68,10 +58,7 @@ public final class GrapevineEndpoint {
                 members,
                 grapevine.currentFilling(),
                 grapevine.latestComparisons().stream().map(ComparisonView::of).toList(),
-                grapevine.currentStorage().orElse(null),
-                grapevine.queueStats().stream()
-                        .map(stats -> QueueView.of(stats, clock.instant()))
-                        .toList());
+                grapevine.currentStorage().orElse(null));
     }
 
     /**
@@ -111,7 +98,6 @@ public final class GrapevineEndpoint {
      * @param filling the progress of the initial sync; null until the node is bound
      * @param comparisons the latest anti-entropy comparisons of this node's maps with its peers'
      * @param storage the status of the storage; null without storage, and until the node is bound
-     * @param queues the queues that hold enqueued jobs or dead letters
      */
     public record View(
             String cluster,
@@ -122,34 +108,7 @@ public final class GrapevineEndpoint {
             List<MemberView> members,
             @Nullable Filling filling,
             List<ComparisonView> comparisons,
-            @Nullable StorageStatus storage,
-            List<QueueView> queues) {
-
-        /**
-         * Creates a view without queues.
-         *
-         * @param cluster see {@link #cluster()}
-         * @param state see {@link #state()}
-         * @param joinState see {@link #joinState()}
-         * @param health see {@link #health()}
-         * @param self see {@link #self()}
-         * @param members see {@link #members()}
-         * @param filling see {@link #filling()}
-         * @param comparisons see {@link #comparisons()}
-         * @param storage see {@link #storage()}
-         */
-        public View(
-                String cluster,
-                NodeState state,
-                @Nullable JoinState joinState,
-                @Nullable HealthView health,
-                @Nullable MemberView self,
-                List<MemberView> members,
-                @Nullable Filling filling,
-                List<ComparisonView> comparisons,
-                @Nullable StorageStatus storage) {
-            this(cluster, state, joinState, health, self, members, filling, comparisons, storage, List.of());
-        }
+            @Nullable StorageStatus storage) {
 
         /**
          * Creates a view without storage.
@@ -193,33 +152,6 @@ public final class GrapevineEndpoint {
                 @Nullable MemberView self,
                 List<MemberView> members) {
             this(cluster, state, joinState, health, self, members, null, List.of());
-        }
-    }
-
-    /**
-     * The enqueued jobs of a queue in the whole cluster.
-     *
-     * @param name the name of the queue
-     * @param waiting see {@link QueueStats#waiting()}
-     * @param delayed see {@link QueueStats#delayed()}
-     * @param retrying see {@link QueueStats#retrying()}
-     * @param dead see {@link QueueStats#dead()}
-     * @param bytes see {@link QueueStats#bytes()}
-     * @param oldestAgeSeconds the time since the oldest waiting job became due; 0 if none is waiting
-     */
-    public record QueueView(
-            String name, long waiting, long delayed, long retrying, long dead, long bytes, long oldestAgeSeconds) {
-
-        static QueueView of(QueueStats stats, Instant now) {
-            long age = Duration.between(stats.waitingSince().orElse(now), now).toSeconds();
-            return new QueueView(
-                    stats.queue(),
-                    stats.waiting(),
-                    stats.delayed(),
-                    stats.retrying(),
-                    stats.dead(),
-                    stats.bytes(),
-                    Math.max(0, age));
         }
     }
 

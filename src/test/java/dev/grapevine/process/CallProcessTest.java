@@ -2,7 +2,9 @@ package dev.grapevine.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.Grapevine;
 import dev.grapevine.TestScale;
+import dev.grapevine.codec.Codecs;
 import dev.grapevine.process.CallJournal.Event;
 import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.request.OutcomeUnknownException;
@@ -15,7 +17,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -23,6 +27,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
 
 /** Requests and jobs between real processes with default settings. */
 @Timeout(240)
@@ -104,6 +110,36 @@ class CallProcessTest {
         assertNoneFailedAndEachRanOnce();
         assertThat(ask(caller, CallMember.LIST)).isEqualTo("[[server], [server], [server]]");
         assertThat(ask(caller, CallMember.ADDRESS)).isEqualTo("[server=reply]");
+    }
+
+    @Test
+    void theLatestReleaseKeepsEnqueuedJobsAndRunsThemForTheirNextOwner() throws Exception {
+        MemberProcess server = launch(servers, "server", 0, RollingUpgradeProcessTest.releasedClassPath());
+        List<String> jobs = IntStream.range(0, 50).mapToObj(i -> "job" + i).toList();
+        ask(server, CallMember.LIST);
+
+        withNode(queue -> queue.enqueueAll(Flux.fromIterable(jobs)).then());
+        ask(server, CallMember.SERVE);
+        withNode(queue -> Flux.interval(Duration.ofMillis(50))
+                .takeUntil(check -> queue.stats().waiting() == 0
+                        && !read(Event.FINISHED, servers).isEmpty())
+                .then());
+
+        assertThat(read(Event.STARTED, servers)).containsExactlyInAnyOrderElementsOf(jobs);
+    }
+
+    /** Runs a member of this version beside the first server, until an action has completed. */
+    private void withNode(Function<WorkQueue<String>, Mono<Void>> action) {
+        Grapevine node = Grapevine.builder("calls")
+                .bind("127.0.0.1:0")
+                .seeds(addresses.get(0))
+                .build();
+        try {
+            node.start().then(node.ready()).block(SETTLED);
+            action.apply(node.queue("jobs", Codecs.utf8())).block(SETTLED);
+        } finally {
+            node.stop().block(SETTLED);
+        }
     }
 
     private void assertNoneFailedAndEachRanOnce() {

@@ -25,6 +25,7 @@ import reactor.core.publisher.Mono;
 final class EnqueueScenario {
 
     private static final Duration LIMIT = Duration.ofMinutes(10);
+    private static final List<Kind> KINDS = List.of(Kind.values());
     private static final Duration STEP = Duration.ofMillis(400);
 
     final EnqueueLedger ledger;
@@ -191,7 +192,7 @@ final class EnqueueScenario {
         if (!cluster.isRunning(member)) {
             return;
         }
-        Kind kind = usesSend || random.nextBoolean() ? Kind.PLAIN : Kind.values()[random.nextInt(Kind.values().length)];
+        Kind kind = usesSend || random.nextBoolean() ? Kind.PLAIN : KINDS.get(random.nextInt(KINDS.size()));
         Duration delay =
                 switch (kind) {
                     case DELAYED -> Duration.ofMillis(random.nextInt(20_000));
