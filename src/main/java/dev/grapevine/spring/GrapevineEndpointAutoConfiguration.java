@@ -1,7 +1,9 @@
 package dev.grapevine.spring;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.runtime.SystemEnvironment;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
+import org.springframework.boot.actuate.autoconfigure.endpoint.expose.EndpointExposure;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -26,5 +28,12 @@ public class GrapevineEndpointAutoConfiguration {
     @ConditionalOnMissingBean
     GrapevineEndpoint grapevineEndpoint(Grapevine grapevine) {
         return new GrapevineEndpoint(grapevine);
+    }
+
+    @Bean
+    @ConditionalOnBean({Grapevine.class, GrapevineEndpoint.class})
+    @ConditionalOnAvailableEndpoint(exposure = EndpointExposure.WEB)
+    GrapevineEndpointWebExtension grapevineEndpointWebExtension(GrapevineEndpoint endpoint, Grapevine grapevine) {
+        return new GrapevineEndpointWebExtension(endpoint, grapevine, SystemEnvironment.wallClock());
     }
 }

@@ -10,8 +10,8 @@ import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.queue.FixedStats;
 import dev.grapevine.replicated.Comparison;
 import dev.grapevine.spring.GrapevineEndpoint.ComparisonView;
-import dev.grapevine.spring.GrapevineEndpoint.QueueView;
 import dev.grapevine.spring.GrapevineEndpoint.View;
+import dev.grapevine.spring.GrapevineEndpointWebExtension.QueueView;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -82,7 +82,9 @@ class GrapevineEndpointTest {
         grapevine.queues.add(new FixedStats("labels", 0, 1, 0, 0, 90, Optional.empty()));
         grapevine.queues.add(new FixedStats("mails", 1, 2, 3, 4, 500, Optional.of(now.minusSeconds(42))));
 
-        assertThat(new GrapevineEndpoint(grapevine, () -> now).view().queues())
+        assertThat(new GrapevineEndpointWebExtension(new GrapevineEndpoint(grapevine), grapevine, () -> now)
+                        .view()
+                        .queues())
                 .containsExactly(
                         new QueueView("labels", 0, 1, 0, 0, 90, 0), new QueueView("mails", 1, 2, 3, 4, 500, 42));
     }

@@ -12,7 +12,6 @@ import dev.grapevine.queue.Job;
 import dev.grapevine.queue.JobOptions;
 import dev.grapevine.queue.NonRetryableException;
 import dev.grapevine.queue.WorkQueue;
-import dev.grapevine.spring.GrapevineEndpoint;
 import dev.grapevine.spring.GrapevineLifecycle;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
@@ -34,6 +33,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.web.reactive.function.client.WebClient;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -116,7 +116,13 @@ class EnqueuedJobsTest {
     @Test
     void theEndpointAndTheMetersOfAnotherInstanceCountTheJobs() {
         ConfigurableApplicationContext sender = start(application());
-        ConfigurableApplicationContext other = start(application().properties(seed(sender)));
+        ConfigurableApplicationContext other = start(application()
+                .web(WebApplicationType.REACTIVE)
+                .properties(
+                        seed(sender),
+                        "server.address=127.0.0.1",
+                        "server.port=0",
+                        "management.endpoints.web.exposure.include=grapevine"));
         JobOptions tomorrow = JobOptions.defaults().withDelay(Duration.ofDays(1));
         mails(sender)
                 .enqueue("nobody")
@@ -125,11 +131,18 @@ class EnqueuedJobsTest {
 
         await(() -> stored(other, "dead") == 1 && stored(other, "delayed") == 2);
 
-        GrapevineEndpoint.View view = new GrapevineEndpoint(node(other)).view();
-        assertThat(view.queues())
-                .singleElement()
-                .extracting("name", "waiting", "delayed", "retrying", "dead")
-                .containsExactly("mails", 0L, 2L, 0L, 1L);
+        WebClient actuator = WebClient.create(
+                "http://127.0.0.1:" + other.getEnvironment().getProperty("local.server.port") + "/actuator/grapevine");
+        assertThat(actuator.get().retrieve().bodyToMono(String.class).block(SOON))
+                .startsWith("{\"cluster\":")
+                .contains("\"queues\":[{\"name\":\"mails\",\"waiting\":0,\"delayed\":2,\"retrying\":0,\"dead\":1,");
+        String member = node(sender).self().id().toString();
+        assertThat(actuator.get()
+                        .uri("/" + member)
+                        .retrieve()
+                        .bodyToMono(String.class)
+                        .block(SOON))
+                .contains(member);
     }
 
     @Test
