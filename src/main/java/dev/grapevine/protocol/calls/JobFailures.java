@@ -2,9 +2,9 @@ package dev.grapevine.protocol.calls;
 
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * Where a job has failed, which decides where it may run next. Members that no longer work on the queue are dropped
@@ -19,7 +19,7 @@ record JobFailures(Set<Origin> failedOn, Set<Origin> undecodableOn, boolean isSu
     static final JobFailures NONE = new JobFailures(Set.of(), Set.of(), false);
 
     static JobFailures of(List<Origin> failedOn) {
-        return failedOn.isEmpty() ? NONE : new JobFailures(Set.copyOf(failedOn), Set.of(), false);
+        return failedOn.isEmpty() ? NONE : new JobFailures(new TreeSet<>(failedOn), Set.of(), false);
     }
 
     JobFailures failed(Origin worker, List<Member> workers, boolean isSuspect) {
@@ -35,9 +35,9 @@ record JobFailures(Set<Origin> failedOn, Set<Origin> undecodableOn, boolean isSu
     }
 
     private static Set<Origin> with(Set<Origin> origins, Origin added, List<Member> workers) {
-        Set<Origin> result = new HashSet<>();
+        Set<Origin> result = new TreeSet<>();
         workers.stream().map(Member::origin).filter(origins::contains).forEach(result::add);
         result.add(added);
-        return Set.copyOf(result);
+        return result;
     }
 }

@@ -12,6 +12,7 @@ import dev.grapevine.protocol.step.Input.Confirm.What;
 import dev.grapevine.runtime.call.JobStore;
 import dev.grapevine.runtime.store.StoreView;
 import java.time.Duration;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -52,7 +53,7 @@ final class ReplicatedJobStore implements JobStore {
         List<Member> current = node.views().members().members();
         if (current != members) {
             members = current;
-            origins = current.stream().map(Member::origin).collect(Collectors.toUnmodifiableSet());
+            origins = current.stream().map(Member::origin).collect(Collectors.toCollection(LinkedHashSet::new));
         }
         return new JobCore.Context(
                 origins,
