@@ -5,9 +5,11 @@ import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JavaType;
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.ObjectWriter;
 import tools.jackson.databind.json.JsonMapper;
@@ -20,6 +22,10 @@ import tools.jackson.databind.json.JsonMapper;
  * <p>Fields can be added and removed between versions. Unknown properties are ignored, unless the mapper is configured
  * to reject them. A missing property gets its default, such as {@code null}, {@code 0} or {@code false}.
  *
+ * <p>An instance of a subclass is written with the properties that the subclass adds. It is written as the declared type
+ * if a reader of that type could be affected: in keys, if the mapper rejects unknown properties, and if the subclass
+ * changes the declared type's JSON or cannot be written.
+ *
  * <p>Maps and sets are written in iteration order, except {@linkplain #forKeys() in keys}.
  *
  * @param <T> the value type
@@ -30,9 +36,23 @@ public final class JsonCodec<T> implements Codec<T> {
     private final JsonMapper mapper;
     private final ObjectWriter writer;
     private final ObjectReader reader;
+    private final boolean writesSubclasses;
     private volatile @Nullable Codec<T> keyCodec;
 
     private JsonCodec(JsonMapper mapper, JavaType type) {
+        this(
+                mapper,
+                type,
+                mayHaveSubclasses(type) && !mapper.isEnabled(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES));
+    }
+
+    /** Jackson itself looks at the class of an {@code Object} and of a container's elements. */
+    private static boolean mayHaveSubclasses(JavaType type) {
+        return !(type.isFinal() || type.isEnumType() || type.isJavaLangObject() || type.isContainerType());
+    }
+
+    private JsonCodec(JsonMapper mapper, JavaType type, boolean writesSubclasses) {
+        this.writesSubclasses = writesSubclasses;
         this.name = "json:" + type.toCanonical();
         this.mapper = mapper;
         this.writer = mapper.writerFor(type);
@@ -92,7 +112,26 @@ public final class JsonCodec<T> implements Codec<T> {
      */
     @Override
     public Bytes encode(T value) {
-        return validated(writer.writeValueAsBytes(value));
+        byte[] declared = writer.writeValueAsBytes(value);
+        boolean isSubclass =
+                writesSubclasses && value != null && !reader.getValueType().hasRawClass(value.getClass());
+        return validated(isSubclass ? withAddedProperties(value, declared) : declared);
+    }
+
+    /** Returns the JSON of the value's own class if that only adds properties, which readers of the type ignore. */
+    private byte[] withAddedProperties(T value, byte[] declared) {
+        try {
+            byte[] actual = mapper.writeValueAsBytes(value);
+            return Arrays.equals(actual, declared) || isExtension(mapper.readTree(actual), mapper.readTree(declared))
+                    ? actual
+                    : declared;
+        } catch (JacksonException unwritable) {
+            return declared; // such as a proxy, whose own properties are not data
+        }
+    }
+
+    private static boolean isExtension(JsonNode actual, JsonNode declared) {
+        return actual.isObject() && declared.isObject() && actual.properties().containsAll(declared.properties());
     }
 
     private Bytes validated(byte[] json) {
@@ -135,13 +174,18 @@ public final class JsonCodec<T> implements Codec<T> {
      * Returns a codec that sorts maps and sets: in natural order if their keys or elements are mutually comparable, and
      * by their encoded form otherwise. A custom serializer that iterates over a map or set must sort it itself.
      *
-     * @return this codec if the type cannot contain a map or set
+     * @return this codec if the type can neither contain a map or set nor have subclasses
      */
     @Override
     public Codec<T> forKeys() {
         Codec<T> codec = keyCodec;
         if (codec == null) { // threads that race here create equivalent codecs
-            codec = UnorderedTypeDetector.detect(mapper, reader.getValueType()) ? new KeyCodec() : this;
+            JavaType type = reader.getValueType();
+            if (UnorderedTypeDetector.detect(mapper, type)) {
+                codec = new KeyCodec();
+            } else {
+                codec = writesSubclasses ? new JsonCodec<>(mapper, type, false) : this;
+            }
             keyCodec = codec;
         }
         return codec;

@@ -36,7 +36,7 @@ class JsonKeyCodecTest {
 
     record Plain(UUID id, Instant at, DayOfWeek day, BigDecimal price, Optional<Point> point, List<Plain> children) {}
 
-    static class Bean {
+    static final class Bean {
         public String name;
     }
 
@@ -68,7 +68,7 @@ class JsonKeyCodecTest {
 
     @ParameterizedTest
     @ValueSource(classes = {String.class, long.class, byte[].class, Point[].class, Plain.class, Bean.class})
-    void aTypeWithoutMapsOrSetsKeepsItsCodec(Class<?> type) {
+    void aFinalTypeWithoutMapsOrSetsKeepsItsCodec(Class<?> type) {
         Codec<?> codec = JsonCodec.of(type);
 
         assertThat(codec.forKeys()).isSameAs(codec);
