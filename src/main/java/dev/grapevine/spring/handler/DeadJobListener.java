@@ -29,8 +29,13 @@ record DeadJobListener(HandlerMethod method, WorkQueue<Object> queue, Function<O
     }
 
     private Mono<Void> invoke(DeadJob<Object> job) {
-        return Flux.defer(() -> Flux.from(call.apply(job)))
-                .then()
+        return Mono.<Void>create(sink -> {
+                    try {
+                        sink.onCancel(Flux.from(call.apply(job)).subscribe(null, sink::error, sink::success));
+                    } catch (Throwable fatal) { // Reactor throws a LinkageError or the like instead of signalling it
+                        sink.error(fatal);
+                    }
+                })
                 .doOnError(error ->
                         LOG.error("{} failed for job '{}'", method, job.id().replaceAll("\\p{Cntrl}", "?"), error))
                 .onErrorComplete();

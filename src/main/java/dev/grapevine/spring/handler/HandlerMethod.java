@@ -28,6 +28,7 @@ import org.springframework.core.ReactiveAdapterRegistry;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.scheduling.annotation.Async;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ObjectUtils;
 import org.springframework.util.ReflectionUtils;
@@ -139,6 +140,13 @@ record HandlerMethod(Class<?> beanClass, Method method, Annotation annotation) {
         return ADAPTERS.getAdapter(method.getReturnType()) != null;
     }
 
+    /** Returns whether {@code @Async} makes the method return before it has run, with nothing to wait for. */
+    boolean isDetached() {
+        return method.getReturnType() == void.class
+                && (AnnotatedElementUtils.hasAnnotation(method, Async.class)
+                        || AnnotatedElementUtils.hasAnnotation(beanClass, Async.class));
+    }
+
     /** Replaces the type variables of a generic superclass. */
     private ResolvableType resolved(Type type) {
         return ResolvableType.forType(GenericTypeResolver.resolveType(type, beanClass));
@@ -160,7 +168,10 @@ record HandlerMethod(Class<?> beanClass, Method method, Annotation annotation) {
                 isSuspending() ? suspending(invocable, bean) : argument -> invoke(invocable, bean, argument);
         return call -> {
             Publisher<?> result = invoker.apply(takesEnvelope ? call : value(call));
-            boolean takesFirst = call instanceof Request<?> request && !request.isStream() && !(result instanceof Mono);
+            if (result instanceof Mono<?> single) {
+                return single.filter(value -> !Optional.empty().equals(value));
+            }
+            boolean takesFirst = call instanceof Request<?> request && !request.isStream();
             return takesFirst && HAS_TRANSACTIONS ? CommittedReply.of(result) : result;
         };
     }

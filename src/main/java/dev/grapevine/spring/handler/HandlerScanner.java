@@ -14,6 +14,8 @@ import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -33,6 +35,8 @@ final class HandlerScanner {
 
     /** The annotated methods of a context. */
     record Found(List<Handler> handlers, List<DeadJobListener> listeners) {}
+
+    private static final Logger LOG = LoggerFactory.getLogger(HandlerScanner.class);
 
     /** The property that turns the annotated workers off. */
     private static final String WORKERS_ENABLED = "grapevine.workers.enabled";
@@ -89,6 +93,12 @@ final class HandlerScanner {
         Codec<Object> values = codec(method, method.valueType());
         Codec<Object> replies = codec(method, method.replyType());
         Function<Object, Publisher<?>> call = method.on(bean);
+        if (method.isDetached()) {
+            LOG.warn(
+                    "{} is @Async and void, so a call counts as done before it has run, and its failure is neither"
+                            + " retried nor reported. Remove @Async, or return a CompletableFuture",
+                    method);
+        }
         try {
             if (method.annotation() instanceof GrapevineWorker worker) {
                 String name = resolve(worker.value());

@@ -18,7 +18,9 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -34,6 +36,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.web.reactive.function.client.WebClient;
+import org.springframework.scheduling.annotation.Async;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -82,6 +85,40 @@ class EnqueuedJobsTest {
         assertThat(next(post.dead).value()).isEqualTo("no one");
         assertThat(List.of(next(post.values), next(post.values))).containsExactly("nobody", "no one");
         assertThat(log).contains("Post.givenUp failed for job '" + first + "'", "No pager");
+    }
+
+    @Test
+    void aListenerOutlivesAnErrorThatReactorTreatsAsFatal(CapturedOutput log) throws Exception {
+        ConfigurableApplicationContext context = start(application().sources(UnlinkedListener.class));
+        UnlinkedListener listener = context.getBean(UnlinkedListener.class);
+
+        for (String mail : List.of("nobody", "no one", "none")) {
+            mails(context).enqueue(mail).block(SOON);
+            assertThat(next(listener.heard)).isEqualTo(mail);
+        }
+
+        assertThat(log).contains("UnlinkedListener.givenUp failed", "Thrown by the method", "Thrown by its result");
+    }
+
+    @Test
+    void anAsyncVoidHandlerStartsWithAWarning(CapturedOutput log) {
+        start(application().sources(Detached.class));
+
+        assertThat(log).containsPattern("WARN.*Detached.work is @Async and void");
+        assertThat(log).containsOnlyOnce("is @Async and void");
+    }
+
+    @Test
+    void anEmptyOptionalInAMonoOrFutureIsAnEmptyReply() {
+        var responder = start(application().sources(Lookups.class));
+        Grapevine caller = node(start(application().properties(seed(responder))));
+        var strings = JsonCodec.of(String.class);
+
+        for (String name : List.of("mono", "future")) {
+            var service = caller.service(name, strings, strings);
+            assertThat(service.request("known").block(SOON)).isEqualTo("known");
+            assertThat(service.request("unknown").block(SOON)).isNull();
+        }
     }
 
     @Test
@@ -269,6 +306,45 @@ class EnqueuedJobsTest {
         @Override
         public int getPhase() {
             return GrapevineLifecycle.MEMBERSHIP_PHASE + 1;
+        }
+    }
+
+    static class UnlinkedListener {
+        final BlockingQueue<String> heard = new LinkedBlockingQueue<>();
+
+        @GrapevineDeadJobListener("mails")
+        Mono<Void> givenUp(String mail) {
+            heard.add(mail);
+            if (mail.equals("nobody")) {
+                throw new NoClassDefFoundError("Thrown by the method");
+            }
+            return Mono.fromRunnable(() -> {
+                throw new NoClassDefFoundError("Thrown by its result");
+            });
+        }
+    }
+
+    static class Detached {
+        @Async
+        @GrapevineWorker("detached")
+        void work(String job) {}
+
+        @Async
+        @GrapevineWorker("awaited")
+        CompletableFuture<String> awaited(String job) {
+            return CompletableFuture.completedFuture(job);
+        }
+    }
+
+    static class Lookups {
+        @GrapevineResponder("mono")
+        Mono<Optional<String>> mono(String key) {
+            return Mono.just(Optional.of(key).filter("known"::equals));
+        }
+
+        @GrapevineResponder("future")
+        CompletableFuture<Optional<String>> future(String key) {
+            return mono(key).toFuture();
         }
     }
 
