@@ -48,7 +48,7 @@ record RestartableQueue<T>(Supplier<WorkQueue<T>> queue, JobTransactions transac
 
     @Override
     public Mono<PreparedJob> prepare(T job, JobOptions options) {
-        return queue.get().prepare(job, options);
+        return transactions.prepare(queue.get(), job, options);
     }
 
     @Override
@@ -78,7 +78,7 @@ record RestartableQueue<T>(Supplier<WorkQueue<T>> queue, JobTransactions transac
 
     @Override
     public Mono<Boolean> retry(String id) {
-        return transactions.change("retry", name(), id, queue.get().retry(id));
+        return transactions.retry(queue.get(), id);
     }
 
     @Override

@@ -4,7 +4,9 @@ import dev.grapevine.queue.BacklogFullException;
 import dev.grapevine.replicated.NotConfirmedException;
 import dev.grapevine.spring.support.Transactions.End;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -27,8 +29,13 @@ final class JobBuffer {
      * @param method the name of the queue's method
      * @param bytes the approximate heap that the change takes
      * @param apply makes the call on subscription
+     * @param ifCancelled replaces the call if the transaction goes on to cancel the job, which must not start meanwhile
      */
-    record Change(String method, String queue, String id, long bytes, Mono<?> apply) {
+    record Change(String method, String queue, String id, long bytes, Mono<?> apply, Mono<?> ifCancelled) {
+
+        private Change cancelled() {
+            return new Change(method, queue, id, bytes, ifCancelled, ifCancelled);
+        }
 
         @Override
         public String toString() {
@@ -85,7 +92,22 @@ final class JobBuffer {
         if (outcome == End.UNKNOWN && !held.isEmpty()) {
             LOG.error("The outcome of a transaction is unknown, so these calls were not made: {}", describe(held));
         }
-        return outcome == End.COMMITTED && !held.isEmpty() ? apply(held) : Mono.empty();
+        return outcome == End.COMMITTED && !held.isEmpty() ? apply(withoutCancelledJobs(held)) : Mono.empty();
+    }
+
+    /** The cancellations remain, since a job with the same id may be older than the transaction. */
+    private static List<Change> withoutCancelledJobs(List<Change> held) {
+        Set<List<String>> cancelled = new HashSet<>();
+        for (int i = held.size() - 1; i >= 0; i--) {
+            Change change = held.get(i);
+            List<String> job = List.of(change.queue(), change.id());
+            if (change.method().equals("cancel")) {
+                cancelled.add(job);
+            } else if (cancelled.contains(job)) {
+                held.set(i, change.cancelled());
+            }
+        }
+        return held;
     }
 
     /** Calls of one method are pipelined. Others wait, so that a cancel and an enqueue of one id keep their order. */

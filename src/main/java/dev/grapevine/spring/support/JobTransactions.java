@@ -82,15 +82,40 @@ public final class JobTransactions {
         });
     }
 
+    /**
+     * Prepares a job that follows the transaction in which it is enqueued.
+     *
+     * @param queue the node's queue
+     * @param job the job
+     * @param options the options
+     * @param <T> the job type
+     * @return the prepared job
+     */
+    public <T> Mono<PreparedJob> prepare(WorkQueue<T> queue, T job, JobOptions options) {
+        return queue.prepare(job, options)
+                .map(prepared -> new TransactionalJob(prepared.id(), prepared.bytes(), enqueue(queue, prepared)));
+    }
+
+    private record TransactionalJob(String id, long bytes, Mono<String> enqueue) implements PreparedJob {}
+
+    private Mono<String> enqueue(WorkQueue<?> queue, PreparedJob job) {
+        return Mono.deferContextual(subscriber -> {
+            JobBuffer buffer = buffer(subscriber);
+            return buffer == null
+                    ? job.enqueue()
+                    : hold(buffer, queue, job, tracing.get().capture(subscriber));
+        });
+    }
+
     private static Mono<String> hold(JobBuffer buffer, WorkQueue<?> queue, PreparedJob job, ContextView trace) {
         Mono<String> apply = Mono.defer(job::enqueue).contextWrite(trace);
-        return buffer.add(new Change("enqueue", queue.name(), job.id(), job.bytes(), apply))
+        return buffer.add(new Change("enqueue", queue.name(), job.id(), job.bytes(), apply, Mono.empty()))
                 ? Mono.just(job.id())
                 : apply;
     }
 
     /**
-     * Cancels, retries or drops a job. In a transaction, the result is not known yet, and true is emitted.
+     * Cancels or drops a job. In a transaction, the result is not known yet, and true is emitted.
      *
      * @param method the name of the queue's method, for the log
      * @param queue the name of the queue
@@ -99,7 +124,22 @@ public final class JobTransactions {
      * @return the result
      */
     public Mono<Boolean> change(String method, String queue, String id, Mono<Boolean> call) {
-        Change change = new Change(method, queue, Objects.requireNonNull(id, "id"), CHANGE_BYTES, call);
+        return change(method, queue, id, call, call);
+    }
+
+    /**
+     * Retries a dead letter, like {@link #change}. If the transaction then cancels the job, the letter is dropped.
+     *
+     * @param queue the node's queue
+     * @param id the id of the job
+     * @return the result
+     */
+    public Mono<Boolean> retry(WorkQueue<?> queue, String id) {
+        return change("retry", queue.name(), id, queue.retry(id), queue.drop(id));
+    }
+
+    private Mono<Boolean> change(String method, String queue, String id, Mono<Boolean> call, Mono<?> ifCancelled) {
+        Change change = new Change(method, queue, Objects.requireNonNull(id, "id"), CHANGE_BYTES, call, ifCancelled);
         return Mono.deferContextual(subscriber -> {
             JobBuffer buffer = buffer(subscriber);
             return buffer != null && buffer.add(change) ? Mono.just(true) : call;

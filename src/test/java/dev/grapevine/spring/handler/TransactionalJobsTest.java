@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.queue.JobOptions;
+import dev.grapevine.queue.PreparedJob;
 import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.simulation.SimulatedCluster;
 import dev.grapevine.spring.GrapevineJson;
@@ -26,6 +27,7 @@ import org.springframework.r2dbc.connection.R2dbcTransactionManager;
 import org.springframework.r2dbc.core.DatabaseClient;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.reactive.TransactionalOperator;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -55,6 +57,23 @@ class TransactionalJobsTest {
                             welcomes.stats().waiting() == 0 && users.welcomed().size() >= COMMITTED.size())
                     .blockLast(SOON);
             assertThat(users.welcomed()).containsExactlyInAnyOrderElementsOf(COMMITTED);
+        }
+
+        @Test
+        void aPreparedJobFollowsTheTransactionThatEnqueuesIt(@Autowired R2dbcTransactionManager manager) {
+            JobOptions tomorrow = JobOptions.defaults().withDelay(Duration.ofDays(1));
+            PreparedJob job = welcomes.prepare(102, tomorrow).block(SOON);
+            TransactionalOperator transaction = TransactionalOperator.create(manager);
+
+            transaction
+                    .transactional(job.enqueue().then(Mono.error(new ArithmeticException())))
+                    .onErrorComplete(ArithmeticException.class)
+                    .block(SOON);
+            assertThat(welcomes.cancel(job.id()).block(SOON)).isFalse();
+
+            for (Mono<String> enqueue : List.of(transaction.transactional(job.enqueue()), job.enqueue())) {
+                assertThat(enqueue.flatMap(welcomes::cancel).block(SOON)).isTrue();
+            }
         }
 
         @Test

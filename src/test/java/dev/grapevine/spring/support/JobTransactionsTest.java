@@ -157,6 +157,35 @@ class JobTransactionsTest {
     }
 
     @Test
+    void aJobThatItsTransactionCancelsIsNeverEnqueued() {
+        blocking(PROPAGATION_REQUIRED, () -> Flux.concat(
+                        enqueue("a"), enqueue("b"), enqueue("c"), cancel("a"), cancel("c"), enqueue("c"))
+                .blockLast());
+
+        assertThat(calls).containsExactly("b", "cancel a", "cancel c", "c");
+    }
+
+    @Test
+    void aCancellationThatIsRolledBackOrInAnotherQueueKeepsTheJob() {
+        blocking(PROPAGATION_REQUIRED, () -> {
+            enqueue("a").block();
+            rolledBack(PROPAGATION_NESTED, () -> cancel("a").block());
+            transactions.change("cancel", "other", "a", Mono.just(false)).block();
+        });
+
+        assertThat(calls).containsExactly("a");
+    }
+
+    @Test
+    void aDeadLetterThatATransactionRetriesAndCancelsIsDropped() {
+        blocking(PROPAGATION_REQUIRED, () -> Flux.concat(
+                        transactions.retry(queue, "a"), transactions.retry(queue, "b"), cancel("a"))
+                .blockLast());
+
+        assertThat(calls).containsExactly("drop a", "retry b", "cancel a");
+    }
+
+    @Test
     void jobsOfAfterCommitCallbacksFollowThoseOfTheTransaction() {
         blocking(PROPAGATION_REQUIRED, () -> {
             enqueueInCallbacks();
@@ -360,6 +389,7 @@ class JobTransactionsTest {
             case "enqueue" -> call((String) arguments[0]);
             case "enqueueAll" -> Flux.from((Publisher<String>) arguments[0]).concatMap(this::call);
             case "prepare" -> Mono.fromSupplier(() -> prepare((String) arguments[0]));
+            case "retry", "drop" -> call(method.getName() + " " + arguments[0]).thenReturn(true);
             default -> throw new UnsupportedOperationException(method.getName());
         };
         return (WorkQueue<String>)
