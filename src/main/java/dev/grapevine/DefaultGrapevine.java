@@ -128,6 +128,11 @@ final class DefaultGrapevine implements Grapevine {
     }
 
     @Override
+    public Mono<Void> drain() {
+        return shutdown.drain();
+    }
+
+    @Override
     public Mono<Void> stop() {
         return shutdown.stop();
     }

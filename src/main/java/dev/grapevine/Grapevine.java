@@ -127,6 +127,18 @@ public interface Grapevine {
     Mono<Void> leave();
 
     /**
+     * Leaves the cluster and {@linkplain GrapevineBuilder#drainTimeout drains} the node's requests and jobs, so that
+     * {@link #stop()} does not have to. This method is idempotent.
+     *
+     * <p>Until it stops, the node can still publish, write and enqueue. It refuses {@code request} and {@code send}.
+     *
+     * @return a {@code Mono} that completes when the handlers and calls have ended, or have been cancelled at the timeout
+     */
+    default Mono<Void> drain() {
+        return Mono.empty();
+    }
+
+    /**
      * Stops the node: {@linkplain GrapevineBuilder#drainTimeout drains} its requests and jobs, leaves the cluster, hands
      * over any writes made since leaving, completes all streams, and releases the port and threads. This method is idempotent.
      *

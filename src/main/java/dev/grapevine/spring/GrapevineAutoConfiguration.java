@@ -8,6 +8,7 @@ import dev.grapevine.spring.restart.QueuePostProcessor;
 import dev.grapevine.spring.restart.RestartableGrapevine;
 import dev.grapevine.spring.support.Mocks;
 import dev.grapevine.spring.support.OnEnabled;
+import dev.grapevine.spring.support.PendingSends;
 import dev.grapevine.spring.support.TransactionTracker;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -85,7 +86,7 @@ public class GrapevineAutoConfiguration {
         return new QueuePostProcessor(beans);
     }
 
-    /** Binds the node early in startup and stops it late in shutdown. */
+    /** Binds the node early in startup and drains it after the web server has stopped. */
     @Bean
     @ConditionalOnBean(value = Grapevine.class, search = SearchStrategy.CURRENT)
     GrapevineLifecycle grapevineTransportLifecycle(
@@ -100,7 +101,21 @@ public class GrapevineAutoConfiguration {
                     if (!Mocks.isMock(grapevine) && !context.containsBean("grapevineSimulatedNode")) {
                         TlsRequirement.check(grapevine, tls, context.getEnvironment());
                     }
-                });
+                })
+                .withoutStopping(grapevine);
+    }
+
+    /** Stops the node at the end of shutdown. */
+    @Bean
+    @ConditionalOnBean(value = Grapevine.class, search = SearchStrategy.CURRENT)
+    GrapevineLifecycle grapevineStopLifecycle(
+            Grapevine grapevine,
+            GrapevineProperties properties,
+            ConfigurableApplicationContext context,
+            ObjectProvider<PendingSends> pending) {
+        NodeStopper stopper =
+                new NodeStopper(grapevine, context, pending.stream().toList());
+        return GrapevineLifecycle.last(grapevine, stopper::stop).draining(properties.drainTimeout());
     }
 
     /** Joins the cluster late in startup and leaves it early in shutdown. */

@@ -21,14 +21,17 @@ import reactor.core.publisher.Mono;
  * <ol>
  *   <li>On startup the node binds its port and loads its state, the web server starts, and then the node joins.
  *   <li>On shutdown the node leaves, the web server completes its requests, which can still publish and write, and then
- *       the node stops.
+ *       the node drains its requests and jobs.
  * </ol>
+ *
+ * <p>The auto-configuration stops the node only after Spring's executors, whose tasks can still enqueue, publish and
+ * write.
  */
 public final class GrapevineLifecycle implements SmartLifecycle {
 
     /**
-     * The phase in which the node binds and stops. It starts before the web server ({@code DEFAULT_PHASE - 2048}) and
-     * message consumers, and stops after them.
+     * The phase in which the node binds and drains. It starts before the web server ({@code DEFAULT_PHASE - 2048}) and
+     * message consumers, and drains after they have stopped.
      */
     public static final int TRANSPORT_PHASE = DEFAULT_PHASE - 4096;
 
@@ -91,6 +94,16 @@ public final class GrapevineLifecycle implements SmartLifecycle {
                 "membership", MEMBERSHIP_PHASE, step(grapevine, grapevine::join), step(grapevine, grapevine::leave));
     }
 
+    /** Creates the lifecycle that Spring stops after all others. */
+    static GrapevineLifecycle last(Grapevine grapevine, Supplier<Mono<Void>> stopping) {
+        return new GrapevineLifecycle("node", Integer.MIN_VALUE, Mono.empty(), step(grapevine, stopping));
+    }
+
+    /** Only drains the node when it is stopped. */
+    GrapevineLifecycle withoutStopping(Grapevine grapevine) {
+        return new GrapevineLifecycle(name, phase, starting, step(grapevine, grapevine::drain), drainTimeout);
+    }
+
     /** Adds a check that runs after the start. If it throws, this lifecycle stops and startup fails. */
     GrapevineLifecycle checking(Runnable check) {
         Mono<Void> checked = Mono.<Void>fromRunnable(check).onErrorResume(error -> stopping.then(Mono.error(error)));
@@ -112,7 +125,7 @@ public final class GrapevineLifecycle implements SmartLifecycle {
     /**
      * Creates a lifecycle for a component that runs while the node can carry messages.
      *
-     * <p>It starts immediately after the port is bound, and stops immediately before the node does.
+     * <p>It starts immediately after the port is bound, and stops immediately before the node drains.
      *
      * @param name the name used in log messages
      * @param starting starts the component

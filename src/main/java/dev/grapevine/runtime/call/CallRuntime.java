@@ -238,9 +238,15 @@ public final class CallRuntime {
     public Mono<Void> drain(Duration timeout) {
         return Mono.defer(() -> {
             JobLoop loop = jobs;
-            return loop == null
-                    ? drainCalls(timeout)
-                    : Mono.when(loop.drain(timeout), drainCalls(timeout)).then(loop.finish());
+            return loop == null ? drainCalls(timeout) : Mono.when(loop.drain(timeout), drainCalls(timeout));
+        });
+    }
+
+    /** Releases this member's enqueued jobs after the drain, and refuses further ones. */
+    public Mono<Void> finish() {
+        return Mono.defer(() -> {
+            JobLoop loop = jobs;
+            return loop == null ? Mono.empty() : loop.finish();
         });
     }
 

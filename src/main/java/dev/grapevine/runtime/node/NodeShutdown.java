@@ -31,6 +31,7 @@ public final class NodeShutdown {
     private final NodeComponents node;
     private final NodeStatus status;
     private final JoinLeaveCoordinator joinLeave;
+    private final Mono<Void> callsDrained = Mono.defer(this::drainCalls).cache();
     private final Mono<Void> stopped = Mono.defer(this::stopNow).cache();
     private final Mono<Void> closed = Mono.defer(this::closeNow).cache();
     private final Sinks.Empty<Void> linksClosed = Sinks.empty();
@@ -47,6 +48,17 @@ public final class NodeShutdown {
      */
     public Mono<Void> stop() {
         return Mono.defer(() -> isOnUsersThread() ? stopWithoutAwaitingThreads() : stopped);
+    }
+
+    /** Leaves the cluster and drains the requests and jobs ahead of the stop; idempotent. */
+    public Mono<Void> drain() {
+        return Mono.defer(() -> status.bound() == null
+                ? Mono.empty()
+                : joinLeave.leave().then(callsDrained).takeUntilOther(status.stopping()));
+    }
+
+    private Mono<Void> drainCalls() {
+        return node.calls().drain(node.config().drainTimeout());
     }
 
     private boolean isOnUsersThread() {
@@ -86,8 +98,8 @@ public final class NodeShutdown {
         // Polled on the event loop, because a subscriber may be holding the delivery threads.
         Mono<Void> drained =
                 awaited(bound.scheduler(), DRAIN_LIMIT, () -> bound.links().isDrained());
-        Mono<Void> gone = node.calls()
-                .drain(node.config().drainTimeout()) // first, because handlers publish and write
+        Mono<Void> gone = callsDrained // first, because handlers publish and write
+                .then(node.calls().finish())
                 .then(awaited(
                         bound.scheduler(), FETCH_LIMIT, () -> bound.links().isFetched()))
                 .then(Mono.defer(joinLeave::leaveNow).subscribeOn(bound.scheduler()))

@@ -6,6 +6,7 @@ import dev.grapevine.spring.GrapevineAutoConfiguration;
 import dev.grapevine.spring.GrapevineLifecycle;
 import dev.grapevine.spring.support.Mocks;
 import dev.grapevine.spring.support.OnEnabled;
+import dev.grapevine.spring.support.PendingSends;
 import dev.grapevine.spring.support.TransactionTracker;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -87,6 +88,13 @@ public class GrapevineCacheAutoConfiguration {
     @ConditionalOnBean(value = Grapevine.class, search = SearchStrategy.CURRENT)
     GrapevineLifecycle grapevineCachesLifecycle(SharedCaches caches) {
         return GrapevineLifecycle.companion("caches", Mono.fromRunnable(caches::resume), caches.flush());
+    }
+
+    /** Covers the evictions of the workers and tasks that end after that phase. */
+    @Bean
+    @ConditionalOnBean(value = Grapevine.class, search = SearchStrategy.CURRENT)
+    PendingSends grapevinePendingEvictions(SharedCaches caches) {
+        return new PendingSends(caches.flush());
     }
 
     /** Runs right after the node is ready, so that the join cannot clear caches that other runners have warmed up. */

@@ -2,6 +2,7 @@ package dev.grapevine.spring.event;
 
 import dev.grapevine.spring.GrapevineAutoConfiguration;
 import dev.grapevine.spring.GrapevineLifecycle;
+import dev.grapevine.spring.support.PendingSends;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.SynchronousQueue;
@@ -84,7 +85,16 @@ class EventSupport {
     /** Delays the node's stop until the queued events are sent, for at most Spring's timeout of a shutdown phase. */
     @Bean
     GrapevineLifecycle grapevineEventsLifecycle(List<EventTopic> topics) {
-        Mono<Void> flush = Flux.fromIterable(topics).flatMap(EventTopic::flush).then();
-        return GrapevineLifecycle.companion("events", Mono.empty(), flush);
+        return GrapevineLifecycle.companion("events", Mono.empty(), flush(topics));
+    }
+
+    /** Covers the events of the workers and tasks that end after that phase. */
+    @Bean
+    PendingSends grapevinePendingEvents(List<EventTopic> topics) {
+        return new PendingSends(flush(topics));
+    }
+
+    private static Mono<Void> flush(List<EventTopic> topics) {
+        return Flux.fromIterable(topics).flatMap(EventTopic::flush).then();
     }
 }

@@ -94,6 +94,11 @@ public final class RestartableGrapevine implements Grapevine {
     }
 
     @Override
+    public Mono<Void> drain() {
+        return node.drain();
+    }
+
+    @Override
     public Mono<Void> stop() {
         return node.stop();
     }

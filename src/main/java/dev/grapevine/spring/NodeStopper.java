@@ -1,0 +1,50 @@
+package dev.grapevine.spring;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.spring.support.PendingSends;
+import dev.grapevine.spring.support.Waiter;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.support.DefaultListableBeanFactory;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.Lifecycle;
+import org.springframework.core.task.SimpleAsyncTaskExecutor;
+import org.springframework.scheduling.concurrent.ExecutorConfigurationSupport;
+import reactor.core.publisher.Mono;
+
+/** Stops the node in the last phase, once Spring's tasks have ended: they may enqueue, publish and write until then. */
+record NodeStopper(Grapevine grapevine, ConfigurableApplicationContext context, List<PendingSends> pending) {
+
+    private static final Duration FLUSH_LIMIT = Duration.ofSeconds(3);
+
+    /** Blocks for the tasks and their messages, and returns the node's stop. */
+    Mono<Void> stop() {
+        if (context.isClosed() && context.getBeanFactory() instanceof DefaultListableBeanFactory beans) {
+            destroyExecutors(beans);
+        }
+        Mono<Void> flushed = Mono.when(pending.stream().map(PendingSends::flush).toList());
+        Waiter.awaitAtMost(flushed.onErrorComplete(), FLUSH_LIMIT); // the senders report what the stop then refuses
+        return grapevine.stop();
+    }
+
+    /**
+     * Some executors, such as those with {@code await-termination}, wait for their tasks only when they are destroyed.
+     * Spring is about to do that, but possibly after it has destroyed the beans that share events and evictions.
+     */
+    private static void destroyExecutors(DefaultListableBeanFactory beans) {
+        for (String name : beans.getSingletonNames()) {
+            if (beans.containsBeanDefinition(name) && mayRunTasks(beans.getSingleton(name))) {
+                beans.destroySingleton(name);
+            }
+        }
+    }
+
+    private static boolean mayRunTasks(@Nullable Object bean) {
+        boolean isExecutor = bean instanceof Executor || bean instanceof ExecutorConfigurationSupport;
+        boolean hasStopped = bean instanceof Lifecycle lifecycle && !lifecycle.isRunning();
+        // A scheduler with a thread per task reports that it has stopped while its tasks still run.
+        return bean instanceof SimpleAsyncTaskExecutor || (isExecutor && !hasStopped);
+    }
+}
