@@ -70,7 +70,7 @@ public final class QueueOptions<T> {
     /**
      * Returns a copy that orders jobs by key: of the jobs with equal keys, each starts only after the previous one has
      * succeeded or become a dead letter. Enqueued jobs are ordered in the whole cluster, by the {@code toString()} of
-     * their keys, and a delayed one takes its place when it is due. Jobs that are sent are ordered per sender.
+     * their keys, and a delayed one has the place of its due time. Jobs that are sent are ordered per sender.
      *
      * @param key returns an immutable key with value equality, such as a string or a number, or null for a job that
      *     needs no order
@@ -90,7 +90,7 @@ public final class QueueOptions<T> {
 
     /**
      * Returns a copy with the number of attempts after which a job becomes a dead letter. For {@code send}, an attempt
-     * also counts if its worker is lost. An enqueued job is always repeated then, until four members in a row were lost.
+     * also counts if its worker is lost. An enqueued job counts only failures and timeouts, and ends after four lost members in a row.
      *
      * @param maxAttempts at least 1; default 100 for {@code enqueue}, which last about a day, and 5 for {@code send}
      * @return the modified copy

@@ -11,7 +11,9 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 class JobHandoverTest {
@@ -188,7 +190,72 @@ class JobHandoverTest {
         List<String> lines = LogLines.of("dev.grapevine.runtime.call.JobReporter", () -> jobs.stop(0));
 
         assertThat(jobs.done).hasSize(100);
-        assertThat(lines).singleElement().asString().contains("'mails' loses 1 enqueued jobs and 0 dead letters");
+        assertThat(lines).singleElement().asString().contains("'mails' loses up to 1 enqueued jobs and 0 dead letters");
+    }
+
+    @Test
+    void membersThatAllStopAtOnceWithoutStorageWorkOffTheirJobs() {
+        JobCluster jobs = new JobCluster(3);
+        jobs.work(JOB, 0, 1, 2);
+        List<String> all = jobs.enqueue(0, 200);
+
+        IntStream.range(0, 3).forEach(jobs.cluster::stop);
+        IntStream.range(0, 3).forEach(jobs::stop);
+
+        assertThat(jobs.done).containsExactlyInAnyOrderElementsOf(all);
+    }
+
+    @Test
+    void aStaleCopyOfAJobDoesNotSwallowANewOneWithItsId() {
+        JobCluster jobs = new JobCluster(2, builder -> builder.storage(SyncPolicy.EVERY_SECOND));
+        JobOptions reminder = JobOptions.defaults().withId("cart").withDelay(Duration.ofMinutes(2));
+        jobs.await(jobs.queue(0).enqueue("old", reminder));
+        jobs.stop(1);
+        jobs.await(jobs.queue(0).cancel("cart"));
+        jobs.stop(0);
+
+        jobs.restart(1);
+        jobs.await(jobs.queue(1).enqueue("new", reminder));
+        jobs.restart(0);
+        jobs.work(JOB, 0);
+        jobs.settle(1);
+
+        assertThat(jobs.started()).containsExactly("new");
+        assertThat(jobs.cluster.node(0).queueStats()).isEmpty();
+    }
+
+    @Test
+    void overdueJobsOfAKeyRunInTheOrderOfTheirDueTimesBeforeNewOnes() {
+        JobCluster jobs = new JobCluster(1, builder -> builder.storage(SyncPolicy.EVERY_SECOND));
+        QueueOptions<String> ordered = QueueOptions.<String>defaults().withKey(job -> 7);
+        Flux<String> delayed = Flux.just("d", "e", "f", "a", "b", "c");
+        jobs.await(jobs.queue(0, ordered)
+                .enqueueAll(delayed, job -> JobOptions.defaults()
+                        .withDelay(Duration.ofSeconds(job.compareTo("d") < 0 ? 10 : 20)))
+                .then());
+        jobs.cluster.crash(0);
+        jobs.cluster.advance(Duration.ofMinutes(1));
+
+        jobs.restart(0);
+        jobs.work(JOB, 0);
+        jobs.await(jobs.queue(0, ordered).enqueue("g"));
+        jobs.settle(0);
+
+        assertThat(jobs.started()).containsExactly("a", "b", "c", "d", "e", "f", "g");
+    }
+
+    @Test
+    void anInterruptedAttemptDoesNotCountTowardTheMaximum() {
+        JobCluster jobs = new JobCluster(2);
+        jobs.work(job -> Mono.never(), 0);
+        jobs.await(jobs.queue(0, QueueOptions.<String>defaults().withMaxAttempts(2))
+                .enqueue("mail"));
+        jobs.work(job -> Mono.error(new IllegalStateException()), 1);
+
+        jobs.stop(0);
+        jobs.settle(1);
+
+        assertThat(jobs.runs).extracting(run -> run.job().attempt()).containsExactly(1, 2, 3);
     }
 
     @Test

@@ -22,6 +22,7 @@ final class EnqueueLedger {
         /** Delayed, and cancelled once it is accepted. */
         CANCELLED,
         ORDERED,
+        DELAYED_ORDERED,
         /** Enqueued under one id by two members. */
         DUPLICATED,
         /** Fails in its first two attempts. */
@@ -49,6 +50,10 @@ final class EnqueueLedger {
             this.number = number;
             this.kind = kind;
             this.notBefore = notBefore;
+        }
+
+        boolean hasKey() {
+            return kind == Kind.ORDERED || kind == Kind.DELAYED_ORDERED;
         }
 
         @Override
@@ -96,7 +101,7 @@ final class EnqueueLedger {
             check(!entry.isCancelled, entry + " ran after it was cancelled");
             check(entry.completions == 0, entry + " was repeated");
             check(predecessor == null || predecessor.completions > 0, entry + " overtook " + predecessor);
-            check(entry.kind != Kind.ORDERED || runningOrdered++ == 0, entry + " overlapped another of its key");
+            check(!entry.hasKey() || runningOrdered++ == 0, entry + " overlapped another of its key");
         }
         return entry;
     }
@@ -104,7 +109,7 @@ final class EnqueueLedger {
     void completed(Entry entry) {
         check(!isGraceful || entry.completions == 0, entry + " was done twice");
         entry.completions++;
-        runningOrdered -= entry.kind == Kind.ORDERED ? 1 : 0;
+        runningOrdered -= entry.hasKey() ? 1 : 0;
     }
 
     /** A member without storage has ended, and with it the jobs that it accepted alone. */

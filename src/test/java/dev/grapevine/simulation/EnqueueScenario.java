@@ -195,7 +195,7 @@ final class EnqueueScenario {
         Kind kind = usesSend || random.nextBoolean() ? Kind.PLAIN : KINDS.get(random.nextInt(KINDS.size()));
         Duration delay =
                 switch (kind) {
-                    case DELAYED -> Duration.ofMillis(random.nextInt(20_000));
+                    case DELAYED, DELAYED_ORDERED -> Duration.ofMillis(random.nextInt(20_000));
                     case DUPLICATED -> skew.plusSeconds(10); // it must exist when the second member enqueues it
                     case CANCELLED -> skew.plusSeconds(15);
                     default -> Duration.ZERO;
@@ -212,7 +212,7 @@ final class EnqueueScenario {
     private void enqueue(int member, Entry entry, JobOptions options) {
         Grapevine node = cluster.node(member);
         QueueOptions<String> queueOptions =
-                QueueOptions.<String>defaults().withKey(job -> entry.kind == Kind.ORDERED ? "key" : null);
+                QueueOptions.<String>defaults().withKey(job -> entry.hasKey() ? "key" : null);
         WorkQueue<String> queue = node.queue(
                 "jobs", Codecs.utf8(), entry.kind == Kind.BROKEN ? queueOptions.withMaxAttempts(3) : queueOptions);
         String value = String.valueOf(entry.number);

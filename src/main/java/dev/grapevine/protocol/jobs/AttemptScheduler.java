@@ -81,7 +81,7 @@ final class AttemptScheduler implements JobIndex.Listener {
             return entry.isOrdered() || entry.decode().job().isNamed();
         }
         return !state.owner().equals(before.owner())
-                || state.position() != before.position()
+                || before.phase() == JobState.Phase.PENDING
                 || (state.isRunning() && !before.isRunning());
     }
 
@@ -160,8 +160,8 @@ final class AttemptScheduler implements JobIndex.Listener {
     }
 
     private void start(JobEntry entry, JobLane lane) {
-        if (entry.orderKey != null && entry.state.position() == 0) {
-            table.update(entry, entry.state.withPosition(index.nextPosition()));
+        if (entry.state.phase() == JobState.Phase.PENDING) {
+            table.update(entry, entry.state.with(JobState.Phase.QUEUED, index.self));
         } else if (lane.hasSuspects()) {
             table.update(entry, entry.state.with(JobState.Phase.RUNNING, index.self));
         } else {
@@ -185,9 +185,9 @@ final class AttemptScheduler implements JobIndex.Listener {
                 new CallCommand.JobHistory(attempts, entry.failedWorkers));
     }
 
-    /** Asks for one agreement on all jobs that have been held since the last call. */
-    void agree() {
-        if (!held.isEmpty()) {
+    /** Asks for one agreement on all jobs that have been held since the last call, or if required on none. */
+    void agree(boolean isRequired) {
+        if (isRequired || !held.isEmpty()) {
             List<JobEntry> batch = held;
             held = new ArrayList<>();
             agreements++;

@@ -112,21 +112,14 @@ public final class JobCore {
      */
     public void enqueue(Bytes key, NewJob job, long replaced) {
         JobEntry existing = index.get(key);
+        long serial = JobIds.unique(index.self, ++lastSerial);
+        StoredJob stored = new StoredJob(
+                index.self, serial, index.nextPosition(key, job), index.now().wallMillis(), job);
         if (existing == null || existing.state.isDead() || existing.state.serial() == replaced) {
-            long position = job.orderKey() != null && job.delay() > 0 ? 0 : index.nextPosition();
-            long serial = JobIds.unique(index.self, ++lastSerial);
-            table.add(
-                    key, new StoredJob(index.self, serial, position, index.now().wallMillis(), job));
+            table.add(key, stored);
+        } else {
+            table.addDuplicate(existing, stored);
         }
-    }
-
-    /** Returns whether the job with this key may have ended elsewhere, or the one to be replaced has yet to arrive. */
-    public boolean mayBeOutdated(Bytes key, long replaced) {
-        JobEntry entry = index.get(key);
-        if (replaced != 0) {
-            return entry == null || entry.state.serial() != replaced;
-        }
-        return entry != null && !entry.state.isDead() && !index.isMine(entry);
     }
 
     /** Removes a dead letter, or a job that is none, and returns whether there was one. */
@@ -188,19 +181,26 @@ public final class JobCore {
             workers.claim();
             next = Math.min(next, Math.min(adopter.advance(), untilTimer()));
         }
+        boolean wasReleased = isReleased(index.self);
         if (context.isLeaving && canHandOver()) {
             next = Math.min(next, release(false));
-        } else { // the last member works off what it can, because its jobs end with it
+        } else { // the last members work off what they can, because their jobs end with them
             releasingSince = null;
             attempts.dispatch();
         }
-        attempts.agree();
+        attempts.agree(!wasReleased && isReleased(index.self)); // the others may be stopping too
         return next;
     }
 
     /** Returns whether the jobs survive this member. */
     public boolean canHandOver() {
-        return context.isStoring || context.members.stream().anyMatch(member -> !member.equals(index.self));
+        return context.isStoring
+                || context.members.stream().anyMatch(member -> !member.equals(index.self) && !isReleased(member));
+    }
+
+    private boolean isReleased(Origin member) {
+        JobOwner owner = index.findOwner(member);
+        return owner != null && owner.releasedAt != null;
     }
 
     private void sweep() {
@@ -232,6 +232,9 @@ public final class JobCore {
         }
         JobOwner self = index.findOwner(index.self);
         if (self == null || self.jobs == 0) {
+            if (!isReleased(index.self) && !index.isEmpty()) {
+                table.release(); // so that no other member counts on this one
+            }
             return Long.MAX_VALUE;
         } else if (!isFinal && !attempts.inFlight().isEmpty() && now - releasingSince < WITHDRAWAL_NANOS) {
             return releasingSince + WITHDRAWAL_NANOS - now;

@@ -39,6 +39,12 @@ final class JobEntry {
     /** Whether the store has a state under the job's key, which is removed with it. */
     boolean hasStoredState;
 
+    /** Whether it is stored as a duplicate, whose original is gone. */
+    boolean isDuplicate;
+
+    /** The heap of the duplicate that is stored behind the job, or 0. */
+    int duplicateBytes;
+
     /** The lane of a job that is due; otherwise null. */
     @Nullable JobLane lane;
 
@@ -65,7 +71,7 @@ final class JobEntry {
 
     /** An error is held as bytes and as text. */
     long size() {
-        return size(key, value.length(), orderKey) + 2L * state.error().length();
+        return size(key, value.length(), orderKey) + 2L * state.error().length() + duplicateBytes;
     }
 
     StoredJob decode() {
@@ -73,6 +79,6 @@ final class JobEntry {
     }
 
     boolean isOrdered() {
-        return orderKey != null && state.position() != 0 && !state.isDead();
+        return orderKey != null && !state.isDead();
     }
 }

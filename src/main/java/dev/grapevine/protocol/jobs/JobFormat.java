@@ -24,10 +24,11 @@ public final class JobFormat {
 
     static final byte STATE = 1;
     static final byte RELEASE = 2;
+    static final byte DUPLICATE = 3;
 
     private static final int ORIGIN_BYTES = 24;
     private static final int JOB_BYTES = 2 + ORIGIN_BYTES + 10 * Long.BYTES + 3 * Integer.BYTES;
-    private static final int STATE_BYTES = 3 + ORIGIN_BYTES + 3 * Long.BYTES + 2 * Integer.BYTES;
+    private static final int STATE_BYTES = 3 + ORIGIN_BYTES + 3 * Long.BYTES + 3 * Integer.BYTES;
 
     private JobFormat() {}
 
@@ -56,11 +57,13 @@ public final class JobFormat {
         byte kind = key.get(key.length() - 1);
         boolean isValid = kind == RELEASE
                 ? nameLength(key) == 0 && key.length() == 3 + ORIGIN_BYTES
-                : (kind == JOB || kind == STATE) && nameLength(key) > 0 && nameLength(key) + 3 < key.length();
+                : (kind == JOB || kind == STATE || kind == DUPLICATE)
+                        && nameLength(key) > 0
+                        && nameLength(key) + 3 < key.length();
         return isValid ? kind : -1;
     }
 
-    /** Returns the key of a job for that of its state, or vice versa. */
+    /** Returns the key of another entry of the same job. */
     static Bytes withKind(Bytes key, byte kind) {
         byte[] other = key.toArray();
         other[other.length - 1] = kind;
@@ -143,6 +146,7 @@ public final class JobFormat {
                 .putLong(state.position())
                 .putLong(state.time())
                 .putInt(state.attempts())
+                .putInt(state.failures())
                 .put((byte) state.crashes());
         return Bytes.wrap(put(out, error).array());
     }
@@ -161,6 +165,7 @@ public final class JobFormat {
                     in.getLong(),
                     in.getLong(),
                     in.getLong(),
+                    in.getInt() & Integer.MAX_VALUE,
                     in.getInt() & Integer.MAX_VALUE,
                     in.get() & 0xff,
                     field(in, value).utf8());

@@ -83,14 +83,30 @@ final class JobIndex {
         return entry != null && entry.state.serial() == serial ? entry : null;
     }
 
+    boolean isEmpty() {
+        return entries.isEmpty();
+    }
+
     boolean isMine(JobEntry entry) {
         return entry.state.owner().equals(self) && !entry.state.isDead();
     }
 
-    /** Returns a position after that of every job that this member has seen. */
-    long nextPosition() {
-        lastPosition = Math.max(lastPosition + 1, now.wallMillis() * 1_000);
-        return lastPosition;
+    /** Returns the position of a new job. Those of one millisecond ascend; a clock that was set back is followed. */
+    long nextPosition(Bytes key, NewJob job) {
+        long micros = now.wallMillis() * 1_000;
+        lastPosition = lastPosition - micros < 1_000_000 ? Math.max(lastPosition + 1, micros) : micros;
+        long position = lastPosition + job.delay() * 1_000;
+        Long orderKey = job.orderKey();
+        QueueIndex queue = orderKey == null ? null : queues.get(JobFormat.queueOf(key));
+        return orderKey == null || queue == null ? position : Math.max(position, queue.lastPosition(orderKey) + 1);
+    }
+
+    void duplicated(JobEntry entry, int bytes) {
+        if (bytes != entry.duplicateBytes) {
+            count(entry, -1);
+            entry.duplicateBytes = bytes;
+            count(entry, 1);
+        }
     }
 
     /** Adds a job, or updates the state of one that is known. */
@@ -143,7 +159,6 @@ final class JobIndex {
         // One instance per owner, instead of one per job.
         JobOwner owner = state.isDead() ? null : owner(state.owner());
         entry.state = owner == null ? state : state.with(state.phase(), owner.origin);
-        lastPosition = Math.max(lastPosition, state.position());
         entry.queue.enterLine(entry);
         if (owner == null) {
             entry.time = state.time() + job.job().policy().retention();

@@ -8,21 +8,32 @@ import org.jspecify.annotations.Nullable;
  *
  * @param owner the only member that starts attempts
  * @param serial that of the job; the state of an earlier job with the same id does not apply
- * @param position a Lamport timestamp, which orders the jobs of a key; 0 while a delayed job has no place in that order
+ * @param position orders the jobs of a key: the due time in microseconds, raised above the jobs of the key that may have started
  * @param time in wall-clock milliseconds: when the job is due, or 0 for immediately; for a dead letter, when it failed
  * @param attempts the number of attempts that have ended
+ * @param failures those of them that failed, rather than being interrupted
  * @param crashes how many members in a row were lost while they were, or may have been, running the job
  * @param error the last failure of a dead letter; otherwise empty
  */
 record JobState(
-        Phase phase, Origin owner, long serial, long position, long time, int attempts, int crashes, String error) {
+        Phase phase,
+        Origin owner,
+        long serial,
+        long position,
+        long time,
+        int attempts,
+        int failures,
+        int crashes,
+        String error) {
 
     enum Phase {
         /** Delayed, waiting, or in an attempt that is not recorded. */
         QUEUED(0),
         /** In an attempt that the others must know of: its owner is leaving or has changed, or it may crash. */
         RUNNING(1),
-        DEAD(2);
+        DEAD(2),
+        /** Delayed and ordered. It starts only after a change to queued, so that later jobs of its key follow it. */
+        PENDING(3);
 
         final byte number;
 
@@ -44,18 +55,23 @@ record JobState(
     }
 
     JobState with(Phase next, Origin by) {
-        return new JobState(next, by, serial, position, time, attempts, crashes, "");
+        return new JobState(next, by, serial, position, time, attempts, failures, crashes, "");
     }
 
-    JobState withPosition(long place) {
-        return new JobState(phase, owner, serial, place, time, attempts, crashes, error);
+    /** Counts a failed attempt, which shows that the job does not crash its worker. */
+    JobState failed() {
+        return new JobState(phase, owner, serial, position, time, attempts, failures + 1, 0, error);
     }
 
-    JobState queued(Origin by, long dueAt, int ended, int crashed) {
-        return new JobState(Phase.QUEUED, by, serial, position, dueAt, ended, crashed, "");
+    JobState crashed() {
+        return new JobState(phase, owner, serial, position, time, attempts, failures, crashes + 1, error);
+    }
+
+    JobState queued(Origin by, long dueAt, int ended) {
+        return new JobState(Phase.QUEUED, by, serial, position, dueAt, ended, failures, crashes, "");
     }
 
     JobState dead(Origin by, long now, int ended, String failure) {
-        return new JobState(Phase.DEAD, by, serial, position, now, ended, 0, failure);
+        return new JobState(Phase.DEAD, by, serial, position, now, ended, failures, crashes, failure);
     }
 }

@@ -7,10 +7,12 @@ import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.crdt.TreeChange;
 import java.nio.ByteBuffer;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,11 +24,16 @@ final class JobTable {
     /** How long a state without a job, or a release without jobs, is kept in case those are still on their way. */
     private static final long LINGER_NANOS = 60_000_000_000L;
 
+    private static final int DUPLICATE_OVERHEAD_BYTES = 200;
+
     private final JobIndex index;
     private final JobEffects out;
 
     /** The keys of states without a job, with the time since which they are known. */
     private final Map<Bytes, Long> strays = new LinkedHashMap<>();
+
+    /** The keys of the jobs that have a duplicate. It takes the place of a job whose removal had not seen it. */
+    private final Set<Bytes> duplicated = new HashSet<>();
 
     /** The version that the index reflects once {@link #unread} is exhausted. */
     private SortedTree<Siblings> version = SortedTree.empty();
@@ -71,10 +78,22 @@ final class JobTable {
         } else if (kind == JobFormat.STATE) {
             Bytes jobKey = JobFormat.withKind(key, JobFormat.JOB);
             read(jobKey, version.get(jobKey), change.after());
+        } else if (kind == JobFormat.DUPLICATE) {
+            Bytes jobKey = JobFormat.withKind(key, JobFormat.JOB);
+            if (change.after() == null) {
+                duplicated.remove(jobKey);
+            } else {
+                duplicated.add(jobKey);
+            }
+            read(jobKey, version.get(jobKey), version.get(JobFormat.withKind(key, JobFormat.STATE)));
         }
     }
 
-    private void read(Bytes key, @Nullable Siblings jobs, @Nullable Siblings states) {
+    private void read(Bytes key, @Nullable Siblings originals, @Nullable Siblings states) {
+        Siblings duplicates = !duplicated.isEmpty() && duplicated.contains(key)
+                ? version.get(JobFormat.withKind(key, JobFormat.DUPLICATE))
+                : null;
+        Siblings jobs = originals == null ? duplicates : originals;
         if (jobs == null && states != null) {
             strays.putIfAbsent(key, index.now().nanos());
         } else if (!strays.isEmpty()) {
@@ -84,7 +103,14 @@ final class JobTable {
         StoredJob job = jobs == null ? null : JobFormat.job(value);
         JobState state = job == null || !isValid(key, job) ? null : stateOf(job, states);
         if (job != null && state != null) {
-            index.put(key, value, job, state).hasStoredState = states != null;
+            JobEntry entry = index.put(key, value, job, state);
+            entry.hasStoredState = states != null;
+            entry.isDuplicate = originals == null;
+            index.duplicated(
+                    entry,
+                    originals == null || duplicates == null
+                            ? 0
+                            : duplicateBytes(key, duplicates.winner().value()));
             return;
         }
         unreadable += jobs == null ? 0 : 1;
@@ -129,9 +155,31 @@ final class JobTable {
         if ((replaced != null && replaced.hasStoredState) || (!strays.isEmpty() && strays.remove(key) != null)) {
             out.write(JobFormat.withKind(key, JobFormat.STATE), null);
         }
+        removeDuplicate(key);
         Bytes value = JobFormat.encode(job);
         out.write(key, value);
         index.put(key, value, job, job.initialState());
+    }
+
+    /**
+     * Writes a job behind the one that has its id. This replica may be stale, and that job gone; otherwise the duplicate
+     * is removed with it. If that job is a duplicate itself, it is written again, which likewise outlasts its removal.
+     */
+    void addDuplicate(JobEntry existing, StoredJob job) {
+        Bytes value = existing.isDuplicate ? existing.value : JobFormat.encode(job);
+        out.write(JobFormat.withKind(existing.key, JobFormat.DUPLICATE), value);
+        duplicated.add(existing.key);
+        index.duplicated(existing, existing.isDuplicate ? 0 : duplicateBytes(existing.key, value));
+    }
+
+    private static int duplicateBytes(Bytes key, Bytes value) {
+        return DUPLICATE_OVERHEAD_BYTES + 2 * key.length() + value.length();
+    }
+
+    private void removeDuplicate(Bytes key) {
+        if (!duplicated.isEmpty() && duplicated.remove(key)) {
+            out.write(JobFormat.withKind(key, JobFormat.DUPLICATE), null);
+        }
     }
 
     void update(JobEntry entry, JobState state) {
@@ -142,6 +190,7 @@ final class JobTable {
 
     void remove(JobEntry entry) {
         out.write(entry.key, null);
+        removeDuplicate(entry.key);
         if (entry.hasStoredState) {
             out.write(JobFormat.withKind(entry.key, JobFormat.STATE), null);
         }

@@ -12,11 +12,19 @@ import org.jspecify.annotations.Nullable;
 /** The counts of one queue, and the order of its jobs by key, whichever members own them. */
 final class QueueIndex {
 
+    /** The jobs of one key. */
+    private static final class Line {
+        private final TreeSet<JobEntry> jobs = new TreeSet<>(JobEntry.BY_POSITION);
+
+        /** The highest position of a job that may have started. */
+        private long lastPosition;
+    }
+
     final CallName name;
     final Set<JobLane> lanes = new LinkedHashSet<>();
     final Set<JobEntry> dead = new LinkedHashSet<>();
 
-    private final Map<Long, TreeSet<JobEntry>> lines = new HashMap<>();
+    private final Map<Long, Line> lines = new HashMap<>();
 
     private long waiting;
     private long delayed;
@@ -49,23 +57,32 @@ final class QueueIndex {
 
     void enterLine(JobEntry entry) {
         if (entry.isOrdered()) {
-            lines.computeIfAbsent(entry.orderKey, key -> new TreeSet<>(JobEntry.BY_POSITION))
-                    .add(entry);
+            Line line = lines.computeIfAbsent(entry.orderKey, key -> new Line());
+            line.jobs.add(entry);
+            if (entry.state.phase() != JobState.Phase.PENDING) {
+                line.lastPosition = Math.max(line.lastPosition, entry.state.position());
+            }
         }
     }
 
     /** Returns the job that is then first for the key, if there is one. */
     @Nullable JobEntry leaveLine(JobEntry entry) {
-        TreeSet<JobEntry> line = entry.isOrdered() ? lines.get(entry.orderKey) : null;
-        if (line != null && line.remove(entry) && line.isEmpty()) {
+        Line line = entry.isOrdered() ? lines.get(entry.orderKey) : null;
+        if (line != null && line.jobs.remove(entry) && line.jobs.isEmpty()) {
             lines.remove(entry.orderKey);
         }
-        return line == null || line.isEmpty() ? null : line.first();
+        return line == null || line.jobs.isEmpty() ? null : line.jobs.first();
     }
 
     boolean isBlocked(JobEntry entry) {
         return entry.isOrdered()
-                && Objects.requireNonNull(lines.get(entry.orderKey)).first() != entry;
+                && Objects.requireNonNull(lines.get(entry.orderKey)).jobs.first() != entry;
+    }
+
+    /** Returns the position after which a new job of a key must be. */
+    long lastPosition(long orderKey) {
+        Line line = lines.get(orderKey);
+        return line == null ? 0 : line.lastPosition;
     }
 
     JobCounts counts() {

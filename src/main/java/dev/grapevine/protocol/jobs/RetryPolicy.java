@@ -31,8 +31,9 @@ final class RetryPolicy {
     /** The handler failed or timed out. */
     void failed(JobEntry entry, int attempts, Origin worker, String error, boolean isRetryable) {
         NewJob.Policy policy = entry.decode().job().policy();
-        if (!isRetryable || attempts >= policy.maxAttempts()) {
-            giveUp(entry, attempts, error);
+        JobState state = entry.state.failed();
+        if (!isRetryable || state.failures() >= policy.maxAttempts()) {
+            giveUp(entry, state, attempts, error);
             return;
         }
         List<Origin> workers = new ArrayList<>(entry.failedWorkers);
@@ -40,25 +41,31 @@ final class RetryPolicy {
         workers.add(worker);
         entry.failedWorkers =
                 List.copyOf(workers.subList(Math.max(0, workers.size() - MAX_FAILED_WORKERS), workers.size()));
-        double backoff = Math.min((double) policy.maxBackoff(), Math.scalb((double) policy.minBackoff(), attempts - 1));
-        requeue(entry, index.now().wallMillis() + jittered(backoff), attempts, 0);
+        double backoff =
+                Math.min((double) policy.maxBackoff(), Math.scalb((double) policy.minBackoff(), state.failures() - 1));
+        requeue(entry, state, index.now().wallMillis() + jittered(backoff), attempts);
     }
 
     /** The attempt was withdrawn, or cancelled by a worker that stopped. That is not the job's fault. */
     void interrupted(JobEntry entry, int attempts) {
-        requeue(entry, entry.state.time(), attempts, entry.state.crashes());
+        requeue(entry, entry.state, entry.state.time(), attempts);
     }
 
     /** A member was lost that was, or may have been, running the job. */
     void crashed(JobEntry entry, int attempts) {
-        int crashes = entry.state.crashes() + 1;
+        JobState state = entry.state.crashed();
+        int crashes = state.crashes();
         if (crashes >= MAX_CRASHES) {
-            giveUp(entry, attempts, crashes + " members in a row were lost while they ran the job; it may crash them");
+            giveUp(
+                    entry,
+                    state,
+                    attempts,
+                    crashes + " members in a row were lost while they ran the job; it may crash them");
         } else if (crashes < JobIndex.SUSPECT_CRASHES) {
-            requeue(entry, entry.state.time(), attempts, crashes);
+            requeue(entry, state, state.time(), attempts);
         } else {
             long backoff = jittered((double) CRASH_BACKOFF_MILLIS * (crashes - 1));
-            requeue(entry, index.now().wallMillis() + backoff, attempts, crashes);
+            requeue(entry, state, index.now().wallMillis() + backoff, attempts);
         }
     }
 
@@ -66,16 +73,16 @@ final class RetryPolicy {
         return (long) (millis * (1 + random.nextDouble() / 4));
     }
 
-    private void requeue(JobEntry entry, long dueAt, int attempts, int crashes) {
+    private void requeue(JobEntry entry, JobState state, long dueAt, int attempts) {
         if (attempts > entry.state.attempts()) {
             out.retried(entry.queue.name.name());
         }
-        table.update(entry, entry.state.queued(index.self, dueAt, attempts, crashes));
+        table.update(entry, state.queued(index.self, dueAt, attempts));
     }
 
-    private void giveUp(JobEntry entry, int attempts, String error) {
+    private void giveUp(JobEntry entry, JobState state, int attempts, String error) {
         entry.failedWorkers = List.of();
-        table.update(entry, entry.state.dead(index.self, index.now().wallMillis(), attempts, error));
+        table.update(entry, state.dead(index.self, index.now().wallMillis(), attempts, error));
         out.gaveUp(new DeadEntry(entry));
     }
 }

@@ -15,6 +15,7 @@ record StoredJob(Origin owner, long serial, long position, long enqueuedAt, NewJ
     /** Returns the state of the job while none is stored. */
     JobState initialState() {
         long dueAt = job.delay() == 0 ? 0 : enqueuedAt + job.delay();
-        return new JobState(JobState.Phase.QUEUED, owner, serial, position, dueAt, 0, 0, "");
+        JobState.Phase phase = dueAt != 0 && job.orderKey() != null ? JobState.Phase.PENDING : JobState.Phase.QUEUED;
+        return new JobState(phase, owner, serial, position, dueAt, 0, 0, 0, "");
     }
 }

@@ -77,7 +77,7 @@ final class JobReporter {
     void lost(List<QueueStats> remaining) {
         for (QueueStats queue : remaining) {
             log.warn(
-                    "{}: the last member is stopping without storage; queue '{}' loses {} enqueued jobs and {} dead letters",
+                    "{}: stopping without storage, and no member remains; queue '{}' loses up to {} enqueued jobs and {} dead letters",
                     context.node().get(),
                     LogSanitizer.sanitize(queue.queue()),
                     queue.waiting() + queue.delayed() + queue.retrying(),

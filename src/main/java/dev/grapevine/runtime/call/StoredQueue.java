@@ -158,7 +158,8 @@ final class StoredQueue<T> {
             JobLoop running = loop.get();
             Bytes key = JobFormat.key(name.name(), id);
             Mono<Boolean> attempt = running.write(name.name(), 0, core -> action.test(core, key) ? true : null);
-            return attempt.switchIfEmpty(running.agree().then(attempt))
+            return running.agree()
+                    .then(attempt)
                     .delayUntil(changed -> running.agree())
                     .defaultIfEmpty(false)
                     .onErrorMap(NotConfirmedException.class, error -> unconfirmed("The change of a job", error));
@@ -252,7 +253,7 @@ final class StoredQueue<T> {
                             JobCore.size(key, job),
                             options.capacityBytes(),
                             isFollowUp ? share + FOLLOW_UP_SHARE : share)
-                    || (job.isNamed() && running.store.entries().get(key) != null); // a duplicate adds nothing
+                    || (job.isNamed() && running.store.entries().get(key) != null); // a duplicate adds no job
         }
 
         Mono<Draft> awaitCapacity() {
@@ -296,17 +297,12 @@ final class StoredQueue<T> {
         Mono<String> store(Headers traceHeaders) {
             NewJob traced = job.withHeaders(traceHeaders);
             NewJob stored = problem(traced).isEmpty() ? traced : job; // a trace must not fail a job
-            Function<Boolean, Mono<String>> attempt =
-                    isCurrent -> running.write(name.name(), JobCore.size(key, stored), core -> {
-                        if (!isCurrent && core.mayBeOutdated(key, replaced)) {
-                            return null;
-                        }
-                        core.enqueue(key, stored, replaced);
-                        return id;
-                    });
-            Mono<String> accepted = job.isNamed()
-                    ? attempt.apply(false).switchIfEmpty(running.agree().then(attempt.apply(true)))
-                    : attempt.apply(true);
+            Mono<String> written = running.write(name.name(), JobCore.size(key, stored), core -> {
+                core.enqueue(key, stored, replaced);
+                return id;
+            });
+            // The job to be replaced may have reached its worker ahead of its entry.
+            Mono<String> accepted = replaced == 0 ? written : running.agree().then(written);
             return accepted.onErrorMap(NotConfirmedException.class, error -> unconfirmed("A job", error));
         }
     }

@@ -39,8 +39,8 @@ class JobCoreTest {
             + "00000000000000080000000000000009"
             + "0000000a000000000000000b000000000000000c000000000000000d000000000000000e"
             + "0000000600016b000176" + "000000026869";
-    private static final String STATE_1 =
-            "0102" + ORIGIN_1 + "000000000000000400000000000000050000000000000006" + "0000000708" + "000000026e6f";
+    private static final String STATE_1 = "0102" + ORIGIN_1 + "000000000000000400000000000000050000000000000006"
+            + "000000070000000608" + "000000026e6f";
 
     private final List<Runnable> agreements = new ArrayList<>();
     private final List<CallCommand.Submit> submitted = new ArrayList<>();
@@ -55,7 +55,7 @@ class JobCoreTest {
         var policy = new NewJob.Policy(10, 11, 12, 13, 14);
         var job = new StoredJob(
                 GONE, 4, 5, 6, new NewJob(true, 7, 8L, 9, policy, Headers.of("k", "v"), Bytes.utf8("hi")));
-        var state = new JobState(JobState.Phase.DEAD, GONE, 4, 5, 6, 7, 8, "no");
+        var state = new JobState(JobState.Phase.DEAD, GONE, 4, 5, 6, 7, 6, 8, "no");
 
         assertThat(JobFormat.job(hex(JOB_1))).isEqualTo(job);
         assertThat(JobFormat.encode(job)).isEqualTo(hex(JOB_1));
@@ -91,7 +91,7 @@ class JobCoreTest {
         turn(Duration.ZERO);
         turn(Duration.ofSeconds(5));
 
-        put(STATE_KEY, JobFormat.encode(new JobState(JobState.Phase.QUEUED, rival, 4, 5, 0, 0, 0, "")));
+        put(STATE_KEY, JobFormat.encode(new JobState(JobState.Phase.QUEUED, rival, 4, 5, 0, 0, 0, 0, "")));
         turn(Duration.ZERO);
         agree();
 
