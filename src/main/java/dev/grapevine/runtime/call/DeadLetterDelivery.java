@@ -28,6 +28,8 @@ final class DeadLetterDelivery {
     /** Stands for the subscribers whose streams have terminated, and which may still work on their last letters. */
     private final Progress terminated;
 
+    private boolean hasDelivered;
+
     DeadLetterDelivery(Executor signals, LongSupplier nanos) {
         this.signals = signals;
         this.nanos = nanos;
@@ -56,6 +58,7 @@ final class DeadLetterDelivery {
     }
 
     private synchronized void offered(Progress progress) {
+        hasDelivered = true;
         if (progress.unconsumed++ == 0) {
             progress.busyUntil = nanos.getAsLong() + PROGRESS_NANOS;
         }
@@ -80,6 +83,9 @@ final class DeadLetterDelivery {
 
     /** Returns whether a subscriber is making progress. Meaningful once the streams have been completed. */
     synchronized boolean isBusy() {
+        if (!hasDelivered) {
+            return false;
+        }
         long now = nanos.getAsLong();
         return subscribers.stream().anyMatch(progress -> progress.busyUntil - now > 0);
     }
