@@ -27,6 +27,7 @@ import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -245,6 +246,7 @@ class BackpressureTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"handle", "concatMap", "flatMap", "acknowledge", "publishAll"})
+    @Tag("full")
     void subscribersThatPublishToTheirOwnTopicDoNotWaitForThemselvesOrEachOther(String style) {
         FlowScenario s = new FlowScenario(members(3));
         for (int node = 0; node < 2; node++) {

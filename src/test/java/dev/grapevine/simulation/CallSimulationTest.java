@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongConsumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -65,6 +66,7 @@ class CallSimulationTest {
     }
 
     @Test
+    @Tag("full")
     void aSenderThatFloodsTheQueueKeepsAllWorkersBusyAndStarvesNobody() {
         seeds(20, seed -> {
             CallScenario scenario = allServing(seed, 3);
@@ -99,6 +101,7 @@ class CallSimulationTest {
     }
 
     @Test
+    @Tag("full")
     void aJobThatTakesAnHourRunsOnceAcrossAShortLossOfItsLink() {
         seeds(10, seed -> {
             SimulatedCluster cluster = builder(seed, 3).start();

@@ -14,6 +14,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
@@ -51,6 +52,7 @@ class StoppedMemberTest {
             .start();
 
     @Test
+    @Tag("full")
     void theOthersGoOnInBoundedMemoryAndItCatchesUpOrIsToldItsGap() {
         cluster.awaitMembership(Duration.ofSeconds(10));
         subscribe();

@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The same seed takes the same steps: in one JVM, in another, and on every JDK that builds this. */
@@ -18,6 +19,7 @@ class TraceHashTest {
     private static final String UPDATE = "grapevine.simulation.updateHashes";
 
     @Test
+    @Tag("full")
     void theSameSeedTakesTheSameStepsInThisJvmInAnotherAndAsWrittenDown() throws Exception {
         List<String> here = TraceHashes.lines();
         assertThat(TraceHashes.lines()).as("a second time in this JVM").isEqualTo(here);

@@ -8,7 +8,7 @@ import org.reactivestreams.Publisher;
 import org.testng.annotations.Test;
 
 /** {@code WorkQueue.deadLetters()}: after the subscription the wanted number of jobs fail, and then the node stops. */
-@Test
+@Test(groups = "full")
 public class QueueDeadLettersTckTest extends QueueTck {
 
     @Override

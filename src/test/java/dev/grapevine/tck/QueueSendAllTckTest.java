@@ -6,7 +6,7 @@ import org.testng.annotations.Test;
 import reactor.core.publisher.Flux;
 
 /** The stream that {@code WorkQueue.sendAll()} returns. */
-@Test
+@Test(groups = "full")
 public class QueueSendAllTckTest extends QueueTck {
 
     @Override
