@@ -13,6 +13,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -193,16 +195,39 @@ class JobHandoverTest {
         assertThat(lines).singleElement().asString().contains("'mails' loses up to 1 enqueued jobs and 0 dead letters");
     }
 
-    @Test
-    void membersThatAllStopAtOnceWithoutStorageWorkOffTheirJobs() {
+    @ParameterizedTest
+    @CsvSource({"0, false", "0, true", "10, false", "150, true", "300, false"})
+    void membersThatStopTogetherWithoutStorageWorkOffAllJobs(int millisApart, boolean leaveFirst) {
         JobCluster jobs = new JobCluster(3);
         jobs.work(JOB, 0, 1, 2);
-        List<String> all = jobs.enqueue(0, 200);
+        QueueOptions<String> options = QueueOptions.<String>defaults().withKey(job -> job.endsWith("0") ? "key" : null);
+        List<String> all = IntStream.range(0, 200).mapToObj(String::valueOf).toList();
+        jobs.await(Flux.range(0, all.size())
+                .flatMap(i -> jobs.queue(i % 3, options).enqueue(all.get(i)))
+                .then());
 
-        IntStream.range(0, 3).forEach(jobs.cluster::stop);
+        for (int member = 0; member < 3; member++) {
+            if (leaveFirst) {
+                jobs.await(jobs.cluster.node(member).leave());
+            }
+            jobs.cluster.stop(member);
+            jobs.cluster.advance(Duration.ofMillis(millisApart));
+        }
         IntStream.range(0, 3).forEach(jobs::stop);
 
         assertThat(jobs.done).containsExactlyInAnyOrderElementsOf(all);
+    }
+
+    @Test
+    void theLastMemberFinishesAJobThatIsEnqueuedAfterItsDrain() {
+        JobCluster jobs = new JobCluster(1);
+        jobs.work(JOB, 0);
+        jobs.await(jobs.cluster.node(0).drain());
+
+        jobs.await(jobs.queue(0).enqueue("late"));
+        jobs.stop(0);
+
+        assertThat(jobs.done).containsExactly("late");
     }
 
     @Test

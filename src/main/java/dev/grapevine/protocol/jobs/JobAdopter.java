@@ -23,6 +23,9 @@ final class JobAdopter {
     /** How long a release that is not renewed protects its owner's running jobs. */
     private static final long RELEASE_NANOS = 10 * SECOND;
 
+    /** How long it protects all of them among the last members, which have only the drain timeout. */
+    private static final long LAST_RELEASE_NANOS = 3 * SECOND;
+
     private static final long RANK_NANOS = 2 * SECOND;
 
     /** The number of jobs at the head of a lane that a lost owner may have been running. */
@@ -54,8 +57,12 @@ final class JobAdopter {
         this.out = out;
     }
 
-    /** Adopts what is due, and returns the nanoseconds until more is, or {@code Long.MAX_VALUE}. */
-    long advance() {
+    /**
+     * Adopts what is due, and returns the nanoseconds until more is, or {@code Long.MAX_VALUE}.
+     *
+     * @param isLast whether all members are stopping, so that each works on its own jobs despite its release
+     */
+    long advance(boolean isLast) {
         long next = Long.MAX_VALUE;
         List<JobOwner> gone = index.ownersWithLanes().stream()
                 .filter(owner -> owner.isGone() && !owner.origin.equals(index.self))
@@ -63,7 +70,7 @@ final class JobAdopter {
         for (JobOwner owner : gone) {
             long rank = rank(owner.origin);
             for (JobLane lane : List.copyOf(owner.lanes.values())) {
-                long wait = untilAdoption(lane, rank);
+                long wait = untilAdoption(lane, rank, isLast);
                 if (wait > 0) {
                     next = Math.min(next, wait);
                 } else if (budget > 0) {
@@ -85,10 +92,12 @@ final class JobAdopter {
         return JobIds.mix(JobIds.hash(owner) ^ JobIds.hash(member));
     }
 
-    private long untilAdoption(JobLane lane, long rank) {
+    private long untilAdoption(JobLane lane, long rank, boolean isLast) {
         JobOwner owner = lane.owner;
         long orphanedAt;
-        if (owner.releasedAt != null) {
+        if (owner.releasedAt != null && isLast) {
+            orphanedAt = owner.releasedAt + LAST_RELEASE_NANOS;
+        } else if (owner.releasedAt != null) {
             orphanedAt = lane.key.group() == JobLane.RUNNING ? owner.releasedAt + RELEASE_NANOS : lane.changedAt;
         } else {
             boolean isMajority = index.members().size() > expectedMembers / 2;

@@ -49,6 +49,7 @@ public final class JobCore {
     private final WorkerTracker workers;
     private final AttemptScheduler attempts;
     private final JobAdopter adopter;
+    private final Predicate<CallName> hasWorker;
     private final JobEffects out;
 
     private Context context = new Context(Set.of(), false, false, false);
@@ -79,6 +80,7 @@ public final class JobCore {
         this.workers = new WorkerTracker(index, table, retries, out);
         this.attempts = new AttemptScheduler(index, table, retries, workers::isRunning, hasWorker, out);
         this.adopter = new JobAdopter(index, table, retries, expectedMembers, isOpen, out);
+        this.hasWorker = hasWorker;
         this.out = out;
         this.sweepAt = now.nanos();
         index.listen(attempts);
@@ -176,17 +178,14 @@ public final class JobCore {
             return next;
         }
         index.promote(BATCH);
+        boolean wasReleased = isReleased(index.self);
         if (!context.isLeaving) {
             sweep();
             workers.claim();
-            next = Math.min(next, Math.min(adopter.advance(), untilTimer()));
-        }
-        boolean wasReleased = isReleased(index.self);
-        if (context.isLeaving && canHandOver()) {
-            next = Math.min(next, release(false));
-        } else { // the last members work off what they can, because their jobs end with them
-            releasingSince = null;
+            next = Math.min(next, Math.min(adopter.advance(false), untilTimer()));
             attempts.dispatch();
+        } else {
+            next = Math.min(next, canHandOver() ? release(false) : workOff());
         }
         attempts.agree(!wasReleased && isReleased(index.self)); // the others may be stopping too
         return next;
@@ -221,6 +220,21 @@ public final class JobCore {
         long now = index.now().wallMillis();
         long next = Math.max(now, Math.min(index.nextTime(), now + SWEEP_NANOS / MILLISECOND));
         return table.isEmpty() && index.nextTime() == Long.MAX_VALUE ? Long.MAX_VALUE : (next - now) * MILLISECOND;
+    }
+
+    /** The last members do what they can, because the jobs end with them. The release shows that this one is at work. */
+    private long workOff() {
+        releasingSince = null;
+        if (index.ownersWithLanes().isEmpty()) {
+            return Long.MAX_VALUE;
+        }
+        JobOwner self = index.findOwner(index.self);
+        if (self == null || self.releasedAt == null || index.now().nanos() - self.releasedAt >= RENEWAL_NANOS) {
+            table.release();
+        }
+        long next = adopter.advance(true);
+        attempts.dispatch();
+        return Math.min(next, RENEWAL_NANOS);
     }
 
     /** Withdraws the waiting attempts, marks the running ones, and then lets the others adopt the rest. */
@@ -267,9 +281,15 @@ public final class JobCore {
         release(true);
     }
 
-    /** Returns whether no attempt is in flight or about to be. */
+    /** Returns whether no attempt is in flight or about to be, and no other member's job may still fall to this one. */
     public boolean isIdle() {
-        return attempts.isIdle();
+        return attempts.isIdle()
+                && (canHandOver()
+                        || !context.isReady
+                        || index.ownersWithLanes().stream()
+                                .filter(owner -> !owner.origin.equals(index.self))
+                                .flatMap(owner -> owner.lanes.keySet().stream())
+                                .noneMatch(lane -> hasWorker.test(lane.queue().name)));
     }
 
     /** Returns the counts of the queues that have changed since the last call. */

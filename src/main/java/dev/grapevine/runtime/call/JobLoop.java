@@ -103,6 +103,7 @@ final class JobLoop {
     private boolean isWriting;
     private volatile boolean isActive;
     private volatile boolean isFinishDue;
+    private volatile Duration remainingDrain = Duration.ZERO;
     private @Nullable Disposable timer;
     private long timerAt;
     private volatile boolean isClosed;
@@ -316,12 +317,28 @@ final class JobLoop {
 
     /** Completes when this member's attempts have ended, or at the timeout. Subscribe once the node is stopping. */
     Mono<Void> drain(Duration timeout) {
-        return Mono.defer(() -> isUnused() ? Mono.empty() : until(timeout, core::isIdle));
+        return Mono.defer(() -> {
+            remainingDrain = timeout;
+            return awaitIdle();
+        });
     }
 
-    /** Releases this member's jobs, waits for the last ones to be copied, and refuses further calls. */
+    private Mono<Void> awaitIdle() {
+        return isUnused() || remainingDrain.isNegative()
+                ? Mono.empty()
+                : until(remainingDrain, core::isIdle)
+                        .thenReturn(true)
+                        .elapsed(eventLoop)
+                        .doOnNext(spent -> remainingDrain = remainingDrain.minusMillis(spent.getT1()))
+                        .then();
+    }
+
+    /**
+     * Releases this member's jobs, waits for the last ones to be copied, and refuses further calls. Those that were
+     * enqueued since the drain get what is left of its time.
+     */
     Mono<Void> finish() {
-        return Mono.defer(() -> {
+        return Mono.defer(this::awaitIdle).then(Mono.defer(() -> {
             if (isUnused()) {
                 isClosed = true;
                 return Mono.empty();
@@ -333,7 +350,7 @@ final class JobLoop {
                 }
                 close();
             });
-        });
+        }));
     }
 
     private boolean isUnused() {
