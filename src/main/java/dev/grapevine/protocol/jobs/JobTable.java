@@ -74,7 +74,10 @@ final class JobTable {
         if (kind == JobFormat.RELEASE) {
             index.released(JobFormat.ownerOf(key), change.after() != null);
         } else if (kind == JobFormat.JOB) {
-            read(key, change.after(), version.get(JobFormat.withKind(key, JobFormat.STATE)));
+            read(
+                    key,
+                    change.after(),
+                    mayHaveState(change) ? version.get(JobFormat.withKind(key, JobFormat.STATE)) : null);
         } else if (kind == JobFormat.STATE) {
             Bytes jobKey = JobFormat.withKind(key, JobFormat.JOB);
             read(jobKey, version.get(jobKey), change.after());
@@ -87,6 +90,15 @@ final class JobTable {
             }
             read(jobKey, version.get(jobKey), version.get(JobFormat.withKind(key, JobFormat.STATE)));
         }
+    }
+
+    /** Saves most searches of the store. A state that the index does not know yet follows as a change of its own. */
+    private boolean mayHaveState(TreeChange<Siblings> job) {
+        if (job.before() == null && strays.isEmpty() && duplicated.isEmpty()) {
+            return false;
+        }
+        JobEntry known = index.get(job.key());
+        return known == null || known.hasStoredState;
     }
 
     private void read(Bytes key, @Nullable Siblings originals, @Nullable Siblings states) {
