@@ -20,6 +20,8 @@ import java.util.Map;
 /** Checks the jobs of a finished history against the contract of {@link dev.grapevine.queue.WorkQueue}. */
 final class JobChecker {
 
+    private static final long RETRANSMISSION = Duration.ofSeconds(1).toNanos();
+
     /** How long a worker may have a free slot while a job waits. */
     private static final long MAX_IDLE = Duration.ofSeconds(2).toNanos();
 
@@ -111,7 +113,11 @@ final class JobChecker {
     }
 
     private boolean wasCutOff(Task job, Run run) {
-        return run.life != job.sender && history.cutOff(job.sender, run.life, run.start, run.end + TICK);
+        // A reordered reply waits for its retransmission, which a fault that begins later can still prevent.
+        boolean mayBeReordered = history.reorderings.stream()
+                .anyMatch(period -> period.from() <= run.end + TICK && period.to() >= run.start);
+        long repliedBy = run.end + TICK + (mayBeReordered ? RETRANSMISSION : 0);
+        return run.life != job.sender && history.cutOff(job.sender, run.life, run.start, repliedBy);
     }
 
     private void checkOrder(Task earlier, Task job) {
