@@ -249,7 +249,12 @@ public sealed interface Input {
      *
      * @param confirmsOnDisk whether this member confirms only what {@link Synced} has covered
      */
-    record Restore(List<StoredState> stores, boolean confirmsOnDisk) implements OfStore {}
+    record Restore(List<StoredState> stores, boolean confirmsOnDisk, DirectoryId id) implements OfStore {
+        /** Restores a directory that is not recognized in later runs. */
+        public Restore(List<StoredState> stores, boolean confirmsOnDisk) {
+            this(stores, confirmsOnDisk, DirectoryId.NONE);
+        }
+    }
 
     /** The journal is on disk up to the position of an {@link Effect.Journaled}. */
     record Synced(long position) implements OfStore {}
