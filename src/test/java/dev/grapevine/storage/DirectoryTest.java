@@ -71,6 +71,7 @@ class DirectoryTest extends StoredNodes {
     void aFailingDiskIsRefusedAndUsableOnceRepaired(Operation operation, String reason) throws IOException {
         writeAndStop();
         Map<Path, ByteBuffer> before = contents("a");
+        before.remove(root.resolve("a/grapevine.run"));
         InterceptedDisk disk = new InterceptedDisk(root.resolve("a"));
         disk.fail(operation, "", reason);
 

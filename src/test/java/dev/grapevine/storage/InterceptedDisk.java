@@ -131,6 +131,21 @@ public final class InterceptedDisk implements Disk {
         disk.syncDirectory();
     }
 
+    @Override
+    public byte[] readIdentity() throws IOException {
+        return disk.readIdentity();
+    }
+
+    @Override
+    public void writeIdentity(byte[] record, boolean isFinal) throws IOException {
+        disk.writeIdentity(record, isFinal);
+    }
+
+    @Override
+    public void updateIdentity(byte[] record) throws IOException {
+        disk.updateIdentity(record);
+    }
+
     private final class InterceptedFile implements DiskFile {
 
         private final DiskFile file;

@@ -458,6 +458,6 @@ final class JournalWriter {
             log.unsaved(String.valueOf(failure.getMessage()));
             endWaiting(failure);
         }
-        threads.close(directory, closed::tryEmitEmpty);
+        threads.close(directory, failure == null && coreFailure == null, closed::tryEmitEmpty);
     }
 }

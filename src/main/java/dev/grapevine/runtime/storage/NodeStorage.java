@@ -72,7 +72,7 @@ public final class NodeStorage implements WriteBarrier {
                             new SplittableRandom(environment.random().nextLong());
                     return Mono.<Outcome<StateDirectory.Opened>>create(sink -> threads.run(
                                     () -> StateDirectory.open(
-                                            used, cluster, candidate, environment.nanos(), random, log),
+                                            used, cluster, sync, candidate, environment.nanos(), random, log),
                                     sink::success))
                             .doOnNext(outcome -> {
                                 if (outcome.value() == null) {
@@ -108,7 +108,7 @@ public final class NodeStorage implements WriteBarrier {
     /** Queues the loaded stores for the core, ahead of any other command for them. */
     public void restore(CommandQueue commands) {
         if (loaded != null) {
-            commands.accept(new Input.Restore(stores, requiresSync()));
+            commands.accept(new Input.Restore(stores, requiresSync(), loaded.directory.id()));
             stores = List.of();
         }
     }
@@ -199,6 +199,6 @@ public final class NodeStorage implements WriteBarrier {
         stores = List.of();
         return unused == null
                 ? Mono.empty()
-                : Mono.create(sink -> unused.threads.close(unused.directory, sink::success));
+                : Mono.create(sink -> unused.threads.close(unused.directory, true, sink::success));
     }
 }

@@ -27,6 +27,7 @@ final class DirectoryLoader {
      * @param files the sizes of the logs and snapshots, including the damaged ones
      * @param base the snapshot that was loaded, or null
      * @param writers the runs that created the files
+     * @param lastWriter the run that created the newest file, or null if that is unknown
      * @param tail the end of the last log, or null if no log was loaded
      * @param damaged the paths of the damaged and missing files
      * @param hasHoles whether something in the loaded files was lost
@@ -36,9 +37,20 @@ final class DirectoryLoader {
             NavigableMap<FileName, Long> files,
             @Nullable FileName base,
             List<Origin> writers,
+            @Nullable Origin lastWriter,
             @Nullable Tail tail,
             List<String> damaged,
-            boolean hasHoles) {}
+            boolean hasHoles) {
+
+        RunRecord.Position end() {
+            if (files.isEmpty()) {
+                return RunRecord.Position.EMPTY;
+            }
+            Map.Entry<FileName, Long> newest = files.lastEntry();
+            long length = tail != null && tail.log.equals(newest.getKey()) ? tail.to : newest.getValue();
+            return new RunRecord.Position(newest.getKey().withSuffix(""), length);
+        }
+    }
 
     /** The valid blocks at the end of a log that are not known to have been synced, from and to an offset. */
     record Tail(FileName log, long from, long to) {}
@@ -55,6 +67,7 @@ final class DirectoryLoader {
     private final TreeMap<FileName, Long> damage = new TreeMap<>();
 
     private Replay replay = new Replay();
+    private @Nullable Origin lastWriter;
     private @Nullable Tail tail;
     private long read;
     private long total;
@@ -90,7 +103,7 @@ final class DirectoryLoader {
             listener.skipped(replay.skipped());
         }
         boolean hasHoles = missing != null || !damage.isEmpty() || replay.skipped() > 0;
-        return new Content(replay.result(), files, base, writers, tail, damaged, hasHoles);
+        return new Content(replay.result(), files, base, writers, lastWriter, tail, damaged, hasHoles);
     }
 
     private static boolean isTemporary(FileName name) {
@@ -101,9 +114,11 @@ final class DirectoryLoader {
         try (BlockReader blocks = new BlockReader(disk, name, null)) {
             files.put(name, blocks.size());
             ByteBuffer first = blocks.read();
+            lastWriter = null;
             if (first != null) {
                 FileHeader header = checkedHeader(name, first);
                 writers.add(header.writer());
+                lastWriter = header.writer();
                 LogEnd end = header.previous();
                 files.headMap(name, false).descendingKeySet().stream()
                         .filter(FileName::isLog)

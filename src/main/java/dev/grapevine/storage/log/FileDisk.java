@@ -14,8 +14,6 @@ import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.FileAttribute;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -37,11 +35,13 @@ public final class FileDisk implements Disk {
 
     private final Path directory;
     private final boolean isPosix;
+    private final IdentityFiles identity;
     private final AtomicReference<@Nullable Lock> lock = new AtomicReference<>();
 
     public FileDisk(Path directory) {
         this.directory = directory.toAbsolutePath();
         this.isPosix = directory.getFileSystem().supportedFileAttributeViews().contains("posix");
+        this.identity = new IdentityFiles(this.directory);
     }
 
     @Override
@@ -77,7 +77,7 @@ public final class FileDisk implements Disk {
         }
         createDirectory(parent);
         try {
-            Files.createDirectory(path, permissions("rwx------"));
+            FileModes.createDirectory(path);
         } catch (FileAlreadyExistsException existing) {
             if (!Files.isDirectory(path)) { // otherwise another node has just created a common parent
                 throw new NotDirectoryException(path.toString());
@@ -87,7 +87,8 @@ public final class FileDisk implements Disk {
     }
 
     private FileChannel lockedChannel() throws IOException {
-        FileChannel channel = openForWriting(LOCK, StandardOpenOption.CREATE);
+        FileChannel channel =
+                FileModes.open(directory.resolve(LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
         try {
             if (channel.tryLock() == null) {
                 throw inUse();
@@ -110,8 +111,8 @@ public final class FileDisk implements Disk {
     public void unlock() throws IOException {
         Lock held = lock.getAndSet(null);
         if (held != null) {
-            try {
-                held.channel.close();
+            try (held.channel) {
+                identity.close();
             } finally {
                 LOCKED.remove(held.directory);
             }
@@ -127,18 +128,8 @@ public final class FileDisk implements Disk {
 
     @Override
     public DiskFile create(String name) throws IOException {
-        return new ChannelFile(openForWriting(name, StandardOpenOption.CREATE_NEW));
-    }
-
-    private FileChannel openForWriting(String name, StandardOpenOption creation) throws IOException {
-        return FileChannel.open(
-                directory.resolve(name), Set.of(creation, StandardOpenOption.WRITE), permissions("rw-------"));
-    }
-
-    private FileAttribute<?>[] permissions(String mode) {
-        return isPosix
-                ? new FileAttribute<?>[] {PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(mode))}
-                : new FileAttribute<?>[0];
+        return new ChannelFile(
+                FileModes.open(directory.resolve(name), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE));
     }
 
     @Override
@@ -159,6 +150,22 @@ public final class FileDisk implements Disk {
     @Override
     public void syncDirectory() throws IOException {
         sync(directory);
+    }
+
+    @Override
+    public byte[] readIdentity() {
+        return identity.read();
+    }
+
+    @Override
+    public void writeIdentity(byte[] record, boolean isFinal) throws IOException {
+        identity.write(record, isFinal);
+        syncDirectory();
+    }
+
+    @Override
+    public void updateIdentity(byte[] record) throws IOException {
+        identity.overwrite(record, false);
     }
 
     private void sync(Path path) throws IOException {

@@ -4,15 +4,18 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.crdt.DotSet;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.step.DirectoryId;
 import dev.grapevine.protocol.step.JournalEntry;
 import dev.grapevine.protocol.step.StoredState;
 import dev.grapevine.storage.Disk;
 import dev.grapevine.storage.StorageException;
+import dev.grapevine.storage.SyncPolicy;
 import dev.grapevine.storage.log.FileHeader.LogEnd;
 import java.nio.ByteBuffer;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
@@ -50,22 +53,29 @@ public final class StateDirectory {
     private final RandomGenerator random;
     private final FileTable files;
     private volatile List<String> damaged;
+    private RunRecord record;
     private LogWriter log;
     private long generation;
     private boolean needsSnapshot;
     private boolean needsLock;
 
     private StateDirectory(
-            DiskAccess disk, String cluster, Origin self, RandomGenerator random, DirectoryLoader.Content content) {
+            DiskAccess disk,
+            String cluster,
+            RunRecord record,
+            RandomGenerator random,
+            DirectoryLoader.Content content) {
         this.disk = disk;
         this.location = disk.locate(DiskAccess.DIRECTORY);
         this.cluster = cluster;
-        this.self = self;
+        this.self = record.run();
+        this.record = record;
         this.random = random;
         this.files = new FileTable(disk, content.files(), content.base());
         this.damaged = content.damaged();
         this.needsSnapshot = content.hasHoles() || hasShrunk(content.stores(), files.snapshotBytes());
         this.generation = files.nextGeneration();
+        writeRecord(false);
         this.log = createLog(content.tail());
     }
 
@@ -78,6 +88,7 @@ public final class StateDirectory {
     public static Opened open(
             Disk disk,
             String cluster,
+            SyncPolicy policy,
             Supplier<Origin> candidate,
             LongSupplier nanos,
             RandomGenerator random,
@@ -87,8 +98,14 @@ public final class StateDirectory {
         boolean isOpen = false;
         try {
             DirectoryLoader.Content content = new DirectoryLoader(access, cluster, listener).load();
-            Origin self = successor(candidate.get(), content, nanos.getAsLong());
-            Opened opened = new Opened(new StateDirectory(access, cluster, self, random, content), content.stores());
+            RunRecord previous = RunRecord.decode(access.get("identify", DiskAccess.DIRECTORY, disk::readIdentity));
+            long now = nanos.getAsLong();
+            Origin self = successor(candidate.get(), content, previous, now);
+            // The epoch and the clock keep equally seeded runs apart.
+            RandomGenerator ids = new SplittableRandom(random.nextLong() ^ self.epoch() ^ Long.reverse(now));
+            RunRecord record = new RunRecord(
+                    RunRecord.identify(previous, content, ids), self, policy == SyncPolicy.ALWAYS, content.end());
+            Opened opened = new Opened(new StateDirectory(access, cluster, record, random, content), content.stores());
             isOpen = true;
             return opened;
         } finally {
@@ -103,15 +120,19 @@ public final class StateDirectory {
      * next epoch already. So if the id was used before, the monotonic clock determines the step: it differs between
      * such runs, and on one machine it nearly always orders them.
      */
-    private static Origin successor(Origin candidate, DirectoryLoader.Content content, long nanos) {
+    private static Origin successor(
+            Origin candidate, DirectoryLoader.Content content, @Nullable RunRecord previous, long nanos) {
+        List<Origin> runs = Stream.concat(
+                        content.writers().stream(), Stream.ofNullable(previous).map(RunRecord::run))
+                .toList();
         Stream<Origin> inContexts = content.stores().stream()
                 .flatMap(stored -> DotSet.of(stored.state().context()).named().stream());
-        long own = Stream.concat(content.writers().stream(), inContexts)
+        long own = Stream.concat(runs.stream(), inContexts)
                 .filter(origin -> origin.id().equals(candidate.id()))
                 .mapToLong(Origin::epoch)
                 .max()
                 .orElse(0);
-        long last = content.writers().stream().mapToLong(Origin::epoch).reduce(own, Math::max);
+        long last = runs.stream().mapToLong(Origin::epoch).reduce(own, Math::max);
         if (candidate.epoch() > last) {
             return candidate;
         }
@@ -189,6 +210,11 @@ public final class StateDirectory {
         return self;
     }
 
+    /** Returns the identity that the directory has during this run. Does not block. */
+    public DirectoryId id() {
+        return record.id();
+    }
+
     /** Returns the directory's path. Does not block. */
     public String location() {
         return location;
@@ -239,6 +265,14 @@ public final class StateDirectory {
     public void sync() {
         log.sync();
         files.resize(log.file().name(), log.file().length());
+        record = record.at(new RunRecord.Position(log.file().name(), log.file().synced()));
+        disk.run("record the identity of", DiskAccess.DIRECTORY, () -> disk.disk()
+                .updateIdentity(record.encode()));
+    }
+
+    private void writeRecord(boolean isFinal) {
+        disk.run("record the identity of", DiskAccess.DIRECTORY, () -> disk.disk()
+                .writeIdentity(record.encode(), isFinal));
     }
 
     /**
@@ -267,6 +301,8 @@ public final class StateDirectory {
             snapshot.abort();
         }
         log = nextLog();
+        record = record.at(new RunRecord.Position(log.file().name(), log.file().synced()));
+        writeRecord(false); // the directory may be another one
         return snapshot.length();
     }
 
@@ -278,9 +314,20 @@ public final class StateDirectory {
         return new SnapshotWriter(disk, files, name, new FileHeader(cluster, self, LogEnd.NONE), stores);
     }
 
-    /** Closes the log without syncing it, and releases the lock. */
-    public void close() {
+    /**
+     * Closes the log without syncing it, and releases the lock.
+     *
+     * @param isComplete whether everything that this run has confirmed is synced
+     */
+    public void close(boolean isComplete) {
         log.file().close();
-        disk.run("unlock", DiskAccess.DIRECTORY, disk.disk()::unlock);
+        try {
+            if (isComplete) {
+                record = record.completed();
+                writeRecord(true);
+            }
+        } finally {
+            disk.run("unlock", DiskAccess.DIRECTORY, disk.disk()::unlock);
+        }
     }
 }
