@@ -111,12 +111,13 @@ public final class JobCore {
      * Stores a job, unless one with its id exists that is not a dead letter.
      *
      * @param replaced the serial of a job that the new one replaces in any case, or 0
+     * @param wallMillis the time from which its delay counts; the turn may have begun before the job was offered
      */
-    public void enqueue(Bytes key, NewJob job, long replaced) {
+    public void enqueue(Bytes key, NewJob job, long replaced, long wallMillis) {
         JobEntry existing = index.get(key);
         long serial = JobIds.unique(index.self, ++lastSerial);
         StoredJob stored = new StoredJob(
-                index.self, serial, index.nextPosition(key, job), index.now().wallMillis(), job);
+                index.self, serial, index.nextPosition(key, job), wallMillis, job);
         if (existing == null || existing.state.isDead() || existing.state.serial() == replaced) {
             table.add(key, stored);
         } else {
@@ -141,7 +142,7 @@ public final class JobCore {
             return false;
         }
         NewJob job = entry.decode().job();
-        enqueue(key, new NewJob(true, 0, job.orderKey(), job.bulk(), job.policy(), job.headers(), job.payload()), 0);
+        enqueue(key, new NewJob(true, 0, job.orderKey(), job.bulk(), job.policy(), job.headers(), job.payload()), 0, index.now().wallMillis());
         return true;
     }
 

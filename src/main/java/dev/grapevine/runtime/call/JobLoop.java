@@ -134,6 +134,10 @@ final class JobLoop {
                 new Effects(context));
     }
 
+    long wallMillis() {
+        return environment.wallMillis().getAsLong();
+    }
+
     /** Runs until the node stops. Fails after an internal error. */
     Mono<Void> run() {
         Flux<?> changes = store.changes()

@@ -298,7 +298,7 @@ final class StoredQueue<T> {
             NewJob traced = job.withHeaders(traceHeaders);
             NewJob stored = problem(traced).isEmpty() ? traced : job; // a trace must not fail a job
             Mono<String> written = running.write(name.name(), JobCore.size(key, stored), core -> {
-                core.enqueue(key, stored, replaced);
+                core.enqueue(key, stored, replaced, running.wallMillis());
                 return id;
             });
             // The job to be replaced may have reached its worker ahead of its entry.

@@ -154,10 +154,27 @@ class JobCoreTest {
             core.enqueue(
                     JobFormat.key("mails", "job" + i),
                     new NewJob(false, 60_000 + i, null, 0, policy, Headers.EMPTY, Bytes.EMPTY),
-                    0);
+                    0,
+                    millis);
         }
 
         assertThat(core.advance()).isEqualTo(Duration.ofSeconds(10).toNanos());
+    }
+
+    @Test
+    void theDelayOfAJobThatIsOfferedDuringATurnCountsFromTheOffer() {
+        var policy = new NewJob.Policy(1, 0, 0, 1, 0);
+        turn(Duration.ZERO);
+        core.enqueue(KEY, new NewJob(false, 1_000, null, 0, policy, Headers.EMPTY, Bytes.EMPTY), 0, millis + 3);
+        core.written(store);
+
+        turn(Duration.ofMillis(1_002));
+        agree();
+        assertThat(submitted).isEmpty();
+
+        turn(Duration.ofMillis(1));
+        agree();
+        assertThat(submitted).hasSize(1);
     }
 
     private static Bytes damaged(Bytes bytes, SplittableRandom random) {
