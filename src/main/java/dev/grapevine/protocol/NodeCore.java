@@ -35,6 +35,7 @@ import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.StoredState;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.AntiEntropyCore;
+import dev.grapevine.protocol.stores.Census;
 import dev.grapevine.protocol.topics.DisseminationCore;
 import java.util.List;
 import java.util.Map;
@@ -79,6 +80,7 @@ public final class NodeCore {
     private final StepEffects step;
     private Time latest;
     private long lastTick;
+    private Effect.AbsenceChanged absence = Effect.AbsenceChanged.NONE;
 
     /** Receives the effects of the cores. */
     private final Effects out;
@@ -312,6 +314,7 @@ public final class NodeCore {
 
     /** Announces to the other members that this one is leaving. */
     private void announceLeave() {
+        writeCensus(stores.leave(), latest);
         joins.show(shown);
         tailLoss.finish(linked);
         overlay.leave(out);
@@ -382,9 +385,26 @@ public final class NodeCore {
         rumors.tick(overlay.isPartial(), now, out);
         joins.tick(now.nanos(), shown);
         checkReadiness(now); // depends on the join batch above
+        writeCensus(stores.updateCensus(now), now);
+        reportAbsence();
         tuner.tick(linked.size(), now, out);
         responders.tick(overlay.isPartial(), (store, writes) -> write(store, writes, now));
         calls.tick();
+    }
+
+    private void writeCensus(List<Input.Write> writes, Time now) {
+        if (!writes.isEmpty()) {
+            apply(Census.STORE, writes, now);
+            stores.checkConfirmations(swim.present().keySet(), now, out);
+        }
+    }
+
+    private void reportAbsence() {
+        Effect.AbsenceChanged current = stores.absence();
+        if (!current.equals(absence)) {
+            absence = current;
+            step.emit(current);
+        }
     }
 
     private void checkReadiness(Time now) {
@@ -528,6 +548,9 @@ public final class NodeCore {
         health.memberChanged(changed.member(), changed.status(), now);
         overlay.memberChanged(changed.member(), changed.status(), now);
         stores.memberChanged(origin, changed.status(), now);
+        if (!changed.status().isPresent() || absence.voters() > 0) {
+            reportAbsence(); // in the same step, so that the quorum never counts a smaller cluster
+        }
     }
 
     /** Returns the reason to refuse a link to a peer, based on its id and address, or null to admit it. */

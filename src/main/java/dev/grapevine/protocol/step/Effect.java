@@ -86,6 +86,18 @@ public sealed interface Effect {
         }
     }
 
+    /**
+     * What is known about the members that are not present has changed.
+     *
+     * @param voters how many of them count toward the size of the cluster
+     * @param mayBeStale whether one of them may have stored newer state than the present members
+     * @param awaited how many of them this member's readiness waits for, because its directory is empty
+     */
+    record AbsenceChanged(int voters, boolean mayBeStale, int awaited) implements OfMembership {
+        /** No member is known to be absent. */
+        public static final AbsenceChanged NONE = new AbsenceChanged(0, false, 0);
+    }
+
     /** The health of this member changed. */
     record HealthChanged(NodeHealth health) implements OfMembership {}
 

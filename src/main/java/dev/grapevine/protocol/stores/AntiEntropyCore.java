@@ -64,6 +64,8 @@ public final class AntiEntropyCore {
     private final LocalWriter localWriter;
     private final DeadMembers absentees = new DeadMembers();
     private final WriterRegistry writers;
+    private final Census census;
+    private final CensusWriter censusWriter;
     private final RecoveryTracker recovery;
     private final InventorySync inventories;
     private final PeerCapabilities capabilities;
@@ -101,7 +103,9 @@ public final class AntiEntropyCore {
         // Ensures that no timestamp precedes the start, whatever the first input is.
         clock.now(now.wallMillis());
         this.writers = new WriterRegistry(self, absentees, now);
-        this.recovery = new RecoveryTracker(writers);
+        this.census = new Census(self, writers, absentees, () -> entries(Census.STORE), now);
+        this.recovery = new RecoveryTracker(self, writers, census);
+        this.censusWriter = new CensusWriter(self, census, recovery, writers, links, now);
         this.capabilities = capabilities;
         this.stores = new StoreRegistry(
                 self,
@@ -149,6 +153,7 @@ public final class AntiEntropyCore {
     /** Restores the stored state, and starts the journal. */
     public void restore(Input.Restore restore, Time now, Effects out) {
         stores.restore(restore, now, out);
+        census.restored(restore);
     }
 
     /** Emits the journal entries of this step. */
@@ -367,7 +372,7 @@ public final class AntiEntropyCore {
 
     /** Runs the anti-entropy rounds that are due, and handles stalled transfers. */
     public void tick(Time now, Effects out) {
-        writers.tick(now);
+        writers.tick(now, census.renewalHorizon(), !inventories.isIdle());
         inventories.tick(now, out);
         recovery.evaluate();
         long idle = 2 * settings.transferTimeout().toNanos();
@@ -378,6 +383,22 @@ public final class AntiEntropyCore {
         }
         stores.askToProceed(out);
         stores.compact(links.isEmpty(), now);
+    }
+
+    /** Returns the writes to the {@link Census} that are due after a tick. */
+    public List<Input.Write> updateCensus(Time now) {
+        return censusWriter.tick(now);
+    }
+
+    /** Records that this member announces its leave, and returns the writes to the {@link Census}. */
+    public List<Input.Write> leave() {
+        recovery.leave();
+        return censusWriter.leave();
+    }
+
+    /** Returns what is known about the members that are not present. */
+    public Effect.AbsenceChanged absence() {
+        return new Effect.AbsenceChanged(census.absentVoters(), census.mayBeStale(), readiness.awaitedMembers());
     }
 
     /** Returns whether the initial sync is in progress: this member has joined but is not ready yet. */
@@ -397,6 +418,8 @@ public final class AntiEntropyCore {
      */
     public void advanceInitialSync(PeerSearch search, Predicate<Origin> knowsMembers, Time now, Effects out) {
         boolean wasRefused = readiness.isRefused();
+        boolean lacksState = census.lacksStoredState(readiness.hasReadyPeer());
+        readiness.awaitMembers(lacksState ? Math.max(0, writers.expected() - recovery.syncedMembers()) : 0);
         if (readiness.evaluate(
                 search,
                 knowsMembers.and(peer -> !inventories.isPending(peer)),
@@ -429,6 +452,7 @@ public final class AntiEntropyCore {
     public void memberChanged(Origin member, MemberStatus status, Time now) {
         absentees.memberChanged(member, status, now);
         writers.memberChanged(member, status);
+        census.membersChanged(now);
         stores.all().forEach(store -> store.replica().memberChanged(member));
     }
 

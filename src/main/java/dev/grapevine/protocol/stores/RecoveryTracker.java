@@ -10,15 +10,18 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Decides when a new member may count toward a majority read.
+ * Decides when a member may count toward a majority.
  *
  * <p>It may replace a member that confirmed writes and lost them. So it first syncs with enough recovered peers to
  * intersect every such majority (Liskov and Cowling, "Viewstamped Replication Revisited", 2012, section 4.3). In a new
- * cluster no peer is recovered; there it syncs with every known member instead.
+ * cluster no peer is recovered; there it syncs with every known member instead. A member whose directory has all that it
+ * confirmed has lost nothing, and needs no peer.
  */
 final class RecoveryTracker {
 
+    private final Origin self;
     private final WriterRegistry writers;
+    private final Census census;
 
     /** The linked peers whose state is applied here, and whether each was recovered. */
     private final Map<Origin, Boolean> synced = new TreeMap<>();
@@ -29,19 +32,36 @@ final class RecoveryTracker {
     private int reportedMembers;
     private boolean ready;
     private boolean recovered;
+    private boolean left;
 
-    RecoveryTracker(WriterRegistry writers) {
+    RecoveryTracker(Origin self, WriterRegistry writers, Census census) {
+        this.self = self;
         this.writers = writers;
+        this.census = census;
     }
 
     /** Records the end of the initial sync, after which the members are known. */
     void ready() {
         ready = true;
+        recovered = census.continuesVoter();
         evaluate();
     }
 
     boolean isReady() {
         return ready;
+    }
+
+    void leave() {
+        left = true;
+    }
+
+    boolean hasLeft() {
+        return left;
+    }
+
+    /** Returns the number of members whose state is applied here, including this one. */
+    int syncedMembers() {
+        return synced.size() + 1;
     }
 
     void synced(Origin peer, boolean peerRecovered) {
@@ -60,7 +80,7 @@ final class RecoveryTracker {
      * Returns the peers to sync with again, because this member recovers if enough of them have recovered meanwhile.
      */
     List<Origin> worthRescanning() {
-        return recovered || !ready || synced.size() <= writers.clusterSize() - majority()
+        return recovered || !ready || synced.size() <= size() - majority()
                 ? List.of()
                 : synced.entrySet().stream()
                         .filter(peer -> !peer.getValue())
@@ -75,24 +95,62 @@ final class RecoveryTracker {
 
     /** Returns how many members may hold state, both present and lost. */
     int knownMembers() {
-        return Math.max(writers.known(), reportedMembers);
+        return Math.max(census.holders(), reportedMembers);
+    }
+
+    /** Returns the size from which a majority is computed. */
+    int size() {
+        return census.size();
     }
 
     int majority() {
-        return writers.clusterSize() / 2 + 1;
+        return size() / 2 + 1;
     }
 
     boolean isRecovered() {
         return recovered;
     }
 
+    /** Returns whether this member counts toward its own majority calls. */
+    boolean votes() {
+        return recovered && (left || isCounted());
+    }
+
+    /**
+     * Returns whether this member counts toward a peer's majority call. Both must agree on who counts, or a member and
+     * its replacement could each complete a majority.
+     *
+     * @param censusHash the hash of the peer's census; 0 if it has none
+     */
+    boolean votesFor(long censusHash) {
+        return recovered && (censusHash == 0 || (censusHash == census.hash() && isCounted()));
+    }
+
+    long censusHash() {
+        return census.hash();
+    }
+
+    private boolean isCounted() {
+        CensusEntry own = census.get(self);
+        return own == null ? !census.isInUse() : own.counts();
+    }
+
+    /** Returns whether the synced peers have every write that a member which this one may replace has confirmed. */
+    boolean hasSyncedWithEnough() {
+        int size = size();
+        int majority = size / 2 + 1;
+        return Collections.frequency(synced.values(), true) > size - majority
+                || syncedMembers() >= Math.max(majority, Math.min(size, knownMembers() - unlinked.size()));
+    }
+
     void evaluate() {
         if (ready && !recovered) {
-            int size = writers.clusterSize();
             unlinked.removeIf(writers::hasEnded);
-            recovered = Collections.frequency(synced.values(), true) > size - majority()
-                    || synced.size() + 1 >= Math.max(majority(), Math.min(size, knownMembers() - unlinked.size()));
-            reportedMembers = recovered ? 0 : reportedMembers;
+            recovered = hasSyncedWithEnough();
+        }
+        if (recovered) {
+            unlinked.clear();
+            reportedMembers = 0;
         }
     }
 }

@@ -144,7 +144,6 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
         for (StoredState stored : restore.stores()) {
             if (stored.state().entries().size() > 0 || byName.containsKey(stored.store())) {
                 open(stored.store(), now).replica.restore(stored.state(), now, out);
-                writers.restored();
             } else {
                 long emptiedAt = stored.emptiedAt() == 0 ? now.wallMillis() : stored.emptiedAt();
                 addTombstone(stored.store(), stored.state().context(), now.nanos(), emptiedAt, now);
@@ -452,13 +451,16 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
 
     /**
      * Returns how many operations of a snapshot no matching peer is known to have applied. Presence entries end with
-     * their members, and do not count.
+     * their members, and the others repair the census, so neither counts.
      */
     long heldAlone(Map<String, DotSet> snapshot, Predicate<Origin> kind, boolean withEmpty) {
         long alone = 0;
         for (Map.Entry<String, DotSet> applied : snapshot.entrySet()) {
             Store store = byName.get(applied.getKey());
-            if (store != null && !store.replica.isPresence() && (withEmpty || store.replica.hasContent())) {
+            if (store != null
+                    && !store.replica.isPresence()
+                    && !applied.getKey().equals(Census.STORE)
+                    && (withEmpty || store.replica.hasContent())) {
                 alone += store.sync.heldAlone(applied.getValue(), kind);
             }
         }

@@ -155,10 +155,9 @@ public final class CallRuntime {
     }
 
     /** Returns the pipeline of the enqueued jobs, which runs until the node stops. Subscribe on the event loop. */
-    public Mono<Void> runJobs(
-            Origin self, int expectedMembers, JobStore store, Scheduler eventLoop, Environment environment) {
+    public Mono<Void> runJobs(Origin self, JobStore store, Scheduler eventLoop, Environment environment) {
         JobReporter reporter = new JobReporter(context, queues, environment.wallMillis());
-        JobLoop loop = new JobLoop(self, expectedMembers, store, eventLoop, environment, context, usage, reporter);
+        JobLoop loop = new JobLoop(self, store, eventLoop, environment, context, usage, reporter);
         gateway.onEmit(loop::observe);
         jobs = loop;
         return loop.run();

@@ -95,8 +95,7 @@ public final class NodeBinder {
         node.calls().open(transport.scheduler());
         JobStore jobs = new ReplicatedJobStore(node, transport.scheduler());
         node.calls()
-                .runJobs(
-                        described.origin(), config.expectedMembers(), jobs, transport.scheduler(), config.environment())
+                .runJobs(described.origin(), jobs, transport.scheduler(), config.environment())
                 .subscribe(null, error -> shutdown.failed(error).subscribe());
         node.views().stores().tracker().run().subscribe();
         return resources;

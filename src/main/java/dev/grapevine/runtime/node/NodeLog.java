@@ -40,6 +40,7 @@ final class NodeLog {
     private @Nullable Long seekingSince;
     private boolean alone;
     private boolean refused;
+    private boolean awaitsMembers;
 
     /**
      * Creates the log of an unbound node.
@@ -149,6 +150,17 @@ final class NodeLog {
     }
 
     /** Logs refusals and timeouts of the initial sync, and their end. */
+    void absenceChanged(Effect.AbsenceChanged changed) {
+        if (changed.awaited() > 0 && !awaitsMembers) {
+            awaitsMembers = true;
+            log.info(
+                    "{}: the storage directory is empty; waiting up to readyTimeout for {} more of the expected"
+                            + " members, which may have the stored state",
+                    node,
+                    changed.awaited());
+        }
+    }
+
     void fillingChanged(Filling changed) {
         refusalsChanged(changed.refusals());
         if (changed.stage() == filling) {

@@ -1,0 +1,118 @@
+package dev.grapevine.protocol.stores;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.membership.MemberId;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.step.DirectoryId;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One run of a member in the {@link Census}. Its encoding is stored data.
+ *
+ * @param isVoter whether a majority may have included this run, or one that it continues
+ * @param storage its directory; the history is 0 until this run itself may vote
+ * @param absentSince the wall-clock time after which it has received no write; 0 unless it is lost or missing
+ * @param absentMinutes for how long other members have run without it
+ * @param replacement the member that votes in its place
+ */
+record CensusEntry(
+        Origin member,
+        Status status,
+        boolean isVoter,
+        DirectoryId storage,
+        long absentSince,
+        int absentMinutes,
+        @Nullable Origin replacement) {
+
+    /** After this long, an absent member no longer counts toward the size of the cluster. */
+    static final int COUNTED_MINUTES = 60;
+
+    private static final int VERSION = 1;
+    private static final int KEY_BYTES = 3 * Long.BYTES;
+    private static final int VALUE_BYTES = 3 + 3 * Long.BYTES + Integer.BYTES + KEY_BYTES;
+    private static final Origin NOBODY = new Origin(new MemberId(0, 0), 0);
+
+    /** The last that is known of a run. The order is part of the encoding. */
+    enum Status {
+        RUNNING,
+        /** It left gracefully, and handed over its state. */
+        LEFT,
+        /** A member saw it fail, and continued without it. */
+        LOST,
+        /** It was running when the others stopped and has not returned, so its directory may be newer than theirs. */
+        MISSING
+    }
+
+    static CensusEntry running(Origin member, boolean isVoter, DirectoryId storage) {
+        return new CensusEntry(member, Status.RUNNING, isVoter, storage, 0, 0, null);
+    }
+
+    CensusEntry with(Status changed, long since) {
+        return new CensusEntry(member, changed, isVoter, storage, since, 0, replacement);
+    }
+
+    CensusEntry aMinuteLater() {
+        return new CensusEntry(member, status, isVoter, storage, absentSince, absentMinutes + 1, replacement);
+    }
+
+    CensusEntry replacedBy(Origin other) {
+        return new CensusEntry(member, status, isVoter, storage, absentSince, absentMinutes, other);
+    }
+
+    /** Returns whether it may hold confirmed writes that it has passed on to no other member. */
+    boolean holdsVote() {
+        return isVoter && status != Status.LEFT && replacement == null;
+    }
+
+    /** Returns whether it counts toward the size of the cluster. */
+    boolean counts() {
+        return holdsVote() && absentMinutes < COUNTED_MINUTES;
+    }
+
+    Bytes key() {
+        return Bytes.wrap(put(ByteBuffer.allocate(KEY_BYTES), member).array());
+    }
+
+    Bytes value() {
+        ByteBuffer out = ByteBuffer.allocate(VALUE_BYTES)
+                .put((byte) VERSION)
+                .put((byte) status.ordinal())
+                .put((byte) ((isVoter ? 1 : 0) | (replacement == null ? 0 : 2)))
+                .putLong(storage.directory())
+                .putLong(storage.history())
+                .putLong(absentSince)
+                .putInt(absentMinutes);
+        return Bytes.wrap(put(out, replacement == null ? NOBODY : replacement).array());
+    }
+
+    /** Returns null for an entry of another version, which is ignored. */
+    static @Nullable CensusEntry decode(Bytes key, Bytes value) {
+        if (key.length() != KEY_BYTES || value.length() < VALUE_BYTES) {
+            return null;
+        }
+        ByteBuffer in = value.asByteBuffer();
+        int version = in.get();
+        int status = Byte.toUnsignedInt(in.get());
+        int flags = in.get();
+        if (version != VERSION || status >= Status.values().length) {
+            return null;
+        }
+        return new CensusEntry(
+                origin(key.asByteBuffer()),
+                Status.values()[status],
+                (flags & 1) != 0,
+                new DirectoryId(in.getLong(), in.getLong()),
+                in.getLong(),
+                in.getInt(),
+                (flags & 2) == 0 ? null : origin(in));
+    }
+
+    private static ByteBuffer put(ByteBuffer out, Origin origin) {
+        return out.putLong(origin.id().high()).putLong(origin.id().low()).putLong(origin.epoch());
+    }
+
+    private static Origin origin(ByteBuffer in) {
+        return new Origin(new MemberId(in.getLong(), in.getLong()), in.getLong());
+    }
+}
