@@ -10,6 +10,9 @@ final class DialTarget {
     final Address address;
     boolean seed;
 
+    /** Whether it is a seed only because a name or a provider lists it. */
+    boolean discovered;
+
     /** The present member at this address, if any. */
     @Nullable Origin member;
 

@@ -177,10 +177,11 @@ final class InitialSyncTracker {
         if (refused || search.pending()) {
             graceFrom = now.nanos(); // a slow first attempt must not use up the time for retries
         }
+        boolean awaitsRetry = search.cached() && !settings.readyGracePeriod().isZero();
         inGracePeriod = reference == null
                 && !refused
                 && (search.incomplete() || sawRefusal) // a peer that was just accepted has yet to introduce its cluster
-                && !hasPassed(settings.readyGracePeriod(), graceFrom, now);
+                && (awaitsRetry || !hasPassed(settings.readyGracePeriod(), graceFrom, now));
         if (refused) {
             timeoutFrom = now.nanos(); // once accepted, the node still needs time to sync
             filling = new Filling(Stage.SEEKING, refusals, 0, 0);
