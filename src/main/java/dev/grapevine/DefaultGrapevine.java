@@ -24,6 +24,7 @@ import dev.grapevine.replicated.ReplicatedFlag;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.replicated.ReplicatedRegister;
 import dev.grapevine.replicated.ReplicatedSet;
+import dev.grapevine.replicated.StoreStats;
 import dev.grapevine.request.Service;
 import dev.grapevine.runtime.call.CallRuntime;
 import dev.grapevine.runtime.node.DataTypeFactory;
@@ -37,6 +38,7 @@ import dev.grapevine.runtime.node.NodeShutdown;
 import dev.grapevine.runtime.node.NodeStatus;
 import dev.grapevine.runtime.node.NodeViews;
 import dev.grapevine.runtime.storage.NodeStorage;
+import dev.grapevine.runtime.store.StoreDropper;
 import dev.grapevine.runtime.support.StoppedErrors;
 import dev.grapevine.runtime.topic.PatternView;
 import dev.grapevine.storage.StorageStatus;
@@ -47,6 +49,7 @@ import dev.grapevine.topic.TopicPattern;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -67,6 +70,7 @@ final class DefaultGrapevine implements Grapevine {
     private final CallRuntime calls;
     private final NodeStorage storage;
     private final DataTypeFactory dataTypes;
+    private final StoreDropper dropper;
     private final JoinLeaveCoordinator joinLeave;
     private final NodeShutdown shutdown;
     private final NodeBinder binder;
@@ -83,6 +87,7 @@ final class DefaultGrapevine implements Grapevine {
         this.calls = node.calls();
         this.storage = node.storage();
         this.dataTypes = new DataTypeFactory(node);
+        this.dropper = new StoreDropper(views.stores(), node.ingress());
         this.joinLeave = new JoinLeaveCoordinator(node);
         this.shutdown = new NodeShutdown(node, joinLeave);
         this.binder = new NodeBinder(node, shutdown);
@@ -251,6 +256,17 @@ final class DefaultGrapevine implements Grapevine {
     @Override
     public List<QueueStats> queueStats() {
         return calls.queueStats();
+    }
+
+    @Override
+    public List<StoreStats> storeStats() {
+        return views.stores().catalog().list();
+    }
+
+    @Override
+    public Mono<Boolean> dropStore(String name) {
+        Objects.requireNonNull(name, "name");
+        return ready().then(Mono.defer(() -> dropper.drop(name)));
     }
 
     @Override

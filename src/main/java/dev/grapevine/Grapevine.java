@@ -21,6 +21,7 @@ import dev.grapevine.replicated.ReplicatedFlag;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.replicated.ReplicatedRegister;
 import dev.grapevine.replicated.ReplicatedSet;
+import dev.grapevine.replicated.StoreStats;
 import dev.grapevine.request.Service;
 import dev.grapevine.storage.StorageStatus;
 import dev.grapevine.tls.TlsStatus;
@@ -407,6 +408,34 @@ public interface Grapevine {
     /** {@return the counts of each queue that holds enqueued jobs or dead letters, open here or not, sorted by name} */
     default List<QueueStats> queueStats() {
         return List.of();
+    }
+
+    /**
+     * Lists the maps and other data types of which this member holds entries, whether or not it has opened them. The
+     * library's internal stores are omitted.
+     *
+     * @return the stores, sorted by name
+     */
+    default List<StoreStats> storeStats() {
+        return List.of();
+    }
+
+    /**
+     * Removes all entries of a map or another data type from the cluster, without opening it. Waits until the node is
+     * {@linkplain #ready() ready}.
+     *
+     * <p>The entries are removed in batches, and replicated and stored like any removal. A drop is not atomic: a
+     * concurrent write may survive it, and one that was interrupted can be repeated. Afterwards, members that have not
+     * opened the name since their start can open it as any type.
+     *
+     * @param name the name, as in {@link #storeStats()}
+     * @return a {@code Mono} that emits, once this member has applied the removals, whether the store had entries. It
+     *     fails with an {@link IllegalArgumentException} for an internal store, and for a presence, whose entries belong
+     *     to their members
+     */
+    default Mono<Boolean> dropStore(String name) {
+        return Mono.error(
+                new UnsupportedOperationException(getClass().getName() + " does not support dropping stores"));
     }
 
     /**

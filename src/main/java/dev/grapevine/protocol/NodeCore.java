@@ -42,6 +42,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -569,6 +570,16 @@ public final class NodeCore {
     /** Returns an immutable snapshot of a store's visible entries; empty if the store does not exist. */
     public SortedTree<Siblings> entries(String store) {
         return stores.entries(store);
+    }
+
+    /** Like {@link #entries}, including the hidden ones. */
+    public SortedTree<Siblings> held(String store) {
+        return stores.held(store);
+    }
+
+    /** Visits the names of the open stores. */
+    public void forEachStore(Consumer<String> visitor) {
+        stores.forEachStore(visitor);
     }
 
     /** Returns the state of the persistent stores, which the journal so far reproduces. */

@@ -31,6 +31,13 @@ public class GrapevineEndpointAutoConfiguration {
     }
 
     @Bean
+    @ConditionalOnBean(Grapevine.class)
+    @ConditionalOnAvailableEndpoint
+    GrapevineStoresEndpoint grapevineStoresEndpoint(Grapevine grapevine) {
+        return new GrapevineStoresEndpoint(grapevine);
+    }
+
+    @Bean
     @ConditionalOnBean({Grapevine.class, GrapevineEndpoint.class})
     @ConditionalOnAvailableEndpoint(exposure = EndpointExposure.WEB)
     GrapevineEndpointWebExtension grapevineEndpointWebExtension(GrapevineEndpoint endpoint, Grapevine grapevine) {

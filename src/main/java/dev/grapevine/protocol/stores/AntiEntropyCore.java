@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -541,6 +542,17 @@ public final class AntiEntropyCore {
     public SortedTree<Siblings> entries(String name) {
         Store store = stores.get(name);
         return store == null ? SortedTree.empty() : store.replica().shown();
+    }
+
+    /** Like {@link #entries}, including the hidden ones, such as expired values that have not been removed yet. */
+    public SortedTree<Siblings> held(String name) {
+        Store store = stores.get(name);
+        return store == null ? SortedTree.empty() : store.replica().map().entries();
+    }
+
+    /** Visits the names of the open stores. */
+    public void forEachStore(Consumer<String> visitor) {
+        stores.all().forEach(store -> visitor.accept(store.replica().name()));
     }
 
     /**

@@ -14,6 +14,7 @@ import dev.grapevine.request.CallOptions;
 import dev.grapevine.request.Service;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.SystemEnvironment;
+import dev.grapevine.runtime.ingress.StateBudget;
 import dev.grapevine.runtime.support.CommandQueue;
 import dev.grapevine.runtime.support.InFlightCalls;
 import dev.grapevine.runtime.support.LogSanitizer;
@@ -71,6 +72,7 @@ public final class CallRuntime {
             LongSupplier nanos,
             GrapevineObserver observer,
             Supplier<String> node,
+            StateBudget budget,
             int maxPayloadBytes) {
         this.threads = threads;
         this.gateway = new CallGateway(commands, new TaskDispatcher(threads, MAX_SIGNAL_THREADS));
@@ -83,7 +85,7 @@ public final class CallRuntime {
                 maxPayloadBytes,
                 new ConcurrentHashMap<>());
         this.handlers = new LocalHandlers(context, threads);
-        this.usage = new JobUsage(SystemEnvironment.maxJobBytes(), observer);
+        this.usage = new JobUsage(SystemEnvironment.maxJobBytes(), budget, observer);
     }
 
     public Scheduler threads() {

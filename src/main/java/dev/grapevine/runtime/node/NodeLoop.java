@@ -65,6 +65,7 @@ final class NodeLoop {
         node.handshake().setMembershipCheck(core::refusalOf);
         links.setPublishCapacity(core.publishCapacity());
         node.views().stores().setEntriesSource(core::entries);
+        node.views().stores().setCatalogSource(core::held, core::forEachStore);
         node.storage().connect(eventLoop, node.commands(), core);
     }
 

@@ -39,12 +39,42 @@ public final class StoreViews {
     private final Map<String, List<Effect>> changes = new LinkedHashMap<>();
 
     private Function<String, SortedTree<Siblings>> core = store -> SortedTree.empty();
+    private Function<String, SortedTree<Siblings>> held = store -> SortedTree.empty();
+    private Consumer<Consumer<String>> openStores = visitor -> {};
+    private final StoreCatalog catalog = new StoreCatalog();
     private final PresenceTracker tracker = new PresenceTracker();
     private volatile boolean completed;
 
     /** Sets the function that reads a store's entries from the core. */
     public void setEntriesSource(Function<String, SortedTree<Siblings>> entries) {
         this.core = entries;
+    }
+
+    /** Sets the functions that read a store's entries including the hidden ones, and that visit the core's stores. */
+    public void setCatalogSource(Function<String, SortedTree<Siblings>> entries, Consumer<Consumer<String>> stores) {
+        this.held = entries;
+        this.openStores = stores;
+    }
+
+    public StoreCatalog catalog() {
+        return catalog;
+    }
+
+    /** Returns a store's entries including the hidden ones. Runs on the event loop. */
+    SortedTree<Siblings> held(String store) {
+        return held.apply(store);
+    }
+
+    /** Updates the catalog for all stores, since hidden entries come and go without an effect. Runs on the event loop. */
+    public void weighAll() {
+        catalog.names().stream().filter(store -> held(store).size() == 0).forEach(this::weigh);
+        openStores.accept(this::weigh);
+    }
+
+    /** Updates the catalog for one store. Runs on the event loop. */
+    void weigh(String store) {
+        StoreView twin = views.find(TypedValue.twin(store));
+        catalog.update(store, held(store), core.apply(store).size(), twin != null && twin.copiesTwin());
     }
 
     public PresenceTracker tracker() {
@@ -111,6 +141,7 @@ public final class StoreViews {
                     .forEach(store -> staged.computeIfAbsent(store, this::of).stage(core.apply(store)));
             changes.forEach((store, storeChanges) ->
                     publish(store, Objects.requireNonNull(staged.get(store)), storeChanges, toWake));
+            changes.keySet().forEach(this::weigh);
             changes.clear();
         }
     }

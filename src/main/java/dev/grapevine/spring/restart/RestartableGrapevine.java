@@ -23,6 +23,7 @@ import dev.grapevine.replicated.ReplicatedFlag;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.replicated.ReplicatedRegister;
 import dev.grapevine.replicated.ReplicatedSet;
+import dev.grapevine.replicated.StoreStats;
 import dev.grapevine.request.Service;
 import dev.grapevine.spring.support.JobTransactions;
 import dev.grapevine.storage.StorageStatus;
@@ -240,6 +241,16 @@ public final class RestartableGrapevine implements Grapevine {
     @Override
     public List<QueueStats> queueStats() {
         return node.queueStats();
+    }
+
+    @Override
+    public List<StoreStats> storeStats() {
+        return node.storeStats();
+    }
+
+    @Override
+    public Mono<Boolean> dropStore(String name) {
+        return Mono.defer(() -> node.dropStore(name));
     }
 
     @Override
