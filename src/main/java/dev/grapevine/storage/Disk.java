@@ -44,6 +44,15 @@ public interface Disk {
     void unlock() throws IOException;
 
     /**
+     * Checks that the node still holds the lock, and that a name still leads to the file that it created. It is called
+     * after each sync that a write waits for, so it must be cheap. By default neither can be lost.
+     *
+     * @param name the file's name, or the empty string to check only the lock
+     * @throws IOException if the next start would read another file, or another node could use the directory
+     */
+    default void verify(String name) throws IOException {}
+
+    /**
      * Lists the directory.
      *
      * @return the names of the files, in any order

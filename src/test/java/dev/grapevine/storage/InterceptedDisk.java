@@ -99,6 +99,11 @@ public final class InterceptedDisk implements Disk {
     }
 
     @Override
+    public void verify(String name) throws IOException {
+        disk.verify(name);
+    }
+
+    @Override
     public List<String> list() throws IOException {
         return disk.list();
     }

@@ -154,6 +154,12 @@ public final class AntiEntropyCore {
     /** Restores the stored state, and starts the journal. */
     public void restore(Input.Restore restore, Time now, Effects out) {
         stores.restore(restore, now, out);
+        if (restore.stores().stream()
+                .anyMatch(stored -> DotSet.of(stored.state().context()).origins() >= AntiEntropyFrame.MAX_ORIGINS)) {
+            prunedAt -=
+                    PRUNE_INTERVAL_NANOS; // the earlier runs were too short to prune, and no digest has room for this
+            // one
+        }
         census.restored(restore);
     }
 

@@ -31,6 +31,7 @@ final class DirectoryLoader {
      * @param tail the end of the last log, or null if no log was loaded
      * @param damaged the paths of the damaged and missing files
      * @param hasHoles whether something in the loaded files was lost
+     * @param writeFailure why the files could not be prepared for a new log, or null
      */
     record Content(
             List<StoredState> stores,
@@ -40,7 +41,8 @@ final class DirectoryLoader {
             @Nullable Origin lastWriter,
             @Nullable Tail tail,
             List<String> damaged,
-            boolean hasHoles) {
+            boolean hasHoles,
+            @Nullable StorageException writeFailure) {
 
         RunRecord.Position end() {
             if (files.isEmpty()) {
@@ -69,6 +71,7 @@ final class DirectoryLoader {
     private Replay replay = new Replay();
     private @Nullable Origin lastWriter;
     private @Nullable Tail tail;
+    private @Nullable StorageException writeFailure;
     private long read;
     private long total;
 
@@ -88,22 +91,35 @@ final class DirectoryLoader {
         FileName base = loadSnapshot();
         Set<FileName> later =
                 base == null ? files.keySet() : files.tailMap(base, false).keySet();
+        String gap = firstMissingLog(base, later);
+        if (gap != null) {
+            replay.recordsLost();
+        }
         later.forEach(this::replayFile);
         List<String> damaged = new ArrayList<>();
-        String missing = damage.isEmpty() ? firstMissingLog(base, later) : null;
+        String missing = damage.isEmpty() ? gap : null;
         if (missing != null) {
             listener.missing(missing);
             damaged.add(missing);
         }
-        names.stream().filter(DirectoryLoader::isTemporary).forEach(disk::delete);
+        names.stream().filter(DirectoryLoader::isTemporary).forEach(name -> tryToWrite(() -> disk.delete(name)));
         damage.forEach(this::keepDamaged);
         files.keySet().stream().filter(FileName::isDamaged).map(disk::locate).forEach(damaged::add);
-        disk.syncDirectory(); // an earlier start may have been killed before it did
+        tryToWrite(disk::syncDirectory); // an earlier start may have been killed before it did
         if (replay.skipped() > 0) {
             listener.skipped(replay.skipped());
         }
         boolean hasHoles = missing != null || !damage.isEmpty() || replay.skipped() > 0;
-        return new Content(replay.result(), files, base, writers, lastWriter, tail, damaged, hasHoles);
+        return new Content(replay.result(), files, base, writers, lastWriter, tail, damaged, hasHoles, writeFailure);
+    }
+
+    /** On some file systems, even a sync or a deletion needs free space. */
+    private void tryToWrite(Runnable change) {
+        try {
+            change.run();
+        } catch (StorageException failure) {
+            writeFailure = writeFailure == null ? failure : writeFailure;
+        }
     }
 
     private static boolean isTemporary(FileName name) {
@@ -181,7 +197,7 @@ final class DirectoryLoader {
         long skipped = replay.skipped();
         try (BlockReader blocks = new BlockReader(disk, name, length)) {
             boolean isEnded = replayBlocks(blocks);
-            blocks.sync(); // later writes will depend on its content
+            tryToWrite(blocks::sync); // later writes will depend on its content
             if (name.isLog()) {
                 tail = new Tail(name, blocks.synced(), blocks.offset());
             } else if (!isEnded || replay.skipped() > skipped) {
@@ -189,6 +205,7 @@ final class DirectoryLoader {
             }
             if (blocks.firstDamage() >= 0) {
                 damage.put(name, blocks.firstDamage());
+                replay.recordsLost();
             }
             read += blocks.size();
         }
@@ -200,14 +217,14 @@ final class DirectoryLoader {
         long expected = 0;
         for (ByteBuffer block = blocks.next(); block != null; block = blocks.next()) {
             if (blocks.offset() != expected + Format.BLOCK_HEADER + block.remaining()) {
-                replay.interrupt();
+                replay.recordsLost();
             }
             expected = blocks.offset();
             try {
                 isEnded = records.replay(block, replay);
             } catch (RuntimeException malformed) {
                 blocks.markDamaged();
-                replay.interrupt();
+                replay.recordsLost();
             }
             listener.progress(read + expected, total);
         }

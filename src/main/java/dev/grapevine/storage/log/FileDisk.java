@@ -2,12 +2,10 @@ package dev.grapevine.storage.log;
 
 import dev.grapevine.storage.Disk;
 import dev.grapevine.storage.DiskFile;
-import dev.grapevine.storage.StorageException;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.NotDirectoryException;
@@ -15,7 +13,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
@@ -26,17 +24,13 @@ import reactor.core.scheduler.Schedulers;
 /** A directory of a real file system. */
 public final class FileDisk implements Disk {
 
-    private static final String LOCK = "grapevine.lock";
-
-    /** Closing any channel of a file releases the whole process's lock on it, so a second node must not open one. */
-    private static final Set<Path> LOCKED = ConcurrentHashMap.newKeySet();
-
-    private record Lock(Path directory, FileChannel channel) {}
-
     private final Path directory;
     private final boolean isPosix;
     private final IdentityFiles identity;
-    private final AtomicReference<@Nullable Lock> lock = new AtomicReference<>();
+    private final AtomicReference<@Nullable DirectoryLock> lock = new AtomicReference<>();
+
+    /** The keys of the files that were created under the lock and have not been deleted. */
+    private final Map<String, Object> created = new ConcurrentHashMap<>();
 
     public FileDisk(Path directory) {
         this.directory = directory.toAbsolutePath();
@@ -58,19 +52,16 @@ public final class FileDisk implements Disk {
     @Override
     public void lock() throws IOException {
         createDirectory(directory);
-        Path real = directory.toRealPath();
-        if (!LOCKED.add(real)) {
-            throw inUse();
-        }
-        try {
-            lock.set(new Lock(real, lockedChannel()));
-        } catch (IOException | RuntimeException failure) {
-            LOCKED.remove(real);
-            throw failure;
+        List<String> names = list();
+        lock.set(DirectoryLock.acquire(directory));
+        for (String name : names) { // release 0.3.0 did not share its files
+            if (FileName.parse(name) != null) {
+                FileModes.share(directory.resolve(name), FileModes.GROUP_READ_WRITE);
+            }
         }
     }
 
-    private void createDirectory(Path path) throws IOException {
+    void createDirectory(Path path) throws IOException {
         Path parent = path.getParent();
         if (Files.isDirectory(path) || parent == null) {
             return;
@@ -86,36 +77,26 @@ public final class FileDisk implements Disk {
         sync(parent);
     }
 
-    private FileChannel lockedChannel() throws IOException {
-        FileChannel channel =
-                FileModes.open(directory.resolve(LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-        try {
-            if (channel.tryLock() == null) {
-                throw inUse();
+    @Override
+    public void unlock() throws IOException {
+        DirectoryLock held = lock.getAndSet(null);
+        if (held != null) {
+            created.clear();
+            try (held) {
+                identity.close();
             }
-            return channel;
-        } catch (OverlappingFileLockException heldByAnotherClassLoader) {
-            throw inUse(); // the channel stays open, see LOCKED
-        } catch (IOException | RuntimeException failure) {
-            channel.close();
-            throw failure;
         }
     }
 
-    private StorageException inUse() {
-        return new StorageException(
-                "Cannot lock " + locate(LOCK) + ": another node is using this directory. Give each node its own", null);
-    }
-
     @Override
-    public void unlock() throws IOException {
-        Lock held = lock.getAndSet(null);
-        if (held != null) {
-            try (held.channel) {
-                identity.close();
-            } finally {
-                LOCKED.remove(held.directory);
-            }
+    public void verify(String name) throws IOException {
+        DirectoryLock held = lock.get();
+        if (held == null) {
+            throw new IOException("The directory is not locked");
+        }
+        held.renew();
+        if (!name.isEmpty() && !DirectoryLock.hasKey(directory.resolve(name), created.get(name))) {
+            throw new IOException("it was deleted, moved or replaced while in use");
         }
     }
 
@@ -128,8 +109,15 @@ public final class FileDisk implements Disk {
 
     @Override
     public DiskFile create(String name) throws IOException {
-        return new ChannelFile(
-                FileModes.open(directory.resolve(name), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE));
+        Path file = directory.resolve(name);
+        FileChannel channel = FileModes.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+        try {
+            created.put(name, DirectoryLock.keyOf(file));
+        } catch (IOException failure) {
+            channel.close();
+            throw failure;
+        }
+        return new ChannelFile(channel);
     }
 
     @Override
@@ -140,10 +128,15 @@ public final class FileDisk implements Disk {
     @Override
     public void rename(String from, String to) throws IOException {
         Files.move(directory.resolve(from), directory.resolve(to), StandardCopyOption.ATOMIC_MOVE);
+        Object key = created.remove(from);
+        if (key != null) {
+            created.put(to, key);
+        }
     }
 
     @Override
     public void delete(String name) throws IOException {
+        created.remove(name);
         Files.deleteIfExists(directory.resolve(name));
     }
 
@@ -176,7 +169,7 @@ public final class FileDisk implements Disk {
         }
     }
 
-    private record ChannelFile(FileChannel channel) implements DiskFile {
+    record ChannelFile(FileChannel channel) implements DiskFile {
 
         @Override
         public long size() throws IOException {

@@ -45,6 +45,7 @@ final class Replay {
     private @Nullable String staging;
     private SortedTree<Siblings> staged = DotMap.NOTHING;
     private long skipped;
+    private boolean hasLostRecords;
 
     void apply(String name, Operation operation) {
         Store store = stores.computeIfAbsent(
@@ -52,10 +53,12 @@ final class Replay {
         DotSet context = store.map.context();
         Dot dot = operation.dot();
         int ranges = store.ranges + addedRanges(context, dot);
-        // Beyond these limits, the context would not fit in a digest.
+        // Holes and a lost pruning must not grow the context beyond a digest. An intact log is replayed whole.
         boolean fits = ranges <= AntiEntropyFrame.MAX_RANGES
                 && (context.origins() < AntiEntropyFrame.MAX_ORIGINS || context.names(dot.origin()));
-        if (!fits || context.contains(dot) || store.map.firstMissing(operation.superseded()) != null) {
+        if ((hasLostRecords && !fits)
+                || context.contains(dot)
+                || store.map.firstMissing(operation.superseded()) != null) {
             skipped++;
             return;
         }
@@ -105,7 +108,13 @@ final class Replay {
         interrupt();
     }
 
-    /** Discards an uncommitted state, at damage or at the end of a file. */
+    /** Notes that records are damaged or missing, which also ends an uncommitted state. */
+    void recordsLost() {
+        hasLostRecords = true;
+        interrupt();
+    }
+
+    /** Discards an uncommitted state at the end of a file. */
     void interrupt() {
         staging = null;
         staged = DotMap.NOTHING;

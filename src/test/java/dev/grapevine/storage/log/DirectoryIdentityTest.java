@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.protocol.step.DirectoryId;
 import dev.grapevine.storage.Disk;
+import dev.grapevine.storage.InterceptedDisk;
 import dev.grapevine.storage.SyncPolicy;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -172,6 +173,26 @@ class DirectoryIdentityTest {
         String log = older.named(".log").get(1);
         Files.write(root.resolve("a").resolve(log), older.get(log));
         assertIsNew(id);
+    }
+
+    @Test
+    void aRunOnAFullDiskKeepsTheDirectoryAndItsEpochIsNotTakenAgain() {
+        DirectoryId id = run(SyncPolicy.ALWAYS, true);
+        InterceptedDisk full = new InterceptedDisk(root.resolve("a"));
+        full.intercept((operation, file) -> {
+            if (operation == InterceptedDisk.Operation.APPEND) {
+                throw new IOException("No space left on device");
+            }
+        });
+        long epoch = 0;
+        for (int i = 0; i < 2; i++) { // with equal clocks, and no log that could tell the runs apart
+            StateDirectory run = new Start(full, Start.CLUSTER, SyncPolicy.EVERY_SECOND, Start.SELF, 1).directory;
+            run.close(false);
+            assertThat(run.startFailure()).hasMessageContaining("No space left on device");
+            assertThat(run.self().epoch()).isGreaterThan(epoch);
+            epoch = run.self().epoch();
+        }
+        assertHasNewHistory(id);
     }
 
     @Test
