@@ -425,7 +425,7 @@ public final class AntiEntropyCore {
      */
     public void advanceInitialSync(PeerSearch search, Predicate<Origin> knowsMembers, Time now, Effects out) {
         boolean wasRefused = readiness.isRefused();
-        boolean lacksState = census.lacksStoredState(readiness.hasReadyPeer());
+        boolean lacksState = !search.standalone() && census.lacksStoredState(readiness.hasReadyPeer());
         readiness.awaitMembers(lacksState ? Math.max(0, writers.expected() - recovery.syncedMembers()) : 0);
         if (readiness.evaluate(
                 search,

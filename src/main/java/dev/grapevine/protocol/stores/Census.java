@@ -195,9 +195,9 @@ public final class Census {
         return 2 * writers.present() <= Math.max(writers.expected(), writers.present() + absentVoters());
     }
 
-    /** Returns whether a member that has been neither replaced nor given up may have stored newer state. */
+    /** Returns whether a member that still counts, or has only just been missed, may have stored newer state. */
     boolean mayBeStale() {
-        return count(entry -> entry.status() == Status.MISSING && entry.counts()) > 0;
+        return count(entry -> entry.status() == Status.MISSING && (entry.counts() || entry.absentMinutes() == 0)) > 0;
     }
 
     /**

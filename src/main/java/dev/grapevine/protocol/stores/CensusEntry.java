@@ -5,6 +5,7 @@ import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.DirectoryId;
 import java.nio.ByteBuffer;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,9 +32,10 @@ record CensusEntry(
     private static final int VERSION = 1;
     private static final int KEY_BYTES = 3 * Long.BYTES;
     private static final int VALUE_BYTES = 3 + 3 * Long.BYTES + Integer.BYTES + KEY_BYTES;
+    private static final List<Status> STATUS_CODES = List.of(Status.RUNNING, Status.LEFT, Status.LOST, Status.MISSING);
     private static final Origin NOBODY = new Origin(new MemberId(0, 0), 0);
 
-    /** The last that is known of a run. The order is part of the encoding. */
+    /** The last that is known of a run. */
     enum Status {
         RUNNING,
         /** It left gracefully, and handed over its state. */
@@ -77,7 +79,7 @@ record CensusEntry(
     Bytes value() {
         ByteBuffer out = ByteBuffer.allocate(VALUE_BYTES)
                 .put((byte) VERSION)
-                .put((byte) status.ordinal())
+                .put((byte) STATUS_CODES.indexOf(status))
                 .put((byte) ((isVoter ? 1 : 0) | (replacement == null ? 0 : 2)))
                 .putLong(storage.directory())
                 .putLong(storage.history())
@@ -95,12 +97,12 @@ record CensusEntry(
         int version = in.get();
         int status = Byte.toUnsignedInt(in.get());
         int flags = in.get();
-        if (version != VERSION || status >= Status.values().length) {
+        if (version != VERSION || status >= STATUS_CODES.size()) {
             return null;
         }
         return new CensusEntry(
                 origin(key.asByteBuffer()),
-                Status.values()[status],
+                STATUS_CODES.get(status),
                 (flags & 1) != 0,
                 new DirectoryId(in.getLong(), in.getLong()),
                 in.getLong(),

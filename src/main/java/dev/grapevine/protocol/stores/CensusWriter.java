@@ -83,8 +83,7 @@ final class CensusWriter {
 
     private void keepOwnEntry() {
         CensusEntry own = census.get(self);
-        CensusEntry taken = replaced == null ? null : census.get(replaced);
-        if (own == null || !own.counts() || (taken != null && isReplacedByOther(taken))) {
+        if (own == null || !own.counts()) {
             isPlaced = false;
             replaced = null;
         }
@@ -96,7 +95,7 @@ final class CensusWriter {
                 remove(entry);
             }
         }
-        if (!isPlaced && recovery.hasSyncedWithEnough()) {
+        if (isPlaced ? hasLostPlace() : recovery.hasSyncedWithEnough()) {
             isPlaced = true;
             replaceAbsentVoter();
         }
@@ -105,13 +104,14 @@ final class CensusWriter {
                 self, isVoter, recovery.isRecovered() ? storage : new DirectoryId(storage.directory(), 0)));
     }
 
-    /** The maintainer's concurrent write, or another newcomer's, may have won. A returning member restores its entry. */
-    private boolean isReplacedByOther(CensusEntry taken) {
-        return !self.equals(taken.replacement())
-                && !writers.isRunning(taken.member().id());
+    /** Returns whether a concurrent write, such as another new member's, has undone this member's replacement. */
+    private boolean hasLostPlace() {
+        CensusEntry taken = replaced == null ? null : census.get(replaced);
+        return taken != null && taken.status() != Status.RUNNING && !self.equals(taken.replacement());
     }
 
     private void replaceAbsentVoter() {
+        replaced = null;
         census.absent().stream()
                 .filter(CensusEntry::holdsVote)
                 .min(Comparator.comparingInt(CensusEntry::absentMinutes))

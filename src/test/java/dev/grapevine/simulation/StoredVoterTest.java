@@ -1,0 +1,175 @@
+package dev.grapevine.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.TestScale;
+import dev.grapevine.protocol.step.Filling;
+import dev.grapevine.storage.SyncPolicy;
+import java.time.Duration;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Which members with storage vote, and when one with an empty directory is ready. */
+class StoredVoterTest {
+
+    private static CensusCluster start(int members, SyncPolicy sync) {
+        return new CensusCluster(SimulatedCluster.builder()
+                .members(members)
+                .expectedMembers(3)
+                .storage(sync)
+                .seed(1));
+    }
+
+    @ParameterizedTest
+    @EnumSource(SyncPolicy.class)
+    void aMemberThatStoppedGracefullyVotesWhileTheThirdIsLost(SyncPolicy sync) {
+        CensusCluster at = start(3, sync);
+        at.crash(2);
+
+        for (int round = 0; round < 4; round++) {
+            at.stop(round % 2);
+            at.start(round % 2);
+            assertThat(at.confirms(0)).isTrue();
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"ALWAYS", "EVERY_SECOND"})
+    void afterAPowerCutTwoOfThreeVoteOnlyIfTheySyncedEveryWrite(SyncPolicy sync) {
+        CensusCluster at = start(3, sync);
+        at.pass(Duration.ofMinutes(1));
+        at.cluster.faults().cutAllPower();
+
+        at.start(0, 1);
+        assertThat(at.confirms(0)).isEqualTo(sync == SyncPolicy.ALWAYS);
+
+        at.start(2);
+        assertThat(at.confirms(0)).isTrue();
+    }
+
+    @Test
+    void aGracefulRestartDoesNotReturnAVoteThatAPowerCutTook() {
+        CensusCluster at = start(3, SyncPolicy.EVERY_SECOND);
+        at.cluster.faults().cutAllPower();
+        at.start(0, 1);
+
+        at.stop(0, 1);
+        at.start(0, 1);
+
+        assertThat(at.catchesUp(0)).isFalse();
+    }
+
+    @Test
+    void aWipedMemberDoesNotVoteUntilTheOneWithTheWriteIsBack() {
+        CensusCluster at = start(3, SyncPolicy.ALWAYS);
+        assertNoStaleRead(at, Map.of());
+    }
+
+    @Test
+    void aMemberRestoredFromABackupDoesNotVoteUntilTheOneWithTheWriteIsBack() {
+        CensusCluster at = start(3, SyncPolicy.ALWAYS);
+        assertNoStaleRead(at, at.cluster.disk(1).copy());
+    }
+
+    private static void assertNoStaleRead(CensusCluster at, Map<String, byte[]> restored) {
+        assertThat(at.confirms(0, "old")).isTrue();
+        at.stop(2);
+        assertThat(at.confirms(0, "new")).isTrue();
+        at.cluster.faults().cutAllPower();
+        at.cluster.disk(1).wipe().restore(restored);
+
+        at.start(1, 2);
+        assertThat(at.catchesUp(2)).isFalse();
+        at.pass(Duration.ofMinutes(TestScale.size(2, 70)));
+        assertThat(at.catchesUp(1)).isFalse();
+
+        at.start(0);
+        assertThat(at.catchesUp(2)).isTrue();
+        assertThat(at.config(2).get("key")).isEqualTo("new");
+    }
+
+    @Test
+    void theLearnedSizeSurvivesAPowerCut() {
+        CensusCluster at = start(6, SyncPolicy.ALWAYS);
+        at.cluster.faults().cutAllPower();
+
+        at.start(0, 1, 2);
+        assertThat(at.catchesUp(0)).isFalse();
+
+        at.start(3);
+        assertThat(at.confirms(0)).isTrue();
+    }
+
+    @Test
+    void aClusterRestoredFromOneBackupHasAMajorityOfItsOwnMembers() {
+        CensusCluster at = start(3, SyncPolicy.ALWAYS);
+        Map<String, byte[]> backup = at.cluster.disk(0).copy();
+        at.stop(0, 1, 2);
+        IntStream.range(0, 3).forEach(member -> at.cluster.disk(member).wipe());
+        at.cluster.disk(1).restore(backup);
+
+        at.start(0, 1, 2);
+        at.pass(Duration.ofSeconds(5));
+        at.crash(1);
+
+        assertThat(at.confirms(0)).isTrue();
+    }
+
+    @Test
+    void anEmptyMemberWaitsForTheStoredStateEvenBesideAStaleMemberThatIsReady() {
+        CensusCluster at = start(3, SyncPolicy.EVERY_SECOND);
+        at.stop(1);
+        at.await(at.config(0).put("colour", "red"));
+        at.stop(2, 0);
+        at.cluster.disk(2).wipe();
+
+        at.cluster.replace(2);
+        at.pass(Duration.ofSeconds(40));
+        assertThat(at.cluster.node(2).currentFilling().missing())
+                .containsExactly("2 more of the expected members, which may have the stored state");
+        assertThat(at.cluster.node(2).currentFilling().refusals()).isEmpty();
+        at.start(1);
+        at.pass(Duration.ofSeconds(40));
+        assertThat(at.cluster.node(2).currentFilling().isReady()).isFalse();
+
+        at.cluster.replace(0);
+        at.await(at.cluster.node(2).ready());
+        assertThat(at.cluster.node(2).currentFilling()).isEqualTo(Filling.FILLED);
+        assertThat(at.config(2).get("colour")).isEqualTo("red");
+    }
+
+    @Test
+    void anEmptyMemberDoesNotWaitBesideTheLastMemberThatRan() {
+        CensusCluster at = start(3, SyncPolicy.EVERY_SECOND);
+        at.stop(2, 1, 0);
+        at.cluster.disk(1).wipe();
+
+        at.start(0, 1);
+
+        assertThat(at.cluster.node(1).currentFilling()).isEqualTo(Filling.FILLED);
+    }
+
+    @Test
+    void onlyTheFirstOfANewClusterThatStartsInOrderWaitsForTheTimeout() {
+        CensusCluster at = start(3, SyncPolicy.EVERY_SECOND);
+        at.stop(0, 1, 2);
+        IntStream.range(0, 3).forEach(member -> at.cluster.disk(member).wipe());
+
+        at.start(0);
+        at.start(1);
+
+        assertThat(at.cluster.node(0).currentFilling().stage()).isEqualTo(Filling.Stage.TIMED_OUT);
+        assertThat(at.cluster.node(1).currentFilling()).isEqualTo(Filling.FILLED);
+        assertThat(at.confirms(1)).isTrue();
+    }
+
+    @Test
+    void anEmptyMemberThatListsOnlyItselfIsReadyAtOnce() {
+        CensusCluster at = start(1, SyncPolicy.EVERY_SECOND);
+
+        assertThat(at.cluster.node(0).currentFilling()).isEqualTo(Filling.FILLED);
+    }
+}
