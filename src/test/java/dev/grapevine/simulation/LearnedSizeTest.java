@@ -100,6 +100,23 @@ class LearnedSizeTest {
     }
 
     @Test
+    void membersThatWereCutOffDuringAScaleDownLearnOfIt() {
+        CensusCluster at = start(7, 3, 1);
+        at.cluster.partition(Set.of(0, 1), Set.of(2, 3, 4, 5, 6));
+        at.pass(DETECTED);
+        assertThat(at.confirms(3, "written")).isTrue();
+        at.stop(3, 4, 5, 6);
+        at.pass(Duration.ofMinutes(10));
+
+        at.cluster.heal();
+        at.pass(DETECTED);
+
+        assertThat(at.catchesUp(0)).isTrue();
+        assertThat(at.config(0).get("key")).isEqualTo("written");
+        assertThat(at.cluster.node(0).currentQuorum().isMajority()).isTrue();
+    }
+
+    @Test
     void membersThatCrashTogetherAndAreReplacedDoNotRaiseTheSize() {
         Seeds.run("LearnedSizeTest", 10, seed -> {
             CensusCluster at = start(5, 3, seed);

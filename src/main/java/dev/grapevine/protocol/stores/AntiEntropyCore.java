@@ -104,7 +104,7 @@ public final class AntiEntropyCore {
         // Ensures that no timestamp precedes the start, whatever the first input is.
         clock.now(now.wallMillis());
         this.writers = new WriterRegistry(self, absentees, now);
-        this.census = new Census(self, writers, absentees, () -> entries(Census.STORE), now);
+        this.census = new Census(self, writers, absentees, () -> entries(Census.STORE), this::isSyncing, now);
         this.recovery = new RecoveryTracker(self, writers, census);
         this.censusWriter = new CensusWriter(self, census, recovery, writers, links, now);
         this.capabilities = capabilities;
@@ -379,7 +379,7 @@ public final class AntiEntropyCore {
 
     /** Runs the anti-entropy rounds that are due, and handles stalled transfers. */
     public void tick(Time now, Effects out) {
-        writers.tick(now, census.renewalHorizon(), !inventories.isIdle());
+        writers.tick(now, census.renewalHorizon(), isSyncing());
         inventories.tick(now, out);
         recovery.evaluate();
         long idle = 2 * settings.transferTimeout().toNanos();
@@ -390,6 +390,10 @@ public final class AntiEntropyCore {
         }
         stores.askToProceed(out);
         stores.compact(links.isEmpty(), now);
+    }
+
+    private boolean isSyncing() {
+        return !inventories.isIdle();
     }
 
     /** Returns the writes to the {@link Census} that are due after a tick. */
@@ -459,7 +463,7 @@ public final class AntiEntropyCore {
     public void memberChanged(Origin member, MemberStatus status, Time now) {
         absentees.memberChanged(member, status, now);
         writers.memberChanged(member, status);
-        census.membersChanged(now);
+        census.memberChanged(member, status, now);
         stores.all().forEach(store -> store.replica().memberChanged(member));
     }
 

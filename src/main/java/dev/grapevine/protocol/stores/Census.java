@@ -2,6 +2,7 @@ package dev.grapevine.protocol.stores;
 
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
+import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.DirectoryId;
 import dev.grapevine.protocol.step.Input;
@@ -11,9 +12,12 @@ import dev.grapevine.protocol.stores.replica.DeadMembers;
 import dev.grapevine.protocol.stores.replica.WriterRegistry;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -35,9 +39,13 @@ public final class Census {
     private final WriterRegistry writers;
     private final DeadMembers dead;
     private final Supplier<SortedTree<Siblings>> store;
+    private final BooleanSupplier isSyncing;
     private final long startedAt;
     private final Map<Origin, CensusEntry> entries = new TreeMap<>();
     private final List<CensusEntry> absent = new ArrayList<>();
+
+    /** The lost members that had no vote on record. Their entries may not have arrived, or they run an older release. */
+    private final Set<Origin> unlisted = new HashSet<>();
 
     private @Nullable SortedTree<Siblings> decoded;
     private boolean isCurrent;
@@ -49,11 +57,18 @@ public final class Census {
     /** The latest earlier run in this member's directory, as that was loaded. */
     private @Nullable CensusEntry previousRun;
 
-    Census(Origin self, WriterRegistry writers, DeadMembers dead, Supplier<SortedTree<Siblings>> store, Time now) {
+    Census(
+            Origin self,
+            WriterRegistry writers,
+            DeadMembers dead,
+            Supplier<SortedTree<Siblings>> store,
+            BooleanSupplier isSyncing,
+            Time now) {
         this.self = self;
         this.writers = writers;
         this.dead = dead;
         this.store = store;
+        this.isSyncing = isSyncing;
         this.startedAt = now.wallMillis();
         this.changedAt = startedAt;
     }
@@ -67,9 +82,16 @@ public final class Census {
         writers.restored(!startedEmpty && entries.isEmpty(), previousRun != null);
     }
 
-    void membersChanged(Time now) {
+    void memberChanged(Origin member, MemberStatus status, Time now) {
         isCurrent = false;
         changedAt = now.wallMillis();
+        if (status == MemberStatus.DEAD) {
+            CensusEntry entry = get(member);
+            if (entry == null || !entry.isVoter()) {
+                unlisted.add(member);
+            }
+        }
+        unlisted.retainAll(dead.all());
     }
 
     DirectoryId storage() {
@@ -177,12 +199,18 @@ public final class Census {
      */
     int size() {
         refresh();
-        return Math.max(writers.expected(), Math.max(writers.recentPeak(), voters));
+        int listed = Math.max(voters, writers.present());
+        // The news of a leave must not lower the size ahead of the state that the member handed over.
+        int seen = isSyncing.getAsBoolean()
+                ? writers.recentPeak()
+                : Math.min(writers.recentPeak(), listed + unlisted.size());
+        return Math.max(writers.expected(), Math.max(listed, seen));
     }
 
     /** Returns how many absent members may be the other side of a partition. */
     int absentVoters() {
-        return Math.max(writers.recentPeak() - writers.present(), count(CensusEntry::counts));
+        int listed = count(CensusEntry::counts);
+        return Math.max(listed, Math.min(writers.recentPeak() - writers.present(), listed + unlisted.size()));
     }
 
     /** Returns how many members may hold confirmed writes, both present and absent. */
