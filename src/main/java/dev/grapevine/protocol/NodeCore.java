@@ -21,6 +21,7 @@ import dev.grapevine.protocol.frame.Relayed;
 import dev.grapevine.protocol.frame.StoreList;
 import dev.grapevine.protocol.health.HealthCore;
 import dev.grapevine.protocol.membership.SwimCore;
+import dev.grapevine.protocol.overlay.DeploymentGuard;
 import dev.grapevine.protocol.overlay.OverlayCore;
 import dev.grapevine.protocol.step.Capability;
 import dev.grapevine.protocol.step.DialFailure;
@@ -115,6 +116,7 @@ public final class NodeCore {
         this.tailLoss = new TailLossDetector(topics, joins, out, capabilities);
         this.relays = new RelayRouter(self, linked, topics, capabilities);
         this.stores = new AntiEntropyCore(self.origin(), settings.antiEntropy(), random, now, capabilities);
+        overlay.deployment().setStartingCheck(stores::lacksReadyPeer);
         this.rumors =
                 new StoreRumors(settings.rumors(), stores, () -> swim.present().size(), random, now);
         this.departure = new LeaveCoordinator(
@@ -552,6 +554,11 @@ public final class NodeCore {
         if (!changed.status().isPresent() || absence.voters() > 0) {
             reportAbsence(); // in the same step, so that the quorum never counts a smaller cluster
         }
+    }
+
+    /** Returns the check of whether a peer belongs to this deployment, for use between steps. */
+    public DeploymentGuard deployment() {
+        return overlay.deployment();
     }
 
     /** Returns the reason to refuse a link to a peer, based on its id and address, or null to admit it. */

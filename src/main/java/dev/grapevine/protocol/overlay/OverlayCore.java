@@ -52,6 +52,7 @@ public final class OverlayCore {
     private final MemberChangeHandler memberChanges;
     private final DialQueue queue;
     private final DialOutcomeHandler outcomes;
+    private final DeploymentGuard deployment;
     private boolean dialling;
     private long nextSweep;
 
@@ -83,6 +84,7 @@ public final class OverlayCore {
      */
     public OverlayCore(Member self, OverlaySettings settings, RandomGenerator random) {
         this.self = self;
+        this.deployment = new DeploymentGuard(self, targets);
         this.backoff = new DialBackoff(settings, random);
         this.lost = new LostMembers(settings.lostRetention().toNanos(), MAX_LOST);
         this.view = new PartialView(self.origin(), settings, backoff, random, present, links, targets, lost);
@@ -133,11 +135,14 @@ public final class OverlayCore {
             }
         }
         TreeSet<Address> fixed = new TreeSet<>(seeds.fixed());
+        TreeSet<Address> outdated = new TreeSet<>(seeds.outdated());
+        deployment.seeds(
+                seeds.seeds(), seedsAwaited || nothingNamed || !seeds.seeds().isEmpty());
         anyDiscovered = !fixed.containsAll(seeds.seeds());
         named.forEach(seed -> targets.at(seed, now.nanos()));
         for (DialTarget target : targets.all()) {
-            target.seed = named.contains(target.address);
-            target.discovered = target.seed && !fixed.contains(target.address);
+            Address address = target.address;
+            target.listed(named.contains(address), fixed.contains(address), outdated.contains(address), now.nanos());
         }
         step(now, out);
     }
@@ -286,6 +291,11 @@ public final class OverlayCore {
                 && !links.isLinkedAt(target.address);
     }
 
+    /** Returns the check of whether a peer belongs to this deployment. */
+    public DeploymentGuard deployment() {
+        return deployment;
+    }
+
     /** Makes the search wait for members that are starting, because they may be loading the cluster's state. */
     public void awaitStartingMembers() {
         awaitsStarting = true;
@@ -301,7 +311,8 @@ public final class OverlayCore {
                 .map(target -> target.refusal)
                 .filter(Objects::nonNull)
                 .toList();
-        boolean loading = awaitsStarting && unreached.stream().anyMatch(target -> target.starting);
+        boolean loading =
+                unreached.stream().anyMatch(target -> target.starting && (awaitsStarting || target.tentative));
         // A name that lists only this node may not list the others yet.
         boolean onlySelf =
                 anyDiscovered && links.isEmpty() && !targets.any(target -> target.discovered && !target.self);

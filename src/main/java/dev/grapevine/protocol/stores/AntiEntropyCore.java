@@ -417,6 +417,11 @@ public final class AntiEntropyCore {
         return readiness.isInProgress();
     }
 
+    /** Returns whether the initial sync is in progress and has no ready peer to sync from. */
+    public boolean lacksReadyPeer() {
+        return readiness.lacksReadyPeer();
+    }
+
     /** Returns whether readiness is waiting for unreached peers, as of the latest {@link #advanceInitialSync}. */
     public boolean isInGracePeriod() {
         return readiness.isInGracePeriod();

@@ -86,6 +86,10 @@ final class InitialSyncTracker {
         return joined && !filling.isReady();
     }
 
+    boolean lacksReadyPeer() {
+        return isInProgress() && reference == null;
+    }
+
     boolean isInGracePeriod() {
         return inGracePeriod;
     }

@@ -3,6 +3,7 @@ package dev.grapevine.transport.rsocket;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.grapevine.transport.LinkLimits;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
@@ -39,6 +40,18 @@ class FreshLookupTest {
         FreshLookup lookup = new FreshLookup(host -> List.of(host.equals("orders") ? self : other));
         assertThat(lookup.lookUp("orders", Duration.ofSeconds(29))).isEmpty();
         assertThat(lookup.lookUp("orders", Duration.ofSeconds(30))).containsExactly(self);
+    }
+
+    @Test
+    void theTransportTellsItsHostNameFromOtherNamesOfThisMachine() throws UnknownHostException {
+        String own = InetAddress.getLocalHost().getHostName();
+        RSocketTransport transport = RSocketTransport.create(LinkLimits.DEFAULT, "names");
+        try {
+            assertThat(transport.isOwnHostName(own).block()).isTrue();
+            assertThat(transport.isOwnHostName("127.0.0.1").block()).isFalse();
+        } finally {
+            transport.dispose().block();
+        }
     }
 
     @Test
