@@ -5,6 +5,7 @@ import dev.grapevine.clock.Dot;
 import dev.grapevine.crdt.CausalContext;
 import dev.grapevine.crdt.DotMap;
 import dev.grapevine.crdt.DotSet;
+import dev.grapevine.crdt.HeapWeights;
 import dev.grapevine.crdt.Sibling;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
@@ -27,6 +28,9 @@ final class Replay {
 
     private static final int BATCH_KEYS = 4096;
 
+    /** A map buffers its changes, and holds the values that they replace until it applies them. This bounds those of all maps. */
+    private static final int MAX_BUFFERED_BYTES = 8 << 20;
+
     private static final class Store {
         final DotMap map;
         long emptiedAt;
@@ -45,6 +49,7 @@ final class Replay {
     private @Nullable String staging;
     private SortedTree<Siblings> staged = DotMap.NOTHING;
     private long skipped;
+    private long bufferedBytes;
     private boolean hasLostRecords;
 
     void apply(String name, Operation operation) {
@@ -64,9 +69,16 @@ final class Replay {
         }
         Bytes value = operation.value();
         Sibling written = value == null ? null : new Sibling(dot, operation.stamp(), value);
+        Siblings replaced = operation.superseded().isEmpty() ? null : store.map.get(operation.key());
+        bufferedBytes +=
+                replaced == null ? 0 : HeapWeights.entry(operation.key().length(), replaced);
         store.map.apply(operation.key(), dot, written, operation.superseded());
         store.ranges = ranges;
         store.emptiedAt = 0;
+        if (bufferedBytes > MAX_BUFFERED_BYTES) {
+            stores.values().forEach(each -> each.map.entries());
+            bufferedBytes = 0;
+        }
     }
 
     private static int addedRanges(DotSet context, Dot dot) {
