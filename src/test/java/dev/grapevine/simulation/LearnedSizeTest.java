@@ -70,6 +70,31 @@ class LearnedSizeTest {
     }
 
     @Test
+    void aLeaveOnTheSmallerSideDoesNotLetNewMembersReplaceTheLargerSide() {
+        CensusCluster at = start(5, 3, 1);
+        // Rounds then fall between the leave and the end of its links.
+        at.cluster.faults().latency(Duration.ofMillis(50), Duration.ZERO);
+        Set<Integer> larger = Set.of(2, 3, 4);
+        at.cluster.partition(Set.of(0, 1), larger);
+        at.pass(DETECTED);
+
+        addApartFrom(larger, at);
+        at.stop(1);
+        addApartFrom(larger, at);
+
+        assertThat(at.confirms(0)).isFalse();
+        assertThat(at.confirms(2)).isTrue();
+    }
+
+    private static void addApartFrom(Set<Integer> others, CensusCluster at) {
+        int added = at.cluster.size();
+        at.cluster.grow(added + 1);
+        at.cluster.partition(Set.of(added), others);
+        at.await(at.cluster.node(added).ready());
+        at.pass(Duration.ofSeconds(5));
+    }
+
+    @Test
     void aNewMemberDoesNotGiveTheSmallerSideAMajority() {
         CensusCluster at = start(4, 3, 1);
         at.stop(1);

@@ -164,6 +164,12 @@ public final class Census {
         return entry.with(Status.MISSING, startedAt);
     }
 
+    /** Returns whether a member has left gracefully, according to its entry or to the membership. */
+    boolean hasLeft(Origin member) {
+        CensusEntry entry = get(member);
+        return dead.hasLeft(member) || (entry != null && entry.status() == Status.LEFT);
+    }
+
     /** Returns whether an entry is an earlier run with this member's id or directory. */
     boolean isPredecessor(CensusEntry entry) {
         Origin member = entry.member();

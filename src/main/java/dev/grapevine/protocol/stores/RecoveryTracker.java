@@ -139,8 +139,13 @@ final class RecoveryTracker {
     boolean hasSyncedWithEnough() {
         int size = size();
         int majority = size / 2 + 1;
-        return Collections.frequency(synced.values(), true) > size - majority
-                || syncedMembers() >= Math.max(majority, Math.min(size, knownMembers() - unlinked.size()));
+        // A peer that has left no longer counts toward the size, although its link may still be open.
+        List<Boolean> remaining = synced.entrySet().stream()
+                .filter(peer -> !census.hasLeft(peer.getKey()))
+                .map(Map.Entry::getValue)
+                .toList();
+        return Collections.frequency(remaining, true) > size - majority
+                || remaining.size() + 1 >= Math.max(majority, Math.min(size, knownMembers() - unlinked.size()));
     }
 
     void evaluate() {
