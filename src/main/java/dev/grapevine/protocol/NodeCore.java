@@ -225,6 +225,7 @@ public final class NodeCore {
         } else if (input instanceof Input.FlushKey flush) {
             stores.flushWrites(flush.store(), flush.key());
         } else if (input instanceof Input.HandOver) {
+            stores.stopWriting(now, out);
             departure.handOver(now);
         } else if (input instanceof Input.Confirm wanted) {
             stores.confirm(wanted, swim.present().keySet(), overlay.isPartial(), now, out);

@@ -145,6 +145,9 @@ public sealed interface Effect {
      */
     record WritesApplied(String store, int count, long lag) implements OfStore {}
 
+    /** A stale member held entries that the cluster had removed, and they were removed again. */
+    record StaleEntriesDropped(String store, int count) implements OfStore {}
+
     /** The progress of the initial sync changed. */
     record FillingChanged(Filling filling) implements OfStore {}
 

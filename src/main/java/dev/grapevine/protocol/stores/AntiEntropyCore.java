@@ -69,6 +69,7 @@ public final class AntiEntropyCore {
     private final CensusWriter censusWriter;
     private final RecoveryTracker recovery;
     private final InventorySync inventories;
+    private final HorizonPublisher horizons;
     private final PeerCapabilities capabilities;
     private long prunedAt;
 
@@ -108,20 +109,14 @@ public final class AntiEntropyCore {
         this.recovery = new RecoveryTracker(self, writers, census);
         this.censusWriter = new CensusWriter(self, census, recovery, writers, links, now);
         this.capabilities = capabilities;
-        this.stores = new StoreRegistry(
-                self,
-                settings,
-                limits,
-                random,
-                clock,
-                writers,
-                new StoreTombstones(absentees, limits.tombstones()),
-                capabilities);
+        StoreTombstones tombstones = new StoreTombstones(absentees, limits.tombstones());
+        this.stores = new StoreRegistry(self, settings, limits, random, clock, writers, tombstones, capabilities);
         this.readiness = new InitialSyncTracker(settings, stores);
         this.confirmations = new ConfirmationCoordinator(stores, links, recovery, capabilities);
         this.inventories = new InventorySync(stores, recovery);
         this.clocks = new ClockSkewDetector(settings.maxDrift().toMillis());
         this.localWriter = new LocalWriter(self, settings, stores, links);
+        this.horizons = new HorizonPublisher(stores, tombstones, localWriter, clock, now);
         this.frames = new StoreFrameHandler(inventories, stores, readiness, confirmations, clocks, links);
     }
 
@@ -160,6 +155,7 @@ public final class AntiEntropyCore {
                     PRUNE_INTERVAL_NANOS; // the earlier runs were too short to prune, and no digest has room for this
             // one
         }
+        horizons.apply(now, out);
         census.restored(restore);
     }
 
@@ -289,7 +285,8 @@ public final class AntiEntropyCore {
     /** Handles a frame. An invalid frame is rejected as a whole and has no effect on the state. */
     public void receive(Origin from, AntiEntropyFrame frame, Time now, Effects out) {
         frames.receive(from, frame, now, out);
-        localWriter.restorePresence(stores.get(frame.store()), now, out);
+        localWriter.followUp(stores.get(frame.store()), now, out);
+        horizons.apply(now, out);
     }
 
     /**
@@ -347,7 +344,8 @@ public final class AntiEntropyCore {
 
     /** Continues incremental work, in response to {@link Effect.Unfinished}. */
     public void proceed(Time now, Effects out) {
-        localWriter.restorePresence(stores.proceed(now, out), now, out);
+        localWriter.followUp(stores.proceed(now, out), now, out);
+        horizons.apply(now, out);
     }
 
     /** Returns whether an operation was applied locally. */
@@ -365,6 +363,7 @@ public final class AntiEntropyCore {
     public long untilTick(Time now) {
         boolean idle = confirmations.isEmpty()
                 && inventories.isIdle()
+                && horizons.isIdle()
                 && !readiness.isInProgress()
                 && stores.all().stream().allMatch(store -> store.sync().isIdle());
         long due = Long.MAX_VALUE;
@@ -390,6 +389,7 @@ public final class AntiEntropyCore {
         }
         stores.askToProceed(out);
         stores.compact(links.isEmpty(), now);
+        horizons.tick(now, out);
     }
 
     private boolean isSyncing() {
@@ -493,6 +493,12 @@ public final class AntiEntropyCore {
                 && absentees.areFewerThan(members.size(), now)) {
             full.forEach(store -> store.sync().prune(members, absentees.all(), links, out));
         }
+    }
+
+    /** Handles the end of this member's writes, ahead of the last handover. */
+    public void stopWriting(Time now, Effects out) {
+        flushWrites();
+        horizons.stop(now, out);
     }
 
     /** Copies the applied operations of each store, as the fixed target of a handover. */

@@ -9,6 +9,7 @@ import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.Time;
+import dev.grapevine.protocol.stores.replica.HorizonTable;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -19,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * Pulls the list of all stores, including tombstones, from each newly linked peer, and fetches what is missing locally.
  *
  * <p>Peers are queried one at a time: after the first, the tombstones usually have the same hash and are not listed
- * again. The next page is requested when the previous one is applied, which bounds the memory.
+ * again. The next page is requested when the previous one is applied, which bounds the memory. Horizons decide which
+ * tombstones may be evicted, so they are listed ahead, on a first page with a single other store.
  */
 final class InventorySync {
 
@@ -70,13 +72,18 @@ final class InventorySync {
 
     void answer(Origin from, InventoryQuery query, Effects out) {
         boolean withTombstones = query.emptiedSum() != stores.emptiedSum();
+        boolean withHorizons = query.store().equals(InventoryQuery.FIRST) && stores.get(HorizonTable.STORE) != null;
+        int maxBytes = withHorizons ? 0 : PAGE_BYTES;
         List<Inventory.Item> items = new ArrayList<>();
         int bytes = 0;
         Inventory.Item item = stores.item(query.store(), withTombstones);
-        while (item != null && (items.isEmpty() || bytes + item.size() <= PAGE_BYTES)) {
+        while (item != null && (items.isEmpty() || bytes + item.size() <= maxBytes)) {
             items.add(item);
             bytes += item.size();
             item = stores.item(item.name() + InventoryQuery.FIRST, withTombstones);
+        }
+        if (withHorizons) {
+            items.add(new Inventory.Item(HorizonTable.STORE, stores.context(HorizonTable.STORE), 0));
         }
         String next = item == null ? null : item.name();
         Inventory page = new Inventory(query.store(), next, !recovery.isRecovered(), recovery.knownMembers(), items);

@@ -52,6 +52,8 @@ final class AntiEntropyPipeline {
             observer.writesApplied(TypedValue.name(applied.store()), applied.count(), Duration.ofMillis(applied.lag()));
         } else if (effect instanceof Effect.Compared compared) {
             observer.compared(views.comparisons().compared(compared));
+        } else if (effect instanceof Effect.StaleEntriesDropped dropped) {
+            log.staleEntriesDropped(TypedValue.name(dropped.store()), dropped.count());
         } else if (effect instanceof Effect.FillingChanged changed) {
             log.fillingChanged(changed.filling());
             views.fillingChanged(changed.filling());

@@ -85,6 +85,14 @@ final class NodeLog {
         return refusals;
     }
 
+    void staleEntriesDropped(String store, int count) {
+        log.info(
+                "{}: dropped {} stale entries of '{}', which the cluster had already removed",
+                node,
+                count,
+                LogSanitizer.sanitize(store));
+    }
+
     void seedsChanged(List<Address> addresses) {
         seeds = addresses;
     }

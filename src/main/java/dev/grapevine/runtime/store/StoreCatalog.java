@@ -5,6 +5,7 @@ import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.crdt.TypedValue;
 import dev.grapevine.protocol.jobs.JobFormat;
 import dev.grapevine.protocol.stores.Census;
+import dev.grapevine.protocol.stores.replica.HorizonTable;
 import dev.grapevine.replicated.StoreStats;
 import dev.grapevine.runtime.support.LogSanitizer;
 import java.util.Comparator;
@@ -23,8 +24,13 @@ public final class StoreCatalog {
     static final int STORE_BYTES = 4096;
 
     /** The library's own stores, which are not listed, dropped or refused a write. */
-    private static final List<String> INTERNAL =
-            List.of(JobFormat.STORE, Census.STORE, "grapevine.responders", "vertx.nodes", "vertx.consumers");
+    private static final List<String> INTERNAL = List.of(
+            JobFormat.STORE,
+            Census.STORE,
+            HorizonTable.STORE,
+            "grapevine.responders",
+            "vertx.nodes",
+            "vertx.consumers");
 
     private record Stats(String name, String type, long entries, long bytes) implements StoreStats {
 

@@ -4,11 +4,13 @@ import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.crdt.TypedValue;
 import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.stores.replica.HorizonTable;
 import dev.grapevine.runtime.support.DrainSubscription;
 import dev.grapevine.runtime.support.LogSanitizer;
 import dev.grapevine.runtime.support.WeakValueCache;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -83,7 +85,9 @@ public final class StoreViews {
 
     /** Returns the view of a store, creating it if necessary. Thread-safe. */
     public StoreView of(String store) {
-        StoreView view = views.of(store, () -> new StoreView(retained));
+        // The retained views count against the limit of stores, which the library's horizons must not.
+        StoreView view =
+                views.of(store, () -> new StoreView(store.equals(HorizonTable.STORE) ? new HashSet<>() : retained));
         if (completed) {
             view.complete();
         }

@@ -172,6 +172,13 @@ final class StoreSweeper {
                                 && other.stamp().compareTo(plain.stamp()) > 0);
     }
 
+    /** Finds all matching values, in a single pass. */
+    List<Removal> matching(Predicate<Sibling> isObsolete) {
+        List<Removal> removals = new ArrayList<>(0);
+        map.entries().iterator(null).forEachRemaining(entry -> collect(entry, removals, isObsolete));
+        return removals;
+    }
+
     void findRenewals() {
         renewalCursor = Bytes.EMPTY;
     }
