@@ -86,6 +86,22 @@ class LearnedSizeTest {
         assertThat(at.confirms(2)).isTrue();
     }
 
+    @Test
+    void aMemberThatWasReplacedAndReturnedCountsInTheNextPartition() {
+        CensusCluster at = start(3, 3, 1);
+        at.cluster.partition(Set.of(0, 1), Set.of(2));
+        at.pass(DETECTED);
+        addApartFrom(Set.of(2), at);
+        at.cluster.heal();
+        at.pass(DETECTED);
+
+        at.cluster.partition(Set.of(0, 3), Set.of(1, 2));
+        at.pass(DETECTED);
+
+        assertThat(at.confirms(0)).isFalse();
+        assertThat(at.confirms(1)).isFalse();
+    }
+
     private static void addApartFrom(Set<Integer> others, CensusCluster at) {
         int added = at.cluster.size();
         at.cluster.grow(added + 1);

@@ -86,6 +86,8 @@ final class CensusWriter {
         if (own == null || !own.counts()) {
             isPlaced = false;
             replaced = null;
+        } else if (replaced != null && writers.isRunning(replaced.id())) {
+            replaced = null; // it has its own place again, which a later absence does not pass to this member
         }
         boolean isVoter = recovery.isRecovered() || (own != null && own.isVoter());
         for (CensusEntry entry : census.all()) {
