@@ -27,6 +27,7 @@ import dev.grapevine.replicated.ReplicatedSet;
 import dev.grapevine.replicated.StoreStats;
 import dev.grapevine.request.Service;
 import dev.grapevine.runtime.call.CallRuntime;
+import dev.grapevine.runtime.node.BackupWriter;
 import dev.grapevine.runtime.node.DataTypeFactory;
 import dev.grapevine.runtime.node.HandleRegistry;
 import dev.grapevine.runtime.node.JoinLeaveCoordinator;
@@ -46,6 +47,7 @@ import dev.grapevine.tls.TlsStatus;
 import dev.grapevine.topic.Order;
 import dev.grapevine.topic.Topic;
 import dev.grapevine.topic.TopicPattern;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -69,6 +71,7 @@ final class DefaultGrapevine implements Grapevine {
     private final HandleRegistry handles;
     private final CallRuntime calls;
     private final NodeStorage storage;
+    private final BackupWriter backups;
     private final DataTypeFactory dataTypes;
     private final StoreDropper dropper;
     private final JoinLeaveCoordinator joinLeave;
@@ -86,6 +89,7 @@ final class DefaultGrapevine implements Grapevine {
         this.handles = node.handles();
         this.calls = node.calls();
         this.storage = node.storage();
+        this.backups = new BackupWriter(node);
         this.dataTypes = new DataTypeFactory(node);
         this.dropper = new StoreDropper(views.stores(), node.ingress());
         this.joinLeave = new JoinLeaveCoordinator(node);
@@ -191,6 +195,11 @@ final class DefaultGrapevine implements Grapevine {
     @Override
     public Optional<StorageStatus> currentStorage() {
         return storage.status();
+    }
+
+    @Override
+    public Mono<Void> backup(Path directory) {
+        return ready().then(backups.write(Objects.requireNonNull(directory, "directory")));
     }
 
     @Override

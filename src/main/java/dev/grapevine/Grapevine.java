@@ -28,6 +28,7 @@ import dev.grapevine.tls.TlsStatus;
 import dev.grapevine.topic.Order;
 import dev.grapevine.topic.Topic;
 import dev.grapevine.topic.TopicPattern;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -297,6 +298,22 @@ public interface Grapevine {
     /** {@return the status of this node's storage, or empty if it has none or is not bound yet} */
     default Optional<StorageStatus> currentStorage() {
         return Optional.empty();
+    }
+
+    /**
+     * Writes the maps, the other data types and the enqueued jobs to a new directory, from which a node can start as from
+     * its storage directory. This node needs no storage of its own. Waits until it is {@linkplain #ready() ready}.
+     *
+     * <p>The backup is this member's state at one instant, and includes every write that completed on it before the
+     * subscription. The node keeps running meanwhile. The directory appears only once it is complete and on disk.
+     *
+     * @param directory must not exist or lie within a storage directory; its parents are created if necessary
+     * @return a {@code Mono} that completes when the backup is on disk. It fails with a {@link
+     *     dev.grapevine.storage.StorageException} if the directory is refused or cannot be written, and with an {@link
+     *     IllegalStateException} if this node has stopped or is writing another backup
+     */
+    default Mono<Void> backup(Path directory) {
+        return Mono.error(new UnsupportedOperationException(getClass().getName() + " does not support backups"));
     }
 
     /** {@return the TLS status of this node's links, or empty if TLS is disabled or the node is not bound yet} */

@@ -36,6 +36,7 @@ final class UnknownPropertyDetector {
             GrapevineTracingAutoConfiguration.ENABLED,
             "grapevine.workers.enabled",
             NodeFactory.STATE_BUDGET,
+            StorageConfigurer.BACKUP_PATH,
             "grapevine.service",
             "grapevine.port");
 

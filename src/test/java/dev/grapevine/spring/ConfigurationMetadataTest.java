@@ -40,6 +40,7 @@ class ConfigurationMetadataTest {
                         "grapevine.maps.ready-timeout",
                         "grapevine.maps.hand-over-timeout",
                         "grapevine.state.budget",
+                        "grapevine.backup.path",
                         "grapevine.storage.path",
                         "grapevine.storage.sync",
                         "grapevine.tls.bundle",

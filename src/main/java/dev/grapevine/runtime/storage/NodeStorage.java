@@ -11,6 +11,7 @@ import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.ingress.WriteBarrier;
 import dev.grapevine.runtime.storage.StorageThreads.Outcome;
 import dev.grapevine.runtime.support.CommandQueue;
+import dev.grapevine.runtime.support.StoppedErrors;
 import dev.grapevine.storage.Disk;
 import dev.grapevine.storage.StorageException;
 import dev.grapevine.storage.StorageStatus;
@@ -42,6 +43,8 @@ public final class NodeStorage implements WriteBarrier {
     // Confined to the event loop.
     private @Nullable Loaded loaded;
     private List<StoredState> stores = List.of();
+    /** Null unless the core is running. */
+    private @Nullable NodeCore core;
 
     private volatile @Nullable JournalWriter writer;
 
@@ -117,6 +120,7 @@ public final class NodeStorage implements WriteBarrier {
 
     /** Begins to store the journal of a core. */
     public void connect(Scheduler eventLoop, CommandQueue commands, NodeCore core) {
+        this.core = core;
         if (loaded != null) {
             writer = new JournalWriter(
                     loaded.directory,
@@ -132,6 +136,14 @@ public final class NodeStorage implements WriteBarrier {
         }
     }
 
+    /** Returns the state of the stores, with or without a disk. Call on the event loop. */
+    public List<StoredState> capture() {
+        if (core == null) {
+            throw StoppedErrors.create();
+        }
+        return core.capture();
+    }
+
     /** Queues the changes of a step. */
     public void append(Effect.Journaled changes) {
         if (writer != null) {
@@ -141,6 +153,7 @@ public final class NodeStorage implements WriteBarrier {
 
     /** Records that a step has failed, after which the core's state must not replace what is stored. */
     public void coreFailed(Throwable error) {
+        core = null;
         if (writer != null) {
             writer.coreFailed(error);
         }

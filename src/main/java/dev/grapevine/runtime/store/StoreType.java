@@ -30,6 +30,12 @@ public enum StoreType {
         return this == MAP || this == EXPIRING_MAP;
     }
 
+    /** Returns the label of a store, given one of its values. */
+    public static String labelOf(String store, Bytes value) {
+        StoreType type = TypedValue.isTyped(store) ? of(value) : MAP;
+        return type == null ? "unknown" : type.label();
+    }
+
     /** Returns the type as operators see it in the list of stores. */
     String label() {
         return label;

@@ -31,6 +31,7 @@ import dev.grapevine.tls.TlsStatus;
 import dev.grapevine.topic.Order;
 import dev.grapevine.topic.Topic;
 import dev.grapevine.topic.TopicPattern;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -189,6 +190,11 @@ public final class RestartableGrapevine implements Grapevine {
     @Override
     public Optional<StorageStatus> currentStorage() {
         return node.currentStorage();
+    }
+
+    @Override
+    public Mono<Void> backup(Path directory) {
+        return Mono.defer(() -> node.backup(directory));
     }
 
     @Override

@@ -58,7 +58,6 @@ final class DirectoryLoader {
     record Tail(FileName log, long from, long to) {}
 
     private final DiskAccess disk;
-    private final String cluster;
     private final LoadListener listener;
     private final RecordReader records = new RecordReader();
     private final TreeMap<FileName, Long> files = new TreeMap<>();
@@ -68,6 +67,7 @@ final class DirectoryLoader {
     /** The offset of the first damage in each file that has some. */
     private final TreeMap<FileName, Long> damage = new TreeMap<>();
 
+    private @Nullable String cluster;
     private Replay replay = new Replay();
     private @Nullable Origin lastWriter;
     private @Nullable Tail tail;
@@ -75,7 +75,8 @@ final class DirectoryLoader {
     private long read;
     private long total;
 
-    DirectoryLoader(DiskAccess disk, String cluster, LoadListener listener) {
+    /** Without a cluster, it is that of the first file. */
+    DirectoryLoader(DiskAccess disk, @Nullable String cluster, LoadListener listener) {
         this.disk = disk;
         this.cluster = cluster;
         this.listener = listener;
@@ -122,6 +123,11 @@ final class DirectoryLoader {
         }
     }
 
+    /** Returns the cluster of the loaded files, or null if none has a header. */
+    @Nullable String cluster() {
+        return cluster;
+    }
+
     private static boolean isTemporary(FileName name) {
         return name.suffix().equals(FileName.TEMPORARY);
     }
@@ -155,6 +161,7 @@ final class DirectoryLoader {
                                 + ". Use the newer release that wrote it, or an empty directory");
             }
             FileHeader header = records.header(block);
+            cluster = cluster == null ? header.cluster() : cluster;
             if (!header.cluster().equals(cluster)) {
                 throw refusal(
                         name,

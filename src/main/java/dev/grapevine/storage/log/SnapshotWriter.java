@@ -70,6 +70,16 @@ public final class SnapshotWriter {
         return !hasMore;
     }
 
+    /** Writes the whole snapshot or leaves nothing of it, and returns its size. */
+    long writeAll() {
+        try {
+            while (!writeSlice()) {}
+            return length;
+        } finally {
+            abort();
+        }
+    }
+
     private Output create() {
         files.deleteFallback();
         BlockWriter blocks = new BlockWriter(disk, name);

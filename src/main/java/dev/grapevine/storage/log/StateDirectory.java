@@ -344,18 +344,13 @@ public final class StateDirectory {
             disk.run("use the storage directory", DiskAccess.DIRECTORY, disk.disk()::lock);
         }
         listOwnFiles();
-        SnapshotWriter snapshot = nextSnapshot(stores);
-        try {
-            while (!snapshot.writeSlice()) {}
-        } finally {
-            snapshot.abort();
-        }
+        long bytes = nextSnapshot(stores).writeAll();
         log = nextLog();
         verify();
         recordPosition();
         writeRecord(false); // the directory may be another one
         startFailure = null;
-        return snapshot.length();
+        return bytes;
     }
 
     private SnapshotWriter nextSnapshot(List<StoredState> stores) {
