@@ -4,6 +4,7 @@ import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.crdt.TypedValue;
 import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.stores.Census;
 import dev.grapevine.protocol.stores.replica.HorizonTable;
 import dev.grapevine.runtime.support.DrainSubscription;
 import dev.grapevine.runtime.support.LogSanitizer;
@@ -85,9 +86,9 @@ public final class StoreViews {
 
     /** Returns the view of a store, creating it if necessary. Thread-safe. */
     public StoreView of(String store) {
-        // The retained views count against the limit of stores, which the library's horizons must not.
-        StoreView view =
-                views.of(store, () -> new StoreView(store.equals(HorizonTable.STORE) ? new HashSet<>() : retained));
+        // The retained views count against the limit of stores, which the census and the horizons must not.
+        boolean isExempt = store.equals(Census.STORE) || store.equals(HorizonTable.STORE);
+        StoreView view = views.of(store, () -> new StoreView(isExempt ? new HashSet<>() : retained));
         if (completed) {
             view.complete();
         }
