@@ -2,8 +2,6 @@ package dev.grapevine.simulation;
 
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.observe.GrapevineObserver;
-import dev.grapevine.protocol.stores.Census;
-import dev.grapevine.protocol.stores.replica.HorizonTable;
 import dev.grapevine.replicated.NotConfirmedException;
 import dev.grapevine.replicated.ReplicatedMap;
 import java.time.Duration;
@@ -83,7 +81,6 @@ abstract class StateScenario {
         names.clear();
         pass(30);
         watchers.forEach(Disposable::dispose);
-        names.removeAll(Set.of(Census.STORE, HorizonTable.STORE));
         return names;
     }
 }

@@ -84,11 +84,15 @@ public final class StoreViews {
         return tracker;
     }
 
+    /** Returns whether a store holds what the replication itself needs, which users do not see. */
+    public static boolean isBookkeeping(String store) {
+        return store.equals(Census.STORE) || store.equals(HorizonTable.STORE);
+    }
+
     /** Returns the view of a store, creating it if necessary. Thread-safe. */
     public StoreView of(String store) {
         // The retained views count against the limit of stores, which the census and the horizons must not.
-        boolean isExempt = store.equals(Census.STORE) || store.equals(HorizonTable.STORE);
-        StoreView view = views.of(store, () -> new StoreView(isExempt ? new HashSet<>() : retained));
+        StoreView view = views.of(store, () -> new StoreView(isBookkeeping(store) ? new HashSet<>() : retained));
         if (completed) {
             view.complete();
         }
