@@ -225,6 +225,9 @@ final class AntiEntropyWire {
             ContextWire.writeForgotten(out, item.context());
             out.close(block);
         }
+        if (page.restarted()) {
+            out.writeBoolean(true);
+        }
     }
 
     static Inventory readInventory(WireReader in) {
@@ -241,7 +244,8 @@ final class AntiEntropyWire {
             items[i] = new Inventory.Item(name, ContextWire.readForgotten(in, ContextWire.read(in)), emptiedAt);
             in.close(block);
         }
-        return new Inventory(store, next, recovering, members, ValueWire.listOf(items));
+        boolean restarted = in.remaining() > 0 && in.readBoolean("restarted");
+        return new Inventory(store, next, recovering, members, ValueWire.listOf(items), restarted);
     }
 
     static StateOffer readOffer(WireReader in) {

@@ -210,6 +210,50 @@ class LearnedSizeTest {
     }
 
     @Test
+    void membersThatWereReplacedDuringASplitLoseTheirVotesUntilTheyMeetAMajority() {
+        CensusCluster at = start(7, 5, 1);
+        at.stop(5, 6);
+        Partition first = at.cluster.partition(Set.of(0, 1, 2, 5, 6), Set.of(3, 4));
+        at.pass(DETECTED);
+        at.start(5, 6);
+        at.pass(Duration.ofSeconds(5));
+
+        at.cluster.partition(Set.of(0, 5, 6), Set.of(1, 2, 3, 4));
+        first.heal();
+        at.pass(DETECTED);
+
+        assertThat(at.confirms(0)).isTrue();
+        assertThat(at.cluster.node(3).members()).hasSize(4);
+        assertThat(at.catchesUp(3)).isFalse();
+
+        at.cluster.heal();
+        at.pass(DETECTED);
+        at.crash(0, 5, 6);
+        assertThat(at.confirms(3)).isTrue();
+    }
+
+    @Test
+    void aReplacementWinsOverWhatTheSmallerSideRecordedMeanwhile() {
+        CensusCluster at = start(5, 3, 1);
+        at.stop(3, 4);
+        at.cluster.partition(Set.of(0, 1, 3, 4), Set.of(2));
+        at.pass(DETECTED);
+        at.start(3);
+        at.cluster.partition(Set.of(0, 3, 4), Set.of(1));
+        at.pass(DETECTED);
+        at.start(4);
+        at.pass(Duration.ofMinutes(5));
+
+        at.cluster.heal();
+        at.cluster.partition(Set.of(3, 4), Set.of(0, 1, 2));
+        at.pass(DETECTED);
+
+        assertThat(at.confirms(3)).isTrue();
+        assertThat(at.catchesUp(0)).isFalse();
+        assertThat(at.cluster.node(0).currentQuorum().isMajority()).isFalse();
+    }
+
+    @Test
     void aMemberThatWasReplacedDuringASplitCompletesNoSecondMajority() {
         Seeds.run("LearnedSizeTest", 20, seed -> {
             CensusCluster at = start(4, 3, seed);

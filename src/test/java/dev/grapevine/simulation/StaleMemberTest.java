@@ -108,6 +108,21 @@ class StaleMemberTest {
         assertThat(loaded.get()).isEqualTo(2 * SESSIONS);
     }
 
+    @Test
+    void aMajorityFreesExpiredEntriesOnceNoMissingMemberCanHaveExtendedThem() {
+        CensusCluster at = start(4, 3);
+        putSessions(at, "", Duration.ofMinutes(2));
+        at.pass(Duration.ofSeconds(2));
+        at.crash(0, 1, 2, 3);
+        at.start(0, 1, 2);
+
+        at.pass(Duration.ofMinutes(6));
+        at.stop(0);
+        at.start(0);
+
+        assertThat(loaded.get()).isZero();
+    }
+
     private static void runOften(CensusCluster at) {
         for (int run = 0; run < 6; run++) {
             putSessions(at, run + "/", Duration.ofMinutes(1));

@@ -7,10 +7,13 @@ import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.storage.SyncPolicy;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which members with storage vote, and when one with an empty directory is ready. */
 class StoredVoterTest {
@@ -104,14 +107,77 @@ class StoredVoterTest {
     }
 
     @Test
-    void aClusterRestoredFromOneBackupHasAMajorityOfItsOwnMembers() {
-        CensusCluster at = start(3, SyncPolicy.ALWAYS);
+    void theVolumesOfAScaleDownFormNoMajorityWithoutTheMembersThatOutlivedThem() {
+        CensusCluster at = start(5, SyncPolicy.ALWAYS);
+        at.stop(4, 3, 2);
+        assertThat(at.confirms(0, "new")).isTrue();
+        at.stop(1, 0);
+
+        at.start(2, 3, 4);
+        at.pass(Duration.ofMinutes(2));
+        assertThat(at.catchesUp(2)).isFalse();
+
+        at.start(0);
+        assertThat(at.catchesUp(3)).isTrue();
+        assertThat(at.config(3).get("key")).isEqualTo("new");
+    }
+
+    @Test
+    void oldVolumesGiveTheSmallerSideOfASplitNoMajority() {
+        CensusCluster at = start(7, SyncPolicy.EVERY_SECOND);
+        at.stop(5, 6);
+        at.cluster.partition(Set.of(0, 1, 2), Set.of(3, 4, 5, 6));
+        at.pass(Duration.ofSeconds(30));
+
+        at.start(5, 6);
+
+        assertThat(at.confirms(0)).isTrue();
+        assertThat(at.confirms(3)).isFalse();
+        assertThat(at.cluster.node(3).currentQuorum().isMajority()).isFalse();
+    }
+
+    @Tag("full")
+    @Test
+    void afterAPowerCutTwoOfThreeWaitAnHourForTheThird() {
+        CensusCluster at = start(3, SyncPolicy.EVERY_SECOND);
+        at.cluster.faults().cutAllPower();
+        at.start(0, 1);
+
+        at.pass(Duration.ofMinutes(58));
+        assertThat(at.confirms(0)).isFalse();
+        at.pass(Duration.ofMinutes(3));
+        assertThat(at.confirms(0)).isTrue();
+    }
+
+    @Test
+    void anEmptyMemberDoesNotTakeOldVolumesForTheMembersThatOutlivedThem() {
+        CensusCluster at = start(5, SyncPolicy.EVERY_SECOND);
+        at.stop(4, 3);
+        at.await(at.config(0).put("colour", "red"));
+        at.stop(2, 1, 0);
+        at.cluster.disk(2).wipe();
+
+        at.cluster.replace(2);
+        at.start(3, 4);
+        at.pass(Duration.ofSeconds(30));
+        assertThat(at.cluster.node(2).currentFilling().isReady()).isFalse();
+
+        at.start(0, 1);
+        at.await(at.cluster.node(2).ready());
+        assertThat(at.cluster.node(2).currentFilling()).isEqualTo(Filling.FILLED);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {3, 7})
+    void aClusterRestoredFromOneBackupHasAMajorityOfItsOwnMembers(int membersInBackup) {
+        CensusCluster at = start(membersInBackup, SyncPolicy.ALWAYS);
         Map<String, byte[]> backup = at.cluster.disk(0).copy();
-        at.stop(0, 1, 2);
+        at.stop(IntStream.range(0, membersInBackup).toArray());
         IntStream.range(0, 3).forEach(member -> at.cluster.disk(member).wipe());
         at.cluster.disk(1).restore(backup);
 
         at.start(0, 1, 2);
+        assertThat(at.cluster.node(0).currentFilling()).isEqualTo(Filling.FILLED);
         at.pass(Duration.ofSeconds(5));
         at.crash(1);
 

@@ -380,9 +380,21 @@ public sealed interface AntiEntropyFrame extends Frame {
      * @param recovering as in {@link Applied}
      * @param knownMembers how many members may hold state, as far as the sender knows
      * @param items at most {@value #MAX_ENTRIES}
+     * @param restarted whether the sender continues an earlier run in the same directory
      */
-    record Inventory(String store, @Nullable String next, boolean recovering, int knownMembers, List<Item> items)
+    record Inventory(
+            String store,
+            @Nullable String next,
+            boolean recovering,
+            int knownMembers,
+            List<Item> items,
+            boolean restarted)
             implements AntiEntropyFrame {
+        /** Creates the page of a new member. */
+        public Inventory(String store, @Nullable String next, boolean recovering, int knownMembers, List<Item> items) {
+            this(store, next, recovering, knownMembers, items, false);
+        }
+
         /**
          * A store and the operations applied to it.
          *

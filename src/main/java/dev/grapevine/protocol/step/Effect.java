@@ -89,7 +89,7 @@ public sealed interface Effect {
     /**
      * What is known about the members that are not present has changed.
      *
-     * @param voters how many of them count toward the size of the cluster
+     * @param voters how many of them the present members must outnumber to be a majority
      * @param mayBeStale whether one of them may have stored newer state than the present members
      * @param awaited how many of them this member's readiness waits for, because its directory is empty
      */

@@ -260,7 +260,7 @@ public final class AntiEntropyCore {
         if (capabilities.supports(peer, Capability.INVENTORY)) {
             inventories.linkUp(peer, now, out);
         } else {
-            recovery.synced(peer, true); // an older release offers no more than the initial sync
+            recovery.synced(peer, true, false); // an older release offers no more than the initial sync
         }
     }
 
@@ -378,7 +378,7 @@ public final class AntiEntropyCore {
 
     /** Runs the anti-entropy rounds that are due, and handles stalled transfers. */
     public void tick(Time now, Effects out) {
-        writers.tick(now, census.renewalHorizon(), isSyncing());
+        writers.tick(now, census.renewalHorizon(), census.isMinority(), isSyncing());
         inventories.tick(now, out);
         recovery.evaluate();
         long idle = 2 * settings.transferTimeout().toNanos();
@@ -409,7 +409,7 @@ public final class AntiEntropyCore {
 
     /** Returns what is known about the members that are not present. */
     public Effect.AbsenceChanged absence() {
-        return new Effect.AbsenceChanged(census.absentVoters(), census.mayBeStale(), readiness.awaitedMembers());
+        return new Effect.AbsenceChanged(recovery.opposingMembers(), census.mayBeStale(), readiness.awaitedMembers());
     }
 
     /** Returns whether the initial sync is in progress: this member has joined but is not ready yet. */
@@ -435,7 +435,7 @@ public final class AntiEntropyCore {
     public void advanceInitialSync(PeerSearch search, Predicate<Origin> knowsMembers, Time now, Effects out) {
         boolean wasRefused = readiness.isRefused();
         boolean lacksState = !search.standalone() && census.lacksStoredState(readiness.hasReadyPeer());
-        readiness.awaitMembers(lacksState ? Math.max(0, writers.expected() - recovery.syncedMembers()) : 0);
+        readiness.awaitMembers(lacksState && writers.expected() > 0 ? recovery.unaccountedMembers() : 0);
         if (readiness.evaluate(
                 search,
                 knowsMembers.and(peer -> !inventories.isPending(peer)),

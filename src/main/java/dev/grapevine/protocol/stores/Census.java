@@ -1,5 +1,7 @@
 package dev.grapevine.protocol.stores;
 
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.crdt.Sibling;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.membership.MemberStatus;
@@ -12,9 +14,11 @@ import dev.grapevine.protocol.stores.replica.DeadMembers;
 import dev.grapevine.protocol.stores.replica.WriterRegistry;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
@@ -53,6 +57,7 @@ public final class Census {
     private long changedAt;
     private DirectoryId storage = DirectoryId.NONE;
     private boolean startedEmpty;
+    private boolean isCopy;
 
     /** The latest earlier run in this member's directory, as that was loaded. */
     private @Nullable CensusEntry previousRun;
@@ -79,6 +84,7 @@ public final class Census {
         startedEmpty = restore.stores().isEmpty();
         isCurrent = false;
         previousRun = lastRunInDirectory();
+        isCopy = previousRun == null && !entries.isEmpty();
         writers.restored(!startedEmpty && entries.isEmpty(), previousRun != null);
     }
 
@@ -92,6 +98,16 @@ public final class Census {
             }
         }
         unlisted.retainAll(dead.all());
+    }
+
+    /** Returns whether this member continues an earlier run in the same directory. */
+    boolean isRestarted() {
+        return previousRun != null;
+    }
+
+    /** Returns whether this member has started from a backup, or from a copy of another member's directory. */
+    boolean isCopy() {
+        return isCopy;
     }
 
     DirectoryId storage() {
@@ -132,8 +148,7 @@ public final class Census {
             isCurrent = false;
             entries.clear();
             current.iterator(null).forEachRemaining(stored -> {
-                CensusEntry entry = CensusEntry.decode(
-                        stored.getKey(), stored.getValue().winner().value());
+                CensusEntry entry = merge(stored.getKey(), stored.getValue());
                 if (entry != null) {
                     entries.put(entry.member(), entry);
                 }
@@ -153,6 +168,17 @@ public final class Census {
         }
     }
 
+    /** A replacement wins over concurrent writes, because the side that made it has counted on it. */
+    private static @Nullable CensusEntry merge(Bytes key, Siblings values) {
+        return values.all().stream()
+                .sorted(Comparator.comparing(Sibling::stamp).thenComparing(Sibling::dot))
+                .map(value -> CensusEntry.decode(key, value.value()))
+                .filter(Objects::nonNull)
+                .reduce((earlier, later) ->
+                        earlier.replacement() != null && later.replacement() == null ? earlier : later)
+                .orElse(null);
+    }
+
     private CensusEntry observed(CensusEntry entry) {
         if (entry.status() != Status.LEFT && dead.hasLeft(entry.member())) {
             return entry.with(Status.LEFT, 0);
@@ -168,6 +194,17 @@ public final class Census {
     boolean hasLeft(Origin member) {
         CensusEntry entry = get(member);
         return dead.hasLeft(member) || (entry != null && entry.status() == Status.LEFT);
+    }
+
+    /** Returns whether a member's entry denies it the vote that it may have had. */
+    boolean hasLostVote(Origin member) {
+        CensusEntry entry = get(member);
+        return entry != null && !entry.counts();
+    }
+
+    /** Returns whether an earlier run of this member still counts. */
+    boolean inheritsVote() {
+        return all().stream().anyMatch(entry -> isPredecessor(entry) && entry.counts());
     }
 
     /** Returns whether an entry is an earlier run with this member's id or directory. */
@@ -213,6 +250,17 @@ public final class Census {
         return Math.max(writers.expected(), Math.max(listed, seen));
     }
 
+    /** Returns how many members have a vote on record. */
+    int voters() {
+        refresh();
+        return voters;
+    }
+
+    /** Returns whether the absent voters could confirm writes among themselves. */
+    boolean mayAbsentBeMajority() {
+        return 2 * count(CensusEntry::counts) > Math.max(writers.expected(), voters);
+    }
+
     /** Returns how many absent members may be the other side of a partition. */
     int absentVoters() {
         int listed = count(CensusEntry::counts);
@@ -229,9 +277,13 @@ public final class Census {
         return 2 * writers.present() <= Math.max(writers.expected(), writers.present() + absentVoters());
     }
 
-    /** Returns whether a member that still counts, or has only just been missed, may have stored newer state. */
+    /** Returns how many members that still count, or have only just been missed, may have stored newer state. */
+    int missing() {
+        return count(entry -> entry.status() == Status.MISSING && (entry.counts() || entry.absentMinutes() == 0));
+    }
+
     boolean mayBeStale() {
-        return count(entry -> entry.status() == Status.MISSING && (entry.counts() || entry.absentMinutes() == 0)) > 0;
+        return missing() > 0;
     }
 
     /**

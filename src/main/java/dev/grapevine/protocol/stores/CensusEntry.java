@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * One run of a member in the {@link Census}. Its encoding is stored data.
  *
  * @param isVoter whether a majority may have included this run, or one that it continues
- * @param storage its directory; the history is 0 until this run itself may vote
+ * @param storage its directory; the history is 0 unless its next run may vote without a sync
  * @param absentSince the wall-clock time after which it has received no write; 0 unless it is lost or missing
  * @param absentMinutes for how long other members have run without it
  * @param replacement the member that votes in its place

@@ -68,6 +68,9 @@ final class CensusWriter {
         if (!census.absent().isEmpty() && isOldest()) {
             census.absent().forEach(entry -> maintain(entry, isAging));
         }
+        if (recovery.isRestoredCluster()) {
+            census.absent().stream().filter(CensusEntry::holdsVote).forEach(entry -> put(entry.replacedBy(self)));
+        }
         keepOwnEntry();
         return take();
     }
@@ -76,7 +79,10 @@ final class CensusWriter {
     List<Input.Write> leave() {
         CensusEntry own = census.get(self);
         if (own != null) {
-            put(own.with(Status.LEFT, 0));
+            // A leave that lowers the size leaves no place to which the next run could return.
+            boolean keepsPlace = census.voters() <= writers.expected();
+            put(CensusEntry.running(self, own.isVoter(), storage(keepsPlace && recovery.votes()))
+                    .with(Status.LEFT, 0));
         }
         return take();
     }
@@ -89,7 +95,7 @@ final class CensusWriter {
         } else if (replaced != null && writers.isRunning(replaced.id())) {
             replaced = null; // it has its own place again, which a later absence does not pass to this member
         }
-        boolean isVoter = recovery.isRecovered() || (own != null && own.isVoter());
+        boolean isVoter = recovery.isRecovered() || (own != null && own.counts());
         for (CensusEntry entry : census.all()) {
             if (census.isPredecessor(entry) && !writers.isPresent(entry.member())) {
                 isVoter |= entry.counts();
@@ -101,9 +107,12 @@ final class CensusWriter {
             isPlaced = true;
             replaceAbsentVoter();
         }
+        put(CensusEntry.running(self, isVoter, storage(recovery.isRecovered())));
+    }
+
+    private DirectoryId storage(boolean nextRunMayVote) {
         DirectoryId storage = census.storage();
-        put(CensusEntry.running(
-                self, isVoter, recovery.isRecovered() ? storage : new DirectoryId(storage.directory(), 0)));
+        return nextRunMayVote ? storage : new DirectoryId(storage.directory(), 0);
     }
 
     /** Returns whether a concurrent write, such as another new member's, has undone this member's replacement. */
@@ -145,7 +154,10 @@ final class CensusWriter {
         if (absent.status() == Status.LEFT) {
             return !links.contains(absent.member()); // until it has stopped, a removal would reach its directory
         }
-        boolean isOutvoted = absent.status() == Status.LOST && absent.absentMinutes() > 0 && !census.isMinority();
+        // A replacement is kept for as long as the replaced member's own side may count it.
+        int minutes = absent.isVoter() ? CensusEntry.COUNTED_MINUTES : 1;
+        boolean isOutvoted =
+                absent.status() == Status.LOST && absent.absentMinutes() >= minutes && !census.isMinority();
         return !absent.counts()
                 && (isOutvoted
                         || absent.absentMinutes() >= REMEMBERED_MINUTES

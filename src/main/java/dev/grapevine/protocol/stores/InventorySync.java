@@ -34,6 +34,7 @@ final class InventorySync {
         private final List<Inventory.Item> missing = new ArrayList<>();
         private @Nullable String cursor = InventoryQuery.FIRST;
         private boolean recovering;
+        private boolean restarted;
         private long retryAt;
         private int retries;
     }
@@ -86,7 +87,8 @@ final class InventorySync {
             items.add(new Inventory.Item(HorizonTable.STORE, stores.context(HorizonTable.STORE), 0));
         }
         String next = item == null ? null : item.name();
-        Inventory page = new Inventory(query.store(), next, !recovery.isRecovered(), recovery.knownMembers(), items);
+        Inventory page = new Inventory(
+                query.store(), next, !recovery.isRecovered(), recovery.knownMembers(), items, recovery.isRestarted());
         out.add(new Effect.Send(from, Lane.BULK, page));
     }
 
@@ -104,6 +106,7 @@ final class InventorySync {
         }
         scan.cursor = page.next();
         scan.recovering |= page.recovering();
+        scan.restarted = page.restarted();
         scan.retries = 0;
         // The digests sent at link-up have already started most fetches.
         scan.retryAt = now.nanos() + (scan.missing.isEmpty() ? 0 : RETRY_NANOS);
@@ -133,7 +136,7 @@ final class InventorySync {
         }
         if (scan.missing.isEmpty() && scan.cursor == null) {
             scans.remove(peer);
-            recovery.synced(peer, !scan.recovering);
+            recovery.synced(peer, !scan.recovering, scan.restarted);
         } else if (!scan.missing.isEmpty() && now.nanos() - scan.retryAt >= 0) {
             scan.retryAt = now.nanos() + RETRY_NANOS;
             scan.missing.forEach(item -> stores.fetch(peer, item.name(), DotSet.of(item.context()), now, out));

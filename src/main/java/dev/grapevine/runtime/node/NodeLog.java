@@ -41,6 +41,7 @@ final class NodeLog {
     private boolean alone;
     private boolean refused;
     private boolean awaitsMembers;
+    private boolean reportedStale;
 
     /**
      * Creates the log of an unbound node.
@@ -159,6 +160,12 @@ final class NodeLog {
 
     /** Logs refusals and timeouts of the initial sync, and their end. */
     void absenceChanged(Effect.AbsenceChanged changed) {
+        if (changed.mayBeStale() && !reportedStale) {
+            reportedStale = true;
+            log.info(
+                    "{}: members that ran when this state was stored have not returned yet, and may have newer state",
+                    node);
+        }
         if (changed.awaited() > 0 && !awaitsMembers) {
             awaitsMembers = true;
             log.info(

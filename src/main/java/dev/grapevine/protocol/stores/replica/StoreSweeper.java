@@ -125,7 +125,7 @@ final class StoreSweeper {
                         sibling -> (!added.perSibling() && losesTo(newer, sibling))
                                 || (!renewed
                                         && deadline(sibling, added.timeToLive()) <= cutoff
-                                        && !writers.mayBeUsedByMajority(sibling)));
+                                        && !writers.mayBeUsedByMajority(sibling, added.timeToLive())));
             }
             cursor = entries.hasNext() ? entries.next().getKey() : null;
         }

@@ -41,6 +41,7 @@ public final class WriterRegistry {
     private long horizon = Long.MIN_VALUE;
 
     private long horizonUntil;
+    private boolean isMinority;
     private long minorityFrom;
     private long minorityUntil = Long.MIN_VALUE;
 
@@ -111,10 +112,12 @@ public final class WriterRegistry {
      *
      * @param renewalHorizon the wall-clock time up to which an absent member may have renewed values, or
      *     {@link Long#MIN_VALUE}
+     * @param minority whether the absent members may be the majority
      * @param isSyncing whether the state of a peer, which may be such a member, is still arriving
      */
-    public void tick(Time time, long renewalHorizon, boolean isSyncing) {
+    public void tick(Time time, long renewalHorizon, boolean minority, boolean isSyncing) {
         now = time;
+        isMinority = minority;
         long millis = time.wallMillis();
         long margin = MARGIN_MILLIS * 1_000_000;
         isUnaccounted &= present.size() < Math.max(2, expected) && time.nanos() - startedAt <= HOUR_NANOS - margin;
@@ -138,7 +141,7 @@ public final class WriterRegistry {
      * case it returns.
      */
     boolean mayRemove(Sibling hidden) {
-        if (mayBeUsedByMajority(hidden)) {
+        if (mayBeUsedByMajority(hidden, TypedValue.timeToLive(hidden.value()))) {
             return false;
         }
         Origin writer = hidden.dot().origin();
@@ -147,9 +150,16 @@ public final class WriterRegistry {
                 || !absentees.wasLostWithinAnHour(writer, startedAt, now);
     }
 
-    boolean mayBeUsedByMajority(Sibling value) {
+    /**
+     * A missing member that has not run since the horizon cannot have extended a value beyond one more time to live. If
+     * it runs behind a partition, its renewals lose to a majority.
+     */
+    boolean mayBeUsedByMajority(Sibling value, long timeToLive) {
         long written = value.stamp().millis();
-        return (written <= horizon + MARGIN_MILLIS && !isOwn(value.dot().origin()))
+        long latest = horizon + MARGIN_MILLIS;
+        return (written <= latest
+                        && !isOwn(value.dot().origin())
+                        && (isMinority || now.wallMillis() - latest <= timeToLive))
                 || (now.wallMillis() <= minorityUntil && written <= minorityFrom + MARGIN_MILLIS);
     }
 
