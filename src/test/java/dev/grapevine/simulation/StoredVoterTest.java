@@ -136,6 +136,20 @@ class StoredVoterTest {
         assertThat(at.cluster.node(3).currentQuorum().isMajority()).isFalse();
     }
 
+    @Test
+    void anOldVolumeThatStartsFirstDoesNotBringBackTheMembersThatLeftAfterIt() {
+        CensusCluster at = start(8, SyncPolicy.EVERY_SECOND);
+        at.stop(2, 3, 4, 5, 6, 7);
+        at.pass(Duration.ofMinutes(2));
+        at.stop(1, 0);
+
+        at.start(2);
+        at.pass(Duration.ofSeconds(5));
+        at.start(0, 1);
+
+        assertThat(at.confirms(0)).isTrue();
+    }
+
     @Tag("full")
     @Test
     void afterAPowerCutTwoOfThreeWaitAnHourForTheThird() {

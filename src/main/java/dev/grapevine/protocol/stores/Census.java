@@ -46,6 +46,7 @@ public final class Census {
     private final BooleanSupplier isSyncing;
     private final long startedAt;
     private final Map<Origin, CensusEntry> entries = new TreeMap<>();
+    private final Map<Origin, CensusEntry> notes = new TreeMap<>();
     private final List<CensusEntry> absent = new ArrayList<>();
 
     /** The lost members that had no vote on record. Their entries may not have arrived, or they run an older release. */
@@ -134,6 +135,12 @@ public final class Census {
         return entries.get(member);
     }
 
+    /** Returns the notes, including those whose entry has been removed. */
+    Map<Origin, CensusEntry> notes() {
+        refresh();
+        return notes;
+    }
+
     /** Returns the entries of the members that have not restarted and are not present, with the status seen here. */
     List<CensusEntry> absent() {
         refresh();
@@ -147,12 +154,14 @@ public final class Census {
             decoded = current;
             isCurrent = false;
             entries.clear();
+            notes.clear();
             current.iterator(null).forEachRemaining(stored -> {
                 CensusEntry entry = merge(stored.getKey(), stored.getValue());
                 if (entry != null) {
-                    entries.put(entry.member(), entry);
+                    (CensusEntry.isNote(stored.getKey()) ? notes : entries).put(entry.member(), entry);
                 }
             });
+            notes.forEach((member, note) -> entries.computeIfPresent(member, (same, entry) -> entry.with(note)));
         }
         if (!isCurrent) {
             isCurrent = true;

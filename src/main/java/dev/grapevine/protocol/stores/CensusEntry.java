@@ -11,6 +11,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * One run of a member in the {@link Census}. Its encoding is stored data.
  *
+ * <p>Only the run itself writes its entry. Others record its absence in a <i>note</i>, a copy under a second key that
+ * applies while the entry exists. A stale member's note therefore cannot undo the entry's removal.
+ *
  * @param isVoter whether a majority may have included this run, or one that it continues
  * @param storage its directory; the history is 0 unless its next run may vote without a sync
  * @param absentSince the wall-clock time after which it has received no write; 0 unless it is lost or missing
@@ -76,6 +79,22 @@ record CensusEntry(
         return Bytes.wrap(put(ByteBuffer.allocate(KEY_BYTES), member).array());
     }
 
+    Bytes noteKey() {
+        return Bytes.wrap(put(ByteBuffer.allocate(KEY_BYTES + 1), member).array());
+    }
+
+    static boolean isNote(Bytes key) {
+        return key.length() == KEY_BYTES + 1;
+    }
+
+    /** Applies a note. A leave is final, whatever others have recorded. */
+    CensusEntry with(CensusEntry note) {
+        return status == Status.LEFT
+                ? this
+                : new CensusEntry(
+                        member, note.status, isVoter, storage, note.absentSince, note.absentMinutes, note.replacement);
+    }
+
     Bytes value() {
         ByteBuffer out = ByteBuffer.allocate(VALUE_BYTES)
                 .put((byte) VERSION)
@@ -90,7 +109,7 @@ record CensusEntry(
 
     /** Returns null for an entry of another version, which is ignored. */
     static @Nullable CensusEntry decode(Bytes key, Bytes value) {
-        if (key.length() != KEY_BYTES || value.length() < VALUE_BYTES) {
+        if ((key.length() != KEY_BYTES && !isNote(key)) || value.length() < VALUE_BYTES) {
             return null;
         }
         ByteBuffer in = value.asByteBuffer();

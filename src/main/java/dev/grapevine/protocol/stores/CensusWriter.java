@@ -1,5 +1,6 @@
 package dev.grapevine.protocol.stores;
 
+import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.DirectoryId;
 import dev.grapevine.protocol.step.Input;
@@ -34,8 +35,8 @@ final class CensusWriter {
     private final WriterRegistry writers;
     private final Collection<Origin> links;
 
-    /** The writes of the current call by member, of which the last one applies. */
-    private final Map<Origin, Input.Write> writes = new LinkedHashMap<>();
+    /** The writes of the current call by key, of which the last one applies. */
+    private final Map<Bytes, Input.Write> writes = new LinkedHashMap<>();
 
     /** Whether this member has had its one chance to take the place of an absent one. */
     private boolean isPlaced;
@@ -67,6 +68,11 @@ final class CensusWriter {
         agedAt = isAging ? now.nanos() : agedAt;
         if (!census.absent().isEmpty() && isOldest()) {
             census.absent().forEach(entry -> maintain(entry, isAging));
+        }
+        if (isAging) {
+            census.notes().values().stream()
+                    .filter(note -> census.get(note.member()) == null)
+                    .forEach(this::remove);
         }
         if (recovery.isRestoredCluster()) {
             census.absent().stream().filter(CensusEntry::holdsVote).forEach(entry -> put(entry.replacedBy(self)));
@@ -165,13 +171,23 @@ final class CensusWriter {
     }
 
     private void put(CensusEntry entry) {
-        if (!entry.equals(census.get(entry.member()))) {
-            writes.put(entry.member(), new Input.Write(Census.STORE, entry.key(), entry.value()));
+        if (entry.equals(census.get(entry.member()))) {
+            return;
+        }
+        boolean isOwn = entry.member().equals(self);
+        write(entry.noteKey(), isOwn ? null : entry.value());
+        if (isOwn) {
+            write(entry.key(), entry.value());
         }
     }
 
     private void remove(CensusEntry entry) {
-        writes.put(entry.member(), new Input.Write(Census.STORE, entry.key(), null));
+        write(entry.key(), null);
+        write(entry.noteKey(), null);
+    }
+
+    private void write(Bytes key, @Nullable Bytes value) {
+        writes.put(key, new Input.Write(Census.STORE, key, value));
     }
 
     private List<Input.Write> take() {

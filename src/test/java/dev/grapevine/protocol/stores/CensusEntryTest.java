@@ -27,6 +27,7 @@ class CensusEntryTest {
     @Test
     void version1IsReadAndWritten() {
         assertThat(ENTRY.key()).isEqualTo(hex(KEY));
+        assertThat(ENTRY.noteKey()).isEqualTo(hex(KEY + "00"));
         assertThat(ENTRY.value()).isEqualTo(hex(VALUE));
         assertThat(CensusEntry.decode(hex(KEY), hex(VALUE))).isEqualTo(ENTRY);
         assertThat(CensusEntry.decode(hex(KEY), hex(VALUE + "ff"))).isEqualTo(ENTRY);
