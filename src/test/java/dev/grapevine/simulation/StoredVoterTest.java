@@ -150,6 +150,20 @@ class StoredVoterTest {
         assertThat(at.confirms(0)).isTrue();
     }
 
+    @Test
+    void aRestartAndANewMemberThatStartTogetherTakeDifferentPlaces() {
+        CensusCluster at = start(5, SyncPolicy.EVERY_SECOND);
+        for (int round = 0; round < 5; round++) {
+            int restarted = round;
+            int wiped = (round + 1) % 5;
+            at.crash(restarted, wiped);
+            assertThat(at.confirms((round + 2) % 5)).as("round %d", round).isTrue();
+            at.cluster.disk(wiped).wipe();
+            at.start(restarted, wiped);
+            at.pass(Duration.ofSeconds(3));
+        }
+    }
+
     @Tag("full")
     @Test
     void afterAPowerCutTwoOfThreeWaitAnHourForTheThird() {

@@ -23,6 +23,9 @@ final class CensusWriter {
 
     private static final long MINUTE_NANOS = 60_000_000_000L;
 
+    /** A replaced entry that is removed this soon was inherited concurrently, by the next run in its directory. */
+    private static final long RACE_NANOS = 10_000_000_000L;
+
     /** After a week of running time, an absent member is forgotten. */
     private static final int REMEMBERED_MINUTES = 7 * 24 * 60;
 
@@ -42,6 +45,7 @@ final class CensusWriter {
     private boolean isPlaced;
 
     private @Nullable Origin replaced;
+    private long replacedAt;
     private long agedAt;
 
     CensusWriter(
@@ -77,7 +81,7 @@ final class CensusWriter {
         if (recovery.isRestoredCluster()) {
             census.absent().stream().filter(CensusEntry::holdsVote).forEach(entry -> put(entry.replacedBy(self)));
         }
-        keepOwnEntry();
+        keepOwnEntry(now);
         return take();
     }
 
@@ -93,7 +97,7 @@ final class CensusWriter {
         return take();
     }
 
-    private void keepOwnEntry() {
+    private void keepOwnEntry(Time now) {
         CensusEntry own = census.get(self);
         if (own == null || !own.counts()) {
             isPlaced = false;
@@ -109,8 +113,9 @@ final class CensusWriter {
                 remove(entry);
             }
         }
-        if (isPlaced ? hasLostPlace() : recovery.hasSyncedWithEnough()) {
+        if (isPlaced ? hasLostPlace(now) : recovery.hasSyncedWithEnough()) {
             isPlaced = true;
+            replacedAt = now.nanos();
             replaceAbsentVoter();
         }
         put(CensusEntry.running(self, isVoter, storage(recovery.isRecovered())));
@@ -122,9 +127,14 @@ final class CensusWriter {
     }
 
     /** Returns whether a concurrent write, such as another new member's, has undone this member's replacement. */
-    private boolean hasLostPlace() {
-        CensusEntry taken = replaced == null ? null : census.get(replaced);
-        return taken != null && taken.status() != Status.RUNNING && !self.equals(taken.replacement());
+    private boolean hasLostPlace(Time now) {
+        if (replaced == null) {
+            return false;
+        }
+        CensusEntry taken = census.get(replaced);
+        return taken == null
+                ? now.nanos() - replacedAt < RACE_NANOS
+                : taken.status() != Status.RUNNING && !self.equals(taken.replacement());
     }
 
     private void replaceAbsentVoter() {
