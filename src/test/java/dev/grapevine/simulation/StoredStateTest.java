@@ -203,16 +203,16 @@ class StoredStateTest {
     }
 
     @Test
-    void aStartOnADiskThatIsInUseFailsTheSimulation() {
+    void aStartOnAFullDiskFailsTheSimulation() {
         SimulatedCluster cluster =
                 SimulatedCluster.builder().storage(SyncPolicy.ALWAYS).start();
-        cluster.disk(1).lock();
+        cluster.disk(1).capacity(0);
 
         assertThatThrownBy(() -> cluster.awaitMembership(LIMIT))
                 .isInstanceOf(SimulationFailure.class)
                 .cause()
                 .isInstanceOf(StorageException.class)
-                .hasMessageContaining("node-1:/");
+                .hasMessageContainingAll("node-1:/", "No space left on device");
     }
 
     private static SimulatedCluster start(long seed, SyncPolicy sync) {

@@ -110,6 +110,7 @@ final class JobLoop {
 
     JobLoop(
             Origin self,
+            int expectedMembers,
             JobStore store,
             Scheduler eventLoop,
             Environment environment,
@@ -125,6 +126,7 @@ final class JobLoop {
         this.reporter = reporter;
         this.core = new JobCore(
                 self,
+                expectedMembers,
                 reporter::isOpen,
                 queue -> !context.respondersOf(queue).isEmpty(),
                 environment.random(),

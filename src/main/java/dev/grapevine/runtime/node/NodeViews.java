@@ -75,7 +75,7 @@ public final class NodeViews {
         return topics;
     }
 
-    public StoreViews stores() {
+    StoreViews stores() {
         return stores;
     }
 

@@ -113,11 +113,6 @@ public final class StoreView {
         return result;
     }
 
-    /** Returns whether this view holds a converted copy of the entries of the map's other store. */
-    synchronized boolean copiesTwin() {
-        return isMerged && twin != null;
-    }
-
     boolean isMerged() {
         return isMerged;
     }

@@ -1,6 +1,5 @@
 package dev.grapevine.simulation.network;
 
-import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Address;
 import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.RejectReason;
@@ -80,7 +79,7 @@ public final class DialAttempt {
                     network.conditions().draw(),
                     () -> attempt.fail(DialFailure.UNREACHABLE, "no such host"));
         } else {
-            attempt.sendHello(to, fromAcceptor.hello(), fromAcceptor.extension(address));
+            attempt.sendHello(to, fromAcceptor.hello());
         }
         return attempt::giveUp;
     }
@@ -97,7 +96,7 @@ public final class DialAttempt {
         }
     }
 
-    private void sendHello(SimulatedHost to, Hello hello, Bytes extension) {
+    private void sendHello(SimulatedHost to, Hello hello) {
         if (network.isBlocked(from, to)) {
             return; // the attempt times out
         }
@@ -105,7 +104,7 @@ public final class DialAttempt {
         if (to.acceptor() == null || network.isRejected(from, to)) {
             answer(to, travel + network.conditions().draw(), () -> refusedByHost(to));
         } else {
-            network.post(to.thread(), travel, () -> arrived(to, hello, extension));
+            network.post(to.thread(), travel, () -> arrived(to, hello));
         }
     }
 
@@ -122,44 +121,41 @@ public final class DialAttempt {
         }
     }
 
-    private void arrived(SimulatedHost to, Hello hello, Bytes extension) {
+    private void arrived(SimulatedHost to, Hello hello) {
         Acceptor acceptor = to.acceptor();
         if (acceptor == null) {
             answer(to, network.conditions().draw(), () -> refusedByHost(to));
             return;
         }
-        DialFailure refusal = judge(to, acceptor, hello, extension);
+        DialFailure refusal = judge(to, acceptor, hello);
         if (refusal != null) {
             acceptor.rejected(COUNTED.getOrDefault(refusal, RejectReason.NOT_READY), "hello of " + hello.member());
             answer(to, network.conditions().draw(), () -> fail(refusal, "refused by the peer"));
             return;
         }
-        acceptor.admitted(extension);
         Hello reply = acceptor.hello();
-        Bytes replyExtension = acceptor.extension(null);
         Scheduler toThread = to.thread();
-        answer(to, network.conditions().draw(), () -> replied(to, toThread, hello, reply, replyExtension));
+        answer(to, network.conditions().draw(), () -> replied(to, toThread, hello, reply));
     }
 
-    private @Nullable DialFailure judge(SimulatedHost to, Acceptor acceptor, Hello hello, Bytes extension) {
+    private @Nullable DialFailure judge(SimulatedHost to, Acceptor acceptor, Hello hello) {
         if (to.ends().size() >= network.limits().maxConnections()) {
             acceptor.rejected(RejectReason.TOO_MANY_CONNECTIONS, "connection of " + hello.member());
             return DialFailure.NOT_READY;
         }
-        return acceptor.judge(hello, extension, false);
+        return acceptor.judge(hello, false);
     }
 
-    private void replied(SimulatedHost to, Scheduler toThread, Hello hello, Hello reply, Bytes extension) {
+    private void replied(SimulatedHost to, Scheduler toThread, Hello hello, Hello reply) {
         if (over || from.thread() != fromThread || network.isBlocked(to, from)) {
             return;
         }
-        DialFailure refusal = fromAcceptor.judge(reply, extension, true);
+        DialFailure refusal = fromAcceptor.judge(reply, true);
         if (refusal != null) {
             fail(refusal, "refused by the dialler");
             return;
         }
         giveUp();
-        fromAcceptor.admitted(extension);
         ConnectionEnd near = new ConnectionEnd(network, from, reply, true);
         ConnectionEnd far = new ConnectionEnd(network, to, hello, false);
         ConnectionEnd.join(near, far);

@@ -74,16 +74,10 @@ final class RecordWriter {
     }
 
     void commit(StoredState stored) {
-        commit(
-                stored.state().entries().sum(),
-                stored.emptiedAt(),
-                stored.state().context());
-    }
-
-    void commit(long rootHash, long emptiedAt, CausalContext context) {
         start(Format.COMMIT);
-        out.writeLong(rootHash);
-        out.writeVarint(emptiedAt);
+        out.writeLong(stored.state().entries().sum());
+        out.writeVarint(stored.emptiedAt());
+        CausalContext context = stored.state().context();
         out.writeVarint(context.runs().counters().size());
         context.runs().counters().forEach((origin, run) -> dot(new Dot(origin, run)));
         out.writeVarint(context.cloud().size());

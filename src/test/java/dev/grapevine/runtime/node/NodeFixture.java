@@ -62,7 +62,6 @@ final class NodeFixture {
                 SELF.origin().epoch(),
                 NodeSettings.DEFAULT,
                 1L << 30,
-                1L << 30,
                 Duration.ofSeconds(20),
                 null,
                 SyncPolicy.EVERY_SECOND,

@@ -114,27 +114,18 @@ class StateDirectoryTest {
     }
 
     @Test
-    void aStartThatCannotWriteLoadsEverythingNamesTheFileAndRecoversWithASnapshot() {
+    void aStartThatFailsAtAnyCallNamesTheFileAndReleasesEverything() {
         history.play(BATCHES, writer);
         MemoryDisk intact = disk.copy();
         new Start(intact);
         for (String failing : intact.calls) {
             MemoryDisk broken = disk.copy();
             broken.fails = failing::equals;
-            Start started = new Start(broken);
-            assertThat(started.content()).as(failing).isEqualTo(history.content());
-            assertThat(started.directory.startFailure())
+            assertThatThrownBy(() -> new Start(broken))
+                    .isInstanceOf(StorageException.class)
                     .hasMessageEndingWith("/data/" + failing.replaceAll("^[a-zA-Z]+ ?", "") + ": Input/output error");
-            assertThat(broken.hex()).as(failing).isEqualTo(disk.hex());
-
-            broken.fails = call -> false;
-            started.directory.rebuild(started.stores);
-            assertThat(started.directory.startFailure()).as(failing).isNull();
-            started.directory.close(true);
             assertThat(broken.isReleased()).as(failing).isTrue();
-            Start next = new Start(broken);
-            assertThat(next.content()).as(failing).isEqualTo(history.content());
-            assertThat(next.reports).as(failing).isEmpty();
+            assertThat(broken.hex()).as(failing).isEqualTo(disk.hex());
         }
     }
 
