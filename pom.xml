@@ -962,6 +962,9 @@
         <version>3.4.2</version>
         <configuration>
           <archive>
+            <manifest>
+              <mainClass>dev.grapevine.StorageInspector</mainClass>
+            </manifest>
             <manifestEntries>
               <Automatic-Module-Name>dev.grapevine</Automatic-Module-Name>
             </manifestEntries>

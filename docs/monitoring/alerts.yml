@@ -223,6 +223,22 @@ groups:
           summary: '{{ $labels.instance }} or one of its peers has lacked a write for {{ $value | humanizeDuration }}'
           remedy: Look for dropped frames, rejected input and an overloaded member.
 
+      - alert: GrapevineStateNearBudget
+        expr: grapevine_state_bytes > 0.8 * grapevine_state_budget_bytes
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The replicated state on {{ $labels.instance }} exceeds 80 % of its budget'
+          remedy: List the stores, then remove entries, drop a store, or raise the heap of all instances.
+
+      - alert: GrapevineStateFull
+        expr: grapevine_state_bytes > 0.97 * grapevine_state_budget_bytes
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} refuses, or is about to refuse, writes that grow the replicated state'
+          remedy: Remove entries or drop a store. A restart does not help, because every instance holds the whole state.
+
       - alert: GrapevineStorageFailed
         expr: grapevine_storage_failed > 0
         for: 2m

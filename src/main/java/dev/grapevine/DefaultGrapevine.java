@@ -24,8 +24,10 @@ import dev.grapevine.replicated.ReplicatedFlag;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.replicated.ReplicatedRegister;
 import dev.grapevine.replicated.ReplicatedSet;
+import dev.grapevine.replicated.StoreStats;
 import dev.grapevine.request.Service;
 import dev.grapevine.runtime.call.CallRuntime;
+import dev.grapevine.runtime.node.BackupWriter;
 import dev.grapevine.runtime.node.DataTypeFactory;
 import dev.grapevine.runtime.node.HandleRegistry;
 import dev.grapevine.runtime.node.JoinLeaveCoordinator;
@@ -37,6 +39,7 @@ import dev.grapevine.runtime.node.NodeShutdown;
 import dev.grapevine.runtime.node.NodeStatus;
 import dev.grapevine.runtime.node.NodeViews;
 import dev.grapevine.runtime.storage.NodeStorage;
+import dev.grapevine.runtime.store.StoreDropper;
 import dev.grapevine.runtime.support.StoppedErrors;
 import dev.grapevine.runtime.topic.PatternView;
 import dev.grapevine.storage.StorageStatus;
@@ -44,9 +47,11 @@ import dev.grapevine.tls.TlsStatus;
 import dev.grapevine.topic.Order;
 import dev.grapevine.topic.Topic;
 import dev.grapevine.topic.TopicPattern;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -66,7 +71,9 @@ final class DefaultGrapevine implements Grapevine {
     private final HandleRegistry handles;
     private final CallRuntime calls;
     private final NodeStorage storage;
+    private final BackupWriter backups;
     private final DataTypeFactory dataTypes;
+    private final StoreDropper dropper;
     private final JoinLeaveCoordinator joinLeave;
     private final NodeShutdown shutdown;
     private final NodeBinder binder;
@@ -82,7 +89,9 @@ final class DefaultGrapevine implements Grapevine {
         this.handles = node.handles();
         this.calls = node.calls();
         this.storage = node.storage();
+        this.backups = new BackupWriter(node);
         this.dataTypes = new DataTypeFactory(node);
+        this.dropper = new StoreDropper(views.stores(), node.ingress());
         this.joinLeave = new JoinLeaveCoordinator(node);
         this.shutdown = new NodeShutdown(node, joinLeave);
         this.binder = new NodeBinder(node, shutdown);
@@ -189,6 +198,11 @@ final class DefaultGrapevine implements Grapevine {
     }
 
     @Override
+    public Mono<Void> backup(Path directory) {
+        return ready().then(backups.write(Objects.requireNonNull(directory, "directory")));
+    }
+
+    @Override
     public Optional<TlsStatus> currentTls() {
         return views.currentTls();
     }
@@ -251,6 +265,17 @@ final class DefaultGrapevine implements Grapevine {
     @Override
     public List<QueueStats> queueStats() {
         return calls.queueStats();
+    }
+
+    @Override
+    public List<StoreStats> storeStats() {
+        return views.stores().catalog().list();
+    }
+
+    @Override
+    public Mono<Boolean> dropStore(String name) {
+        Objects.requireNonNull(name, "name");
+        return ready().then(Mono.defer(() -> dropper.drop(name)));
     }
 
     @Override

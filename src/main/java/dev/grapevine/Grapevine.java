@@ -21,12 +21,14 @@ import dev.grapevine.replicated.ReplicatedFlag;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.replicated.ReplicatedRegister;
 import dev.grapevine.replicated.ReplicatedSet;
+import dev.grapevine.replicated.StoreStats;
 import dev.grapevine.request.Service;
 import dev.grapevine.storage.StorageStatus;
 import dev.grapevine.tls.TlsStatus;
 import dev.grapevine.topic.Order;
 import dev.grapevine.topic.Topic;
 import dev.grapevine.topic.TopicPattern;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -298,6 +300,22 @@ public interface Grapevine {
         return Optional.empty();
     }
 
+    /**
+     * Writes the maps, the other data types and the enqueued jobs to a new directory, from which a node can start as from
+     * its storage directory. This node needs no storage of its own. Waits until it is {@linkplain #ready() ready}.
+     *
+     * <p>The backup is this member's state at one instant, and includes every write that completed on it before the
+     * subscription. The node keeps running meanwhile. The directory appears only once it is complete and on disk.
+     *
+     * @param directory must not exist or lie within a storage directory; its parents are created if necessary
+     * @return a {@code Mono} that completes when the backup is on disk. It fails with a {@link
+     *     dev.grapevine.storage.StorageException} if the directory is refused or cannot be written, and with an {@link
+     *     IllegalStateException} if this node has stopped or is writing another backup
+     */
+    default Mono<Void> backup(Path directory) {
+        return Mono.error(new UnsupportedOperationException(getClass().getName() + " does not support backups"));
+    }
+
     /** {@return the TLS status of this node's links, or empty if TLS is disabled or the node is not bound yet} */
     default Optional<TlsStatus> currentTls() {
         return Optional.empty();
@@ -407,6 +425,34 @@ public interface Grapevine {
     /** {@return the counts of each queue that holds enqueued jobs or dead letters, open here or not, sorted by name} */
     default List<QueueStats> queueStats() {
         return List.of();
+    }
+
+    /**
+     * Lists the maps and other data types of which this member holds entries, whether or not it has opened them. The
+     * library's internal stores are omitted.
+     *
+     * @return the stores, sorted by name
+     */
+    default List<StoreStats> storeStats() {
+        return List.of();
+    }
+
+    /**
+     * Removes all entries of a map or another data type from the cluster, without opening it. Waits until the node is
+     * {@linkplain #ready() ready}.
+     *
+     * <p>The entries are removed in batches, and replicated and stored like any removal. A drop is not atomic: a
+     * concurrent write may survive it, and one that was interrupted can be repeated. Afterwards, members that have not
+     * opened the name since their start can open it as any type.
+     *
+     * @param name the name, as in {@link #storeStats()}
+     * @return a {@code Mono} that emits, once this member has applied the removals, whether the store had entries. It
+     *     fails with an {@link IllegalArgumentException} for an internal store, and for a presence, whose entries belong
+     *     to their members
+     */
+    default Mono<Boolean> dropStore(String name) {
+        return Mono.error(
+                new UnsupportedOperationException(getClass().getName() + " does not support dropping stores"));
     }
 
     /**

@@ -49,6 +49,9 @@ public final class GrapevineBuilder {
     /** The maximum number of configured seeds. */
     public static final int MAX_SEEDS = 256;
 
+    /** The smallest {@linkplain #stateBudget state budget}: 1 MiB. */
+    public static final long MIN_STATE_BUDGET = 1 << 20;
+
     /** The smallest {@linkplain #backlogBytes backlog budget}: 1 MiB. */
     public static final long MIN_BACKLOG_BYTES = 1 << 20;
 
@@ -72,6 +75,7 @@ public final class GrapevineBuilder {
     private GrapevineObserver observer = GrapevineObserver.NONE;
     private GrapevineTracing tracing = GrapevineTracing.NONE;
     private long backlogBytes = SystemEnvironment.defaultBacklogBytes();
+    private long stateBudget = SystemEnvironment.defaultStateBudget();
     private Duration drainTimeout = DEFAULT_DRAIN_TIMEOUT;
     private @Nullable Disk disk;
     private SyncPolicy sync = SyncPolicy.EVERY_SECOND;
@@ -179,8 +183,9 @@ public final class GrapevineBuilder {
 
     /**
      * Sets the expected cluster size, so that the smaller side of a network partition never counts as a
-     * {@linkplain dev.grapevine.replicated.Replicas#majority majority}. By default it is not set, and operations that
-     * need a majority fail.
+     * {@linkplain dev.grapevine.replicated.Replicas#majority majority}. If more members run, the cluster learns their
+     * number. With storage, a member whose directory is empty waits for this many members before it is ready. By default
+     * it is not set, and operations that need a majority fail.
      *
      * @param members at least 1, and the same on all members
      * @return this builder
@@ -283,6 +288,26 @@ public final class GrapevineBuilder {
                     "backlogBytes must be at least " + MIN_BACKLOG_BYTES + ", but was " + bytes);
         }
         this.backlogBytes = bytes;
+        return this;
+    }
+
+    /**
+     * Sets the heap budget of the replicated state: all maps, the other data types and the enqueued jobs. The default is
+     * three quarters of the maximum heap. Lower it if the application itself needs more than the remaining quarter.
+     *
+     * <p>A local write that would grow the state beyond the budget fails with a {@link
+     * dev.grapevine.replicated.StateFullException}. Removals and the writes of other members are always applied, so give
+     * all members the same budget. The log of recent operations is part of it, and is limited to an eighth of it.
+     *
+     * @param bytes at least {@link #MIN_STATE_BUDGET}
+     * @return this builder
+     */
+    public GrapevineBuilder stateBudget(long bytes) {
+        if (bytes < MIN_STATE_BUDGET) {
+            throw new IllegalArgumentException(
+                    "stateBudget must be at least " + MIN_STATE_BUDGET + " bytes, but was " + bytes);
+        }
+        this.stateBudget = bytes;
         return this;
     }
 
@@ -474,8 +499,9 @@ public final class GrapevineBuilder {
                 metadata,
                 id,
                 epoch,
-                settings,
+                settings.withAntiEntropy(maps -> maps.withLogBytes(Math.min(maps.logBytes(), stateBudget / 8))),
                 backlogBytes,
+                stateBudget,
                 drainTimeout,
                 disk,
                 sync,

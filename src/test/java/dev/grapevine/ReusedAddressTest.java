@@ -2,11 +2,15 @@ package dev.grapevine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import dev.grapevine.codec.Codecs;
 import dev.grapevine.membership.Member;
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.RejectReason;
+import dev.grapevine.transport.LinkLimits;
+import dev.grapevine.transport.rsocket.RSocketTransport;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -51,6 +55,42 @@ class ReusedAddressTest {
 
     private static List<RejectReason> counters() {
         return Collections.synchronizedList(new ArrayList<>());
+    }
+
+    @Test
+    void anotherDeploymentWithTheSameClusterNameIsRefusedAndTheLogSaysWhy() {
+        List<RejectReason> counted = counters();
+        Grapevine production = start("orders", "127.0.0.1:0", counted);
+        Grapevine staging = start("orders", "127.0.0.1:0", counters());
+        staging.map("config", Codecs.utf8()).put("payments", "sandbox").block(PATIENCE);
+        RSocketTransport transport = RSocketTransport.create(LinkLimits.DEFAULT, "former");
+        Grapevine former = Grapevine.builder("orders")
+                .bind("127.0.0.1:0")
+                .seeds(production.self().address().toString())
+                .transport(transport)
+                .build();
+        former.start().block(PATIENCE);
+        String reused = former.self().address().toString();
+        List<String> lines;
+        try (var log = new SecureNodes.Log("dev.grapevine.runtime.node.NodeLog", Level.WARN)) {
+            production.views().filter(members -> members.size() == 2).blockFirst(PATIENCE);
+            transport.dispose().block(PATIENCE); // a crash: a member that leaves is not dialled again
+            production.views().filter(members -> members.size() == 1).blockFirst(PATIENCE);
+            start("orders", reused, counters(), staging.self().address().toString())
+                    .ready()
+                    .block(PATIENCE);
+            Flux.interval(Duration.ofMillis(10))
+                    .takeUntil(tick -> counted.contains(RejectReason.FOREIGN_CLUSTER))
+                    .blockLast(PATIENCE);
+            lines = log.lines();
+        }
+        assertThat(lines)
+                .filteredOn(line -> line.contains("belongs to another deployment"))
+                .anyMatch(line -> line.contains("No link to " + reused))
+                .anyMatch(line -> line.contains("refused a connection from"));
+        assertThat(production.members()).containsExactly(production.self());
+        assertThat(production.map("config", Codecs.utf8()).size()).isZero();
+        assertThat(staging.members()).hasSize(2);
     }
 
     @Test

@@ -34,6 +34,11 @@ public final class DotMap {
         }
 
         @Override
+        public long weight(int keyLength, Siblings held) {
+            return HeapWeights.entry(keyLength, held);
+        }
+
+        @Override
         public long due(Siblings held) {
             return held.deadline();
         }

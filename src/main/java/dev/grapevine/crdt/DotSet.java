@@ -68,6 +68,11 @@ public final class DotSet {
         return isBelowFloor(origin) && !origins.containsKey(origin);
     }
 
+    /** Returns whether any origin was pruned. */
+    public boolean hasPrunedAny() {
+        return floor != 0;
+    }
+
     private boolean isBelowFloor(Origin origin) {
         return isBelow(floor, origin);
     }

@@ -49,6 +49,10 @@ public final class Sibling extends Siblings {
         return Bytes.wrap(value);
     }
 
+    int valueLength() {
+        return value.length;
+    }
+
     /** Returns whether this write wins over another: the later timestamp wins, and on a tie the greater dot. */
     boolean beats(Sibling other) {
         int byStamp = stamp().compareTo(other.stamp());

@@ -55,6 +55,11 @@ public final class SortedTree<V> {
         return root.sum;
     }
 
+    /** Returns the sum of all entries' {@linkplain Measure#weight weights} in constant time. */
+    public long weight() {
+        return root.weight;
+    }
+
     /** Returns the earliest due time in constant time, or {@link Long#MAX_VALUE} if no entry is ever due. */
     public long earliest() {
         return root.earliest;

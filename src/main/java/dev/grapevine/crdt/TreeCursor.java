@@ -34,7 +34,8 @@ final class TreeCursor<V> implements Iterator<Map.Entry<Bytes, V>> {
 
     TreeCursor(TreeNode<V> root, @Nullable Bytes from) {
         // A virtual parent of the root allows the whole tree to be skipped too.
-        TreeNode<V> above = new TreeNode<>(new byte[1][], new byte[1], new Object[] {root}, root.height + 1, 0, 0, 0);
+        TreeNode<V> above =
+                new TreeNode<>(new byte[1][], new byte[1], new Object[] {root}, root.height + 1, 0, 0, 0, 0);
         this.position = new Position<>(above, root.size == 0 ? 1 : 0);
         path.add(position);
         if (from != null) {

@@ -20,7 +20,7 @@ final class TreeNode<V> {
     static final int MIN_WIDTH = MAX_WIDTH / 4;
 
     private static final TreeNode<?> EMPTY =
-            new TreeNode<>(new byte[0][], KeyHeads.of(new byte[0][]), new Object[0], 0, 0, 0, Long.MAX_VALUE);
+            new TreeNode<>(new byte[0][], KeyHeads.of(new byte[0][]), new Object[0], 0, 0, 0, 0, Long.MAX_VALUE);
 
     /**
      * In a leaf, the keys of its entries. In an inner node, separators: each is greater than all keys of the preceding
@@ -43,16 +43,20 @@ final class TreeNode<V> {
     /** The sum of the hashes of this subtree's entries, modulo 2^64. */
     final long sum;
 
+    /** The sum of the weights of this subtree's entries. */
+    final long weight;
+
     /** The earliest due time in this subtree. */
     final long earliest;
 
-    TreeNode(byte[][] keys, byte[] heads, Object[] items, int height, int size, long sum, long earliest) {
+    TreeNode(byte[][] keys, byte[] heads, Object[] items, int height, int size, long sum, long weight, long earliest) {
         this.keys = keys;
         this.heads = heads;
         this.items = items;
         this.height = height;
         this.size = size;
         this.sum = sum;
+        this.weight = weight;
         this.earliest = earliest;
     }
 
@@ -67,16 +71,20 @@ final class TreeNode<V> {
     static <V> TreeNode<V> of(byte[][] keys, Object[] items, int height, Measure<V> measure) {
         int size = height == 0 ? items.length : 0;
         long sum = 0;
+        long weight = 0;
         for (int i = 0; i < items.length; i++) {
             if (height == 0) {
                 sum += measure.hash(Bytes.wrap(keys[i]), (V) items[i]);
+                weight += measure.weight(keys[i].length, (V) items[i]);
             } else {
                 TreeNode<V> below = (TreeNode<V>) items[i];
                 size += below.size;
                 sum += below.sum;
+                weight += below.weight;
             }
         }
-        return new TreeNode<>(keys, KeyHeads.of(keys), items, height, size, sum, earliest(items, height, measure));
+        return new TreeNode<>(
+                keys, KeyHeads.of(keys), items, height, size, sum, weight, earliest(items, height, measure));
     }
 
     boolean isLeaf() {
@@ -122,6 +130,7 @@ final class TreeNode<V> {
                 height,
                 size + after.size - before.size,
                 sum + after.sum - before.sum,
+                weight + after.weight - before.weight,
                 earliest(before.earliest, after.earliest, newItems, measure));
     }
 
@@ -154,6 +163,7 @@ final class TreeNode<V> {
                 0,
                 size + 1,
                 sum + hash,
+                weight + measure.weight(key.length, value),
                 Math.min(earliest, measure.due(value)));
     }
 
@@ -162,7 +172,8 @@ final class TreeNode<V> {
         Object[] newItems = items.clone();
         newItems[index] = value;
         long newEarliest = earliest(measure.due(value(index)), measure.due(value), newItems, measure);
-        return new TreeNode<>(keys, heads, newItems, 0, size, newSum, newEarliest);
+        long growth = measure.weight(keys[index].length, value) - measure.weight(keys[index].length, value(index));
+        return new TreeNode<>(keys, heads, newItems, 0, size, newSum, weight + growth, newEarliest);
     }
 
     /** Collects the entries that are due by a time, in key order, until the list has {@code limit} elements. */

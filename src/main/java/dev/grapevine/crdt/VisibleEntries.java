@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * it waits for renewals that a stall or an undetected partition may delay. Other members remove it only once the writer
  * is gone, and after a grace period: a member whose clock is ahead hides values too early, and must not remove them
  * cluster-wide. All times are wall-clock milliseconds.
+ *
+ * <p>When a map's key expires with its winner, the {@linkplain #losers losers} are removed immediately. A member that
+ * has not seen them may remove the winner at any time, which would uncover them.
  */
 public final class VisibleEntries {
 
@@ -55,6 +58,9 @@ public final class VisibleEntries {
 
     /** The keys of presence entries by writer, rechecked when that member joins or goes. */
     private final KeyGroups<MemberId> presences = new KeyGroups<>();
+
+    /** Keys that have expired with their winner while a loser lasts. */
+    private final TreeSet<Bytes> expiredWinners = new TreeSet<>();
 
     private final List<Lost> lost = new ArrayList<>();
     private @Nullable MergeView merge;
@@ -91,8 +97,8 @@ public final class VisibleEntries {
 
     /** Sets whether the concurrent values of a map's key may outlive the latest one. */
     public void expireSeparately(boolean separately) {
-        knowsRule = true;
-        if (separately != perSibling) {
+        if (separately != perSibling || !knowsRule) {
+            knowsRule = true;
             perSibling = separately;
             recheckFrom = hidden.next(null);
         }
@@ -121,6 +127,9 @@ public final class VisibleEntries {
         }
         if (after != null) {
             enter(key, after);
+        }
+        if (hidesLoser(after, now)) {
+            expiredWinners.add(key);
         }
         return show(key, hidden.isEmpty() ? before : visible.get(key), now);
     }
@@ -170,6 +179,41 @@ public final class VisibleEntries {
 
     private static boolean isMapEntry(Siblings held) {
         return TypedValue.isMapValue(held.winner().value());
+    }
+
+    /** Returns whether a key is absent only because its winner has expired. */
+    private boolean hidesLoser(@Nullable Siblings held, long now) {
+        return held instanceof ConcurrentSiblings
+                && knowsRule
+                && isMapEntry(held)
+                && visible(held, now) == null
+                && MapExpiry.live(held, true, now) != null;
+    }
+
+    /** Returns the values that would reappear if the expired winner of a key were removed. */
+    public List<Dot> losers(Bytes key, long now) {
+        Siblings held = map.get(key);
+        return held == null || !hidesLoser(held, now)
+                ? List.of()
+                : held.latestFirst().stream()
+                        .filter(sibling -> !TypedValue.isRenewal(sibling.value()))
+                        .skip(1)
+                        .map(Sibling::dot)
+                        .toList();
+    }
+
+    /** Returns up to {@code limit} keys whose {@link #losers} must be removed now, each once. */
+    public List<Bytes> takeExpiredWinners(int limit) {
+        List<Bytes> keys = new ArrayList<>(0);
+        while (keys.size() < limit && !expiredWinners.isEmpty()) {
+            keys.add(expiredWinners.pollFirst());
+        }
+        return keys;
+    }
+
+    /** Returns whether reads already find a value of a key expired that {@link #proceed} has yet to hide. */
+    public boolean isExpiryPending(Bytes key, long now) {
+        return shown(key) instanceof ConcurrentSiblings values && values.deadline() <= now;
     }
 
     /** Returns the values of a key that are neither visible nor needed by a renewal. */
@@ -243,7 +287,7 @@ public final class VisibleEntries {
 
     /** Returns the time at which work is next due, which may be in the past, or {@link Long#MAX_VALUE}. */
     public long next() {
-        if (!presences.isScanned() || recheckFrom != null || !lost.isEmpty()) {
+        if (!presences.isScanned() || recheckFrom != null || !lost.isEmpty() || !expiredWinners.isEmpty()) {
             return 0;
         }
         HiddenKeys.ScheduledCheck removal = hidden.first();
@@ -298,6 +342,13 @@ public final class VisibleEntries {
     }
 
     private void recheck(Bytes key, long now, List<KeyChange> changes) {
+        Siblings held = map.get(key);
+        // A key that was never visible may come from a stale directory, and its loser be in use elsewhere.
+        if (held != null
+                && hidesLoser(held, now)
+                && (shown(key) != null || held.all().stream().allMatch(mayRemove))) {
+            expiredWinners.add(key);
+        }
         KeyChange change = show(key, shown(key), now);
         if (change != null) {
             changes.add(change);
@@ -402,6 +453,7 @@ public final class VisibleEntries {
         MergeView whole = Objects.requireNonNull(merge);
         merge = null;
         hidden = whole.hidden();
+        expiredWinners.addAll(whole.expiredWinners);
         visible.replace(hidden.isEmpty() ? DotMap.NOTHING : whole.entries());
         findLost(before);
     }
@@ -433,6 +485,8 @@ public final class VisibleEntries {
 
         /** Keys whose visibility may have changed since they were examined. */
         private final TreeSet<Bytes> changed = new TreeSet<>();
+
+        private final TreeSet<Bytes> expiredWinners = new TreeSet<>();
 
         /** Null until all keys are joined. */
         private @Nullable SortedTree<Siblings> entries;
@@ -496,6 +550,9 @@ public final class VisibleEntries {
                     hidden.add(key, removal(held, now));
                 } else {
                     hidden.remove(key);
+                }
+                if (hidesLoser(held, now)) {
+                    expiredWinners.add(key);
                 }
                 if (visible != before.get(key)) {
                     changes.add(new TreeChange<>(key, null, visible));

@@ -7,11 +7,18 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Meters of the initial sync, and of the writes that were not handed over when the node stopped. */
+/** Meters of the size of the state, of the initial sync, and of the writes that were not handed over when the node stopped. */
 final class MapMeters {
 
     private final LongAdder leftBehind = new LongAdder();
     private volatile Filling filling = Filling.SEEKING;
+    private volatile long stateBytes;
+    private volatile long stateBudget;
+
+    void stateSizeChanged(long bytes, long budget) {
+        stateBudget = budget;
+        stateBytes = bytes;
+    }
 
     void fillingChanged(Filling changed) {
         filling = changed;
@@ -22,6 +29,16 @@ final class MapMeters {
     }
 
     void bindTo(MeterRegistry registry, Tags tags) {
+        Gauge.builder("grapevine.state.bytes", this, meters -> meters.stateBytes)
+                .tags(tags)
+                .baseUnit("bytes")
+                .description("Estimated heap of all stores and enqueued jobs")
+                .register(registry);
+        Gauge.builder("grapevine.state.budget.bytes", this, meters -> meters.stateBudget)
+                .tags(tags)
+                .baseUnit("bytes")
+                .description("Size of the state beyond which local writes that grow it are refused")
+                .register(registry);
         Gauge.builder("grapevine.maps.ready", this, meters -> meters.filling.isReady() ? 1 : 0)
                 .tags(tags)
                 .description("1 once the initial sync has completed or timed out")

@@ -73,6 +73,8 @@ import org.jspecify.annotations.Nullable;
  *   <tr><td>{@code grapevine.maps.difference.age}, {@code .compared.age}</td>
  *       <td>gauges, seconds since the oldest difference, and since the oldest comparison</td><td></td></tr>
  *   <tr><td>{@code grapevine.maps.left.behind}</td><td>counter, writes not handed over at shutdown</td><td></td></tr>
+ *   <tr><td>{@code grapevine.state.bytes}, {@code .budget.bytes}</td>
+ *     <td>gauges: the heap of all stores and enqueued jobs, and its budget</td><td></td></tr>
  *   <tr><td>{@code grapevine.storage.disk.bytes}, {@code .queued.bytes}, {@code .failed}, {@code .damaged.files}</td>
  *     <td>gauges, only with storage: the {@link StorageStatus}</td><td></td></tr>
  *   <tr><td>{@code grapevine.storage.syncs}, {@code .snapshots}</td><td>timers, only with storage</td><td></td></tr>
@@ -313,6 +315,11 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
     @Override
     public void leftBehind(long operations) {
         maps.leftBehind(operations);
+    }
+
+    @Override
+    public void stateSizeChanged(long bytes, long budget) {
+        maps.stateSizeChanged(bytes, budget);
     }
 
     @Override

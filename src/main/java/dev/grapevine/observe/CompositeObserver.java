@@ -177,6 +177,11 @@ final class CompositeObserver implements GrapevineObserver {
     }
 
     @Override
+    public void stateSizeChanged(long bytes, long budget) {
+        each(observer -> observer.stateSizeChanged(bytes, budget));
+    }
+
+    @Override
     public void storageLoaded(long entries, long nanos) {
         each(observer -> observer.storageLoaded(entries, nanos));
     }

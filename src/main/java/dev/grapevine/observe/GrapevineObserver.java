@@ -231,6 +231,14 @@ public interface GrapevineObserver {
     default void storedJobsChanged(QueueStats stats) {}
 
     /**
+     * Reports the estimated heap of all stores and enqueued jobs, after the bind and within seconds of a change.
+     *
+     * @param bytes the size of the state, which the writes of other members can take beyond the budget
+     * @param budget the size beyond which this member refuses local writes that grow the state
+     */
+    default void stateSizeChanged(long bytes, long budget) {}
+
+    /**
      * Called when the stored state has been loaded, during the bind.
      *
      * @param entries the number of keys in all stores

@@ -21,6 +21,7 @@ import dev.grapevine.protocol.frame.Relayed;
 import dev.grapevine.protocol.frame.StoreList;
 import dev.grapevine.protocol.health.HealthCore;
 import dev.grapevine.protocol.membership.SwimCore;
+import dev.grapevine.protocol.overlay.DeploymentGuard;
 import dev.grapevine.protocol.overlay.OverlayCore;
 import dev.grapevine.protocol.step.Capability;
 import dev.grapevine.protocol.step.DialFailure;
@@ -35,12 +36,14 @@ import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.StoredState;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.AntiEntropyCore;
+import dev.grapevine.protocol.stores.Census;
 import dev.grapevine.protocol.topics.DisseminationCore;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -79,6 +82,7 @@ public final class NodeCore {
     private final StepEffects step;
     private Time latest;
     private long lastTick;
+    private Effect.AbsenceChanged absence = Effect.AbsenceChanged.NONE;
 
     /** Receives the effects of the cores. */
     private final Effects out;
@@ -112,6 +116,7 @@ public final class NodeCore {
         this.tailLoss = new TailLossDetector(topics, joins, out, capabilities);
         this.relays = new RelayRouter(self, linked, topics, capabilities);
         this.stores = new AntiEntropyCore(self.origin(), settings.antiEntropy(), random, now, capabilities);
+        overlay.deployment().setStartingCheck(stores::lacksReadyPeer);
         this.rumors =
                 new StoreRumors(settings.rumors(), stores, () -> swim.present().size(), random, now);
         this.departure = new LeaveCoordinator(
@@ -220,6 +225,7 @@ public final class NodeCore {
         } else if (input instanceof Input.FlushKey flush) {
             stores.flushWrites(flush.store(), flush.key());
         } else if (input instanceof Input.HandOver) {
+            stores.stopWriting(now, out);
             departure.handOver(now);
         } else if (input instanceof Input.Confirm wanted) {
             stores.confirm(wanted, swim.present().keySet(), overlay.isPartial(), now, out);
@@ -312,6 +318,7 @@ public final class NodeCore {
 
     /** Announces to the other members that this one is leaving. */
     private void announceLeave() {
+        writeCensus(stores.leave(), latest);
         joins.show(shown);
         tailLoss.finish(linked);
         overlay.leave(out);
@@ -382,9 +389,26 @@ public final class NodeCore {
         rumors.tick(overlay.isPartial(), now, out);
         joins.tick(now.nanos(), shown);
         checkReadiness(now); // depends on the join batch above
+        writeCensus(stores.updateCensus(now), now);
+        reportAbsence();
         tuner.tick(linked.size(), now, out);
         responders.tick(overlay.isPartial(), (store, writes) -> write(store, writes, now));
         calls.tick();
+    }
+
+    private void writeCensus(List<Input.Write> writes, Time now) {
+        if (!writes.isEmpty()) {
+            apply(Census.STORE, writes, now);
+            stores.checkConfirmations(swim.present().keySet(), now, out);
+        }
+    }
+
+    private void reportAbsence() {
+        Effect.AbsenceChanged current = stores.absence();
+        if (!current.equals(absence)) {
+            absence = current;
+            step.emit(current);
+        }
     }
 
     private void checkReadiness(Time now) {
@@ -528,6 +552,14 @@ public final class NodeCore {
         health.memberChanged(changed.member(), changed.status(), now);
         overlay.memberChanged(changed.member(), changed.status(), now);
         stores.memberChanged(origin, changed.status(), now);
+        if (!changed.status().isPresent() || absence.voters() > 0) {
+            reportAbsence(); // in the same step, so that the quorum never counts a smaller cluster
+        }
+    }
+
+    /** Returns the check of whether a peer belongs to this deployment, for use between steps. */
+    public DeploymentGuard deployment() {
+        return overlay.deployment();
     }
 
     /** Returns the reason to refuse a link to a peer, based on its id and address, or null to admit it. */
@@ -546,6 +578,16 @@ public final class NodeCore {
     /** Returns an immutable snapshot of a store's visible entries; empty if the store does not exist. */
     public SortedTree<Siblings> entries(String store) {
         return stores.entries(store);
+    }
+
+    /** Like {@link #entries}, including the hidden ones. */
+    public SortedTree<Siblings> held(String store) {
+        return stores.held(store);
+    }
+
+    /** Visits the names of the open stores. */
+    public void forEachStore(Consumer<String> visitor) {
+        stores.forEachStore(visitor);
     }
 
     /** Returns the state of the persistent stores, which the journal so far reproduces. */

@@ -14,7 +14,13 @@ public final class MinorityException extends IllegalStateException {
      * @param quorum the numbers of present and expected members
      */
     public MinorityException(String map, Quorum quorum) {
-        super("Cannot write to map '" + map + "' without a majority: only " + quorum.present() + " of "
-                + quorum.expected() + " expected members are present, since " + quorum.since());
+        super("Cannot write to map '" + map + "' without a majority: only " + quorum.present() + of(quorum)
+                + " are present, since " + quorum.since());
+    }
+
+    private static String of(Quorum quorum) {
+        return quorum.present() > quorum.expected() / 2
+                ? " members, at most half of those that ran within the last hour and have not left,"
+                : " of " + quorum.expected() + " expected members";
     }
 }

@@ -35,8 +35,8 @@ public final class Replicas {
     }
 
     /**
-     * Returns a level that waits for a majority quorum: more than half of the expected members, or of the present
-     * members if there are more of those.
+     * Returns a level that waits for a majority quorum: more than half of the expected members, or of those that
+     * ran together recently and have not left gracefully, if there are more of those.
      *
      * <p>Any two majorities intersect, so a member that {@linkplain ReplicatedMap#caughtUp catches up} with one sees
      * every write that another has applied.

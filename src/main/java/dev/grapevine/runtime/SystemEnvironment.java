@@ -45,6 +45,11 @@ public final class SystemEnvironment {
         return Runtime.getRuntime().maxMemory() / 8;
     }
 
+    /** Returns the default budget of all stores and enqueued jobs: three quarters of the maximum heap. */
+    public static long defaultStateBudget() {
+        return Runtime.getRuntime().maxMemory() / 4 * 3;
+    }
+
     /** Returns the limit for the enqueued jobs of all queues: a quarter of the maximum heap. */
     public static long maxJobBytes() {
         return Runtime.getRuntime().maxMemory() / 4;

@@ -70,11 +70,11 @@ public final class ClusterWorkload {
      * Schedules majority writes, removals and reads, and fills and empties some maps, sets and flags.
      *
      * <p>Each read must reflect the operations that were confirmed before it began. {@link #awaitConvergence} also
-     * requires that a quarter of the majority operations succeeded and, if every member is running, that all succeed
-     * again.
+     * requires that a quarter of the majority operations succeeded and, if the expected number of members is running,
+     * that all succeed again.
      *
-     * <p>Set {@link SimulatedClusterBuilder#expectedMembers} to the cluster's size. Members may crash at any time, but
-     * one that is stopped must be able to hand its state over.
+     * <p>Set {@link SimulatedClusterBuilder#expectedMembers}. Members may be added, crash or lose their disks at any
+     * time, but one that is stopped must be able to hand its state over.
      *
      * @param length the duration of the workload
      * @param meanPause the mean time between two short sequences of operations on one key

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A failed or unfinished write may take effect at any later time, or never. The same applies once all copies of a
  * write may have been lost: its writer is gone, and at least as many members have crashed as it was known to have
- * copies. A graceful stop is expected to hand its copies over.
+ * copies. A graceful stop is expected to hand its copies over. A disk that is wiped or restored counts as a crash, and
+ * nothing else does for a write that was synced to several disks.
  *
  * <p>Events are ordered by the calls to this class, not by any clock.
  */
@@ -25,10 +26,14 @@ final class HistoryChecker {
     private final Map<String, List<Write>> writes = new HashMap<>();
     private final Map<Integer, Long> lastExit = new HashMap<>();
     private final Map<Integer, Long> lastCrash = new HashMap<>();
+    private final Map<Integer, Long> lastDiskLoss = new HashMap<>();
+    private final boolean synced;
     private final Consumer<String> violations;
     private long events;
 
-    HistoryChecker(Consumer<String> violations) {
+    /** @param synced whether members sync a write to disk before they confirm it */
+    HistoryChecker(boolean synced, Consumer<String> violations) {
+        this.synced = synced;
         this.violations = violations;
     }
 
@@ -57,6 +62,11 @@ final class HistoryChecker {
         }
     }
 
+    void lostDisk(int node) {
+        exited(node, true);
+        lastDiskLoss.put(node, events);
+    }
+
     private void check(int node, String key, @Nullable String value, long begin) {
         List<Write> history = writes.getOrDefault(key, List.of());
         Write latest = null;
@@ -80,11 +90,9 @@ final class HistoryChecker {
     }
 
     private boolean mayBeLost(Write write) {
+        Map<Integer, Long> losses = synced && write.copies > 1 ? lastDiskLoss : lastCrash;
         return lastExit.getOrDefault(write.node, 0L) > write.begin
-                && lastCrash.values().stream()
-                                .filter(crash -> crash > write.begin)
-                                .count()
-                        >= write.copies;
+                && losses.values().stream().filter(loss -> loss > write.begin).count() >= write.copies;
     }
 
     private static final class Write {

@@ -1,6 +1,7 @@
 package dev.grapevine.simulation;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.GrapevineBuilder;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.simulation.network.FrameCarrier;
 import java.time.Duration;
@@ -36,26 +37,22 @@ public final class SimulatedCluster {
 
     private static final int SEEDS = 3;
 
+    private final SimulatedClusterBuilder config;
     private final SimulationContext context;
     private final Faults faults;
     private final List<SimulatedNode> nodes = new ArrayList<>();
-    private final List<String> seeds = new ArrayList<>();
     private final List<BiConsumer<Integer, Grapevine>> startHooks = new ArrayList<>();
     private final List<BiConsumer<Integer, Boolean>> exitHooks = new ArrayList<>();
+    private List<String> seeds;
 
     SimulatedCluster(SimulatedClusterBuilder config) {
+        this.config = config;
         FrameCarrier carrier = config.encoding ? FrameCarrier.encoding() : FrameCarrier.BY_REFERENCE;
         this.context = new SimulationContext(config.seed, config.replay, config.links, carrier);
         context.network().conditions().latency(config.latency, config.jitter);
         this.faults = new Faults(context.network(), context.log(), new Nodes());
-        for (int i = 0; i < config.members; i++) {
-            SimulatedNode node = new SimulatedNode(context, context.addHost(), config);
-            nodes.add(node);
-            context.members().add(node);
-            if (i < SEEDS) {
-                seeds.add(node.host().address().toString());
-            }
-        }
+        addNodes(config.members);
+        seeds = addresses(nodes.subList(0, Math.min(SEEDS, size())));
         nodes.forEach(this::begin);
     }
 
@@ -68,8 +65,42 @@ public final class SimulatedCluster {
         return new SimulatedClusterBuilder();
     }
 
+    /**
+     * Adds members until there are this many, running or not. They start as virtual time advances.
+     *
+     * <p>Existing partitions do not include them. From then on, all members are seeds, up to the newest {@value GrapevineBuilder#MAX_SEEDS}, so
+     * that a member can join after the initial ones are gone.
+     *
+     * @param members the new {@linkplain #size() size}
+     * @throws IllegalArgumentException if that is less than the current size, or more than {@value
+     *     SimulatedClusterBuilder#MAX_MEMBERS}
+     */
+    public void grow(int members) {
+        if (members < size() || members > SimulatedClusterBuilder.MAX_MEMBERS) {
+            throw new IllegalArgumentException("members must be between " + size() + " and "
+                    + SimulatedClusterBuilder.MAX_MEMBERS + ", but was " + members);
+        }
+        context.log().note(context.scheduler().nanos(), "grow to " + members + " members");
+        int first = size();
+        addNodes(members);
+        seeds = addresses(nodes.subList(Math.max(0, members - GrapevineBuilder.MAX_SEEDS), members));
+        nodes.subList(first, members).forEach(this::begin);
+    }
+
+    private void addNodes(int members) {
+        while (size() < members) {
+            SimulatedNode node = new SimulatedNode(context, context.addHost(), config);
+            nodes.add(node);
+            context.members().add(node);
+        }
+    }
+
+    private static List<String> addresses(List<SimulatedNode> nodes) {
+        return nodes.stream().map(node -> node.host().address().toString()).toList();
+    }
+
     private void begin(SimulatedNode node) {
-        Grapevine started = node.start(List.copyOf(seeds));
+        Grapevine started = node.start(seeds);
         startHooks.forEach(hook -> hook.accept(node.index(), started));
     }
 
@@ -126,6 +157,10 @@ public final class SimulatedCluster {
                     "Node " + index + " has no disk: set storage(...) on the cluster's builder");
         }
         return node.disk();
+    }
+
+    SimulatedClusterBuilder config() {
+        return config;
     }
 
     SimulationContext context() {

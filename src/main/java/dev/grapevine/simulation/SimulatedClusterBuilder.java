@@ -28,6 +28,7 @@ public final class SimulatedClusterBuilder {
     LinkLimits links = LinkLimits.DEFAULT;
     IntFunction<GrapevineObserver> observers = node -> GrapevineObserver.NONE;
     long backlogBytes = Math.min(64 << 20, SystemEnvironment.defaultBacklogBytes());
+    long stateBudget = SystemEnvironment.defaultStateBudget();
 
     @Nullable SyncPolicy sync;
 
@@ -165,6 +166,17 @@ public final class SimulatedClusterBuilder {
      */
     public SimulatedClusterBuilder backlogBytes(long bytes) {
         backlogBytes = bytes;
+        return this;
+    }
+
+    /**
+     * Sets each member's {@linkplain dev.grapevine.GrapevineBuilder#stateBudget state budget}.
+     *
+     * @param bytes the budget; by default three quarters of the maximum heap
+     * @return this builder
+     */
+    public SimulatedClusterBuilder stateBudget(long bytes) {
+        stateBudget = bytes;
         return this;
     }
 

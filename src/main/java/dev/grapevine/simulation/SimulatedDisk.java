@@ -55,6 +55,8 @@ public final class SimulatedDisk implements Disk {
     private @Nullable HostProcess lockHolder;
     private @Nullable HostProcess caller;
     private int alterations;
+    private byte[] identity = new byte[0];
+    private byte[] durableIdentity = identity;
 
     SimulatedDisk(SimulationContext context, SimulatedHost host) {
         this.context = context;
@@ -140,7 +142,7 @@ public final class SimulatedDisk implements Disk {
     }
 
     /**
-     * Replaces all files durably.
+     * Replaces all files durably. The member recognizes that they are not the ones that it wrote.
      *
      * @param files the content of each file by name, such as an earlier {@link #copy()}
      * @return this
@@ -152,6 +154,8 @@ public final class SimulatedDisk implements Disk {
                     "Cannot replace the files in " + locate("") + ": they are in use. Crash or stop the member first");
         }
         directory.replace(files);
+        identity = new byte[0];
+        durableIdentity = identity;
         alterations++;
         return note("replace the files with " + directory.files().keySet());
     }
@@ -248,7 +252,28 @@ public final class SimulatedDisk implements Disk {
         afterChange();
     }
 
+    @Override
+    public byte[] readIdentity() {
+        return identity.clone();
+    }
+
+    @Override
+    public void writeIdentity(byte[] record, boolean isFinal) {
+        abortIfKilled();
+        if (identity.length > 0 || directory.bytes() < capacity) { // overwriting needs no space
+            identity = record.clone();
+            durableIdentity = identity;
+        }
+    }
+
+    @Override
+    public void updateIdentity(byte[] record) {
+        abortIfKilled();
+        identity = identity.length > 0 ? record.clone() : identity;
+    }
+
     void cutPower() {
+        identity = durableIdentity;
         directory.cutPower(random, LOSS_PROBABILITIES[random.nextInt(LOSS_PROBABILITIES.length)]);
     }
 

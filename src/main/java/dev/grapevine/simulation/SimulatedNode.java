@@ -71,6 +71,7 @@ final class SimulatedNode extends SimulatedMember {
                 .memberId(id())
                 .settings(config.settings)
                 .backlogBytes(config.backlogBytes)
+                .stateBudget(config.stateBudget)
                 .observer(GrapevineObserver.composite(List.of(tracer, config.observers.apply(index()))))
                 .transport(new SimulatedTransport(context().network(), host()))
                 .environment(environment);

@@ -7,7 +7,10 @@ import dev.grapevine.replicated.Replicated;
 import dev.grapevine.replicated.ReplicatedFlag;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.replicated.ReplicatedSet;
+import dev.grapevine.storage.SyncPolicy;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -29,6 +32,7 @@ final class StateWorkload {
     private final SimulatedCluster cluster;
     private final SimulationRandom random;
     private final HistoryChecker history;
+    private final Map<Integer, Integer> diskAlterations = new HashMap<>();
     private int emptiedStores;
     private int values;
     private int attempted;
@@ -37,8 +41,19 @@ final class StateWorkload {
     StateWorkload(SimulatedCluster cluster) {
         this.cluster = cluster;
         this.random = SimulationRandom.derive(cluster.context().seed(), "state");
-        this.history = new HistoryChecker(cluster::report);
+        this.history = new HistoryChecker(cluster.config().sync == SyncPolicy.ALWAYS, cluster::report);
         cluster.onExit(history::exited);
+        if (cluster.config().sync != null) {
+            cluster.onStart((node, started) -> checkDisk(node));
+        }
+    }
+
+    private void checkDisk(int node) {
+        int alterations = cluster.disk(node).alterations();
+        if (alterations != diskAlterations.getOrDefault(node, 0)) {
+            diskAlterations.put(node, alterations);
+            history.lostDisk(node);
+        }
     }
 
     int operations() {
@@ -46,14 +61,18 @@ final class StateWorkload {
     }
 
     void plan(Duration length, Duration meanPause) {
-        for (long at = 0; at < length.toNanos(); at += random.nextLong(2 * meanPause.toNanos())) {
-            schedule(at, () -> operate(random.nextInt(MAPS * KEYS), CHAIN_LENGTH));
-        }
+        planMajorityOperations(length, meanPause);
         for (int i = 0; i < EMPTIED_STORES_PER_PLAN; i++) {
             int store = emptiedStores++;
             long fillAt = random.nextLong(length.toNanos() / 4 + 1);
             long emptyAfter = random.nextLong(length.toNanos() / 2 + 1);
             schedule(fillAt, () -> fill(store, emptyAfter));
+        }
+    }
+
+    void planMajorityOperations(Duration length, Duration meanPause) {
+        for (long at = 0; at < length.toNanos(); at += random.nextLong(2 * meanPause.toNanos())) {
+            schedule(at, () -> operate(random.nextInt(MAPS * KEYS), CHAIN_LENGTH));
         }
     }
 
@@ -65,7 +84,7 @@ final class StateWorkload {
      * Each success immediately starts another operation on the key, while some replicas still lack the previous one.
      */
     private void operate(int slot, int remaining) {
-        int node = random.nextInt(cluster.size());
+        int node = anyNode();
         if (remaining == 0 || !cluster.isRunning(node)) {
             return;
         }
@@ -78,6 +97,16 @@ final class StateWorkload {
             succeeded++;
             schedule(0, () -> operate(slot, remaining - 1));
         });
+    }
+
+    /** Returns a running member if there is one, so that members that are gone do not thin out the load. */
+    private int anyNode() {
+        int[] running = running();
+        return running.length == 0 ? 0 : running[random.nextInt(running.length)];
+    }
+
+    private int[] running() {
+        return IntStream.range(0, cluster.size()).filter(cluster::isRunning).toArray();
     }
 
     private void call(Mono<Void> operation, Runnable onSuccess) {
@@ -96,7 +125,7 @@ final class StateWorkload {
         String key = key(slot);
         String value = put ? "value-" + ++values : null;
         cluster.trace(node, "write", key + "=" + value);
-        Runnable completed = history.beginWrite(node, key, value, cluster.size() / 2 + 1);
+        Runnable completed = history.beginWrite(node, key, value, cluster.config().expectedMembers / 2 + 1);
         Mono<Void> write = value == null
                 ? map(node, slot).remove(key, Replicas.majority(), timeout)
                 : map(node, slot).put(key, value, Replicas.majority(), timeout);
@@ -123,7 +152,7 @@ final class StateWorkload {
 
     /** These stores are filled and emptied only once, because a later write would hide a resurrected entry. */
     private void fill(int index, long emptyAfter) {
-        int node = random.nextInt(cluster.size());
+        int node = anyNode();
         if (cluster.isRunning(node)) {
             SingleEntryStore store = store(node, index);
             cluster.trace(node, "fill", store.name());
@@ -136,7 +165,7 @@ final class StateWorkload {
     }
 
     private void empty(int index) {
-        int node = random.nextInt(cluster.size());
+        int node = anyNode();
         SingleEntryStore store = cluster.isRunning(node) ? store(node, index) : null;
         if (store != null && store.present().getAsBoolean()) { // a plain removal affects only what its member has seen
             cluster.trace(node, "empty", store.name());
@@ -161,8 +190,7 @@ final class StateWorkload {
 
     /** Checks the final state and availability. The running members must already agree on the membership. */
     void converge(Duration deadline) {
-        int[] running =
-                IntStream.range(0, cluster.size()).filter(cluster::isRunning).toArray();
+        int[] running = running();
         for (int node : running) {
             for (int index = 0; index < emptiedStores; index++) {
                 SingleEntryStore store = store(node, index);
@@ -171,8 +199,9 @@ final class StateWorkload {
                 result.accept(store.present().getAsBoolean() ? ENTRY : null);
             }
         }
-        if (running.length == cluster.size()) { // a restarted member may need all others before it counts
-            requireAvailability(deadline);
+        if (running.length
+                >= cluster.config().expectedMembers) { // a restarted member may need all others before it counts
+            requireAvailability(running, deadline);
         }
         if (succeeded * 100L < attempted * (long) MIN_SUCCESS_PERCENT) {
             cluster.report("only " + succeeded + " of " + attempted + " majority operations succeeded");
@@ -180,13 +209,13 @@ final class StateWorkload {
         cluster.context().check();
     }
 
-    private void requireAvailability(Duration deadline) {
+    private void requireAvailability(int[] running, Duration deadline) {
         for (int slot = 0; slot < MAPS * KEYS; slot++) {
-            for (int node = 0; node < cluster.size(); node++) {
+            for (int node : running) {
                 require("caughtUp", node, read(node, slot, deadline), deadline);
             }
         }
-        for (int node = 0; node < cluster.size(); node++) {
+        for (int node : running) {
             int slot = random.nextInt(MAPS * KEYS);
             require("remove", node, write(node, slot, false, deadline), deadline);
             require("put", node, write(node, slot, true, deadline), deadline);

@@ -8,7 +8,9 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.annotation.Bean;
+import org.springframework.core.env.Environment;
 
 /** Auto-configures the {@link GrapevineEndpoint} if the actuator is present and the endpoint is exposed. */
 @AutoConfiguration(after = GrapevineAutoConfiguration.class)
@@ -28,6 +30,22 @@ public class GrapevineEndpointAutoConfiguration {
     @ConditionalOnMissingBean
     GrapevineEndpoint grapevineEndpoint(Grapevine grapevine) {
         return new GrapevineEndpoint(grapevine);
+    }
+
+    @Bean
+    @ConditionalOnBean(Grapevine.class)
+    @ConditionalOnAvailableEndpoint
+    GrapevineStoresEndpoint grapevineStoresEndpoint(Grapevine grapevine) {
+        return new GrapevineStoresEndpoint(grapevine);
+    }
+
+    @Bean
+    @ConditionalOnBean(Grapevine.class)
+    @ConditionalOnProperty(StorageConfigurer.BACKUP_PATH)
+    @ConditionalOnAvailableEndpoint
+    GrapevineBackupEndpoint grapevineBackupEndpoint(Grapevine grapevine, Environment environment) {
+        return new GrapevineBackupEndpoint(
+                grapevine, StorageConfigurer.backupPath(environment), SystemEnvironment.wallClock());
     }
 
     @Bean

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
 import org.springframework.core.env.Environment;
 import org.springframework.util.unit.DataSize;
@@ -19,6 +20,9 @@ import org.springframework.util.unit.DataSize;
 final class NodeFactory {
 
     private static final String SEEDS = "grapevine.seeds";
+
+    /** Bound here, because {@link GrapevineProperties} is a public record and cannot grow. */
+    static final String STATE_BUDGET = "grapevine.state.budget";
 
     private final GrapevineProperties properties;
     private final Environment environment;
@@ -56,6 +60,10 @@ final class NodeFactory {
         if (backlog != null) {
             PropertyValidator.valid("grapevine.topics.backlog", backlog, () -> builder.backlogBytes(backlog.toBytes()));
         }
+        Binder.get(environment)
+                .bind(STATE_BUDGET, DataSize.class)
+                .ifBound(budget ->
+                        PropertyValidator.valid(STATE_BUDGET, budget, () -> builder.stateBudget(budget.toBytes())));
         StorageConfigurer.configure(builder, properties.storage());
         describe(builder);
         seek(builder, PropertyText.list(seeds), seedProvider);

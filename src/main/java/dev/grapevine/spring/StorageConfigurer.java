@@ -6,10 +6,15 @@ import dev.grapevine.storage.SyncPolicy;
 import java.nio.file.Path;
 import java.util.Locale;
 import java.util.regex.Pattern;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
+import org.springframework.core.env.Environment;
 
 /** Applies the {@code grapevine.storage.*} properties to a builder. */
 final class StorageConfigurer {
+
+    /** Bound here, because {@link GrapevineProperties} is a public record and cannot grow. */
+    static final String BACKUP_PATH = "grapevine.backup.path";
 
     private static final String PATH = "grapevine.storage.path";
     private static final String SYNC = "grapevine.storage.sync";
@@ -30,12 +35,25 @@ final class StorageConfigurer {
         if (path.isEmpty()) {
             return;
         }
-        PropertyValidator.resolved(PATH, path);
-        if (NOT_A_PATH.matcher(path).lookingAt()) {
-            throw new InvalidConfigurationPropertyValueException(
-                    PATH, path, "It must be a file system path, such as /var/lib/orders, data or ${user.home}/data.");
-        }
+        checkPath(PATH, path);
         PropertyValidator.valid(PATH, path, () -> builder.storage(Path.of(path), policy));
+    }
+
+    static Path backupPath(Environment environment) {
+        String path = PropertyText.text(
+                Binder.get(environment).bind(BACKUP_PATH, String.class).orElse(""));
+        checkPath(BACKUP_PATH, path);
+        return Path.of(path);
+    }
+
+    private static void checkPath(String property, String path) {
+        PropertyValidator.resolved(property, path);
+        if (path.isEmpty() || NOT_A_PATH.matcher(path).lookingAt()) {
+            throw new InvalidConfigurationPropertyValueException(
+                    property,
+                    path,
+                    "It must be a file system path, such as /var/lib/orders, data or ${user.home}/data.");
+        }
     }
 
     /** Also accepts the values of Redis's appendfsync. YAML reads its "no" as false. */

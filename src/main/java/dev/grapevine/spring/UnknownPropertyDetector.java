@@ -26,8 +26,8 @@ final class UnknownPropertyDetector {
     private static final Logger log = LoggerFactory.getLogger(UnknownPropertyDetector.class);
 
     /**
-     * Prefixes that are not reported. The first five are bound elsewhere; Kubernetes sets the last two for a service
-     * named grapevine.
+     * Prefixes that are not reported. Kubernetes sets the last two for a service named grapevine; the others are
+     * bound elsewhere.
      */
     private static final List<String> OTHERS = List.of(
             "grapevine.tls",
@@ -35,6 +35,8 @@ final class UnknownPropertyDetector {
             "grapevine.streams",
             GrapevineTracingAutoConfiguration.ENABLED,
             "grapevine.workers.enabled",
+            NodeFactory.STATE_BUDGET,
+            StorageConfigurer.BACKUP_PATH,
             "grapevine.service",
             "grapevine.port");
 

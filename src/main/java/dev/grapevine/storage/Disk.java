@@ -44,6 +44,15 @@ public interface Disk {
     void unlock() throws IOException;
 
     /**
+     * Checks that the node still holds the lock, and that a name still leads to the file that it created. It is called
+     * after each sync that a write waits for, so it must be cheap. By default neither can be lost.
+     *
+     * @param name the file's name, or the empty string to check only the lock
+     * @throws IOException if the next start would read another file, or another node could use the directory
+     */
+    default void verify(String name) throws IOException {}
+
+    /**
      * Lists the directory.
      *
      * @return the names of the files, in any order
@@ -92,4 +101,33 @@ public interface Disk {
      * @throws IOException if that fails
      */
     void syncDirectory() throws IOException;
+
+    /**
+     * Reads the record by which a node recognizes the files that its previous run wrote.
+     *
+     * @return the last record, or an empty array if there is none or the files may have been copied or restored since.
+     *     By default there is none, and every start treats the directory as a restored one
+     * @throws IOException if it cannot be read
+     */
+    default byte[] readIdentity() throws IOException {
+        return new byte[0];
+    }
+
+    /**
+     * Durably replaces the record of {@link #readIdentity()}, or discards it if there is no space. Does nothing by default.
+     *
+     * @param record at most 256 bytes
+     * @param isFinal whether the node has finished writing to the directory
+     * @throws IOException if the earlier record may still be read
+     */
+    default void writeIdentity(byte[] record, boolean isFinal) throws IOException {}
+
+    /**
+     * Replaces the record of {@link #writeIdentity} after each sync of the log, so it must be cheap. A power cut may
+     * undo it. Does nothing by default.
+     *
+     * @param record as many bytes as the record that it replaces
+     * @throws IOException if it cannot be written
+     */
+    default void updateIdentity(byte[] record) throws IOException {}
 }

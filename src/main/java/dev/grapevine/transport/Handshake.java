@@ -1,5 +1,6 @@
 package dev.grapevine.transport;
 
+import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Address;
 import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.RejectReason;
@@ -28,6 +29,37 @@ public interface Handshake {
      * @return null to admit the peer, or the reason for refusing it, which is sent to the peer
      */
     @Nullable DialFailure judge(Hello remote, boolean dialled);
+
+    /**
+     * Returns the opaque bytes that the transport sends at the end of the local hello. They keep deployments with the
+     * same cluster name apart; without them, peers are admitted by that name alone.
+     *
+     * @param dialled the address passed to {@link Endpoint#connect}, or null when answering a peer that has been
+     *     {@linkplain #admitted admitted}
+     * @return the extension; empty by default
+     */
+    default Bytes extension(@Nullable Address dialled) {
+        return Bytes.EMPTY;
+    }
+
+    /**
+     * Decides whether to admit a peer, given the {@linkplain #extension extension} of its hello.
+     *
+     * @param remote the peer's hello, already validated against the limits of the wire format
+     * @param extension the bytes that followed the hello; may be empty
+     * @param dialled whether this side opened the connection
+     * @return null to admit the peer, or the reason for refusing it, which is sent to the peer
+     */
+    default @Nullable DialFailure judge(Hello remote, Bytes extension, boolean dialled) {
+        return judge(remote, dialled);
+    }
+
+    /**
+     * Reports that a peer has passed {@link #judge(Hello, Bytes, boolean)} and the transport's own checks.
+     *
+     * @param extension the bytes that followed the peer's hello
+     */
+    default void admitted(Bytes extension) {}
 
     /**
      * Counts and logs a refused or aborted connection, or input that was skipped.

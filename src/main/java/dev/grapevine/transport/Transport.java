@@ -1,6 +1,7 @@
 package dev.grapevine.transport;
 
 import dev.grapevine.membership.Address;
+import java.time.Duration;
 import java.util.List;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
@@ -46,6 +47,28 @@ public interface Transport {
      *     fails if the name is unknown
      */
     Mono<List<Address>> resolve(Address host);
+
+    /**
+     * Resolves a host like {@link #resolve}, but without using an older answer or failure from a cache. The default
+     * suits a transport that has no cache.
+     *
+     * @param host a host name or literal address, with a port
+     * @param maxAge the maximum age of the answer or failure
+     * @return a {@code Mono} that resolves on subscription. It is empty if the result may be older
+     */
+    default Mono<List<Address>> resolveFresh(Address host, Duration maxAge) {
+        return resolve(host);
+    }
+
+    /**
+     * Tests whether a name is this machine's own host name, as opposed to a name that may also list other machines.
+     *
+     * @param name a host name
+     * @return a {@code Mono} that emits the answer; {@code false} by default
+     */
+    default Mono<Boolean> isOwnHostName(String name) {
+        return Mono.just(false);
+    }
 
     /**
      * Resolves the SRV records (RFC 2782) of a DNS service.

@@ -58,6 +58,9 @@ final class AntiEntropyWire {
             if (upTo != null) {
                 ValueWire.writeDot(out, upTo);
             }
+            if (query.census() != 0) {
+                out.writeLong(query.census());
+            }
         } else if (frame instanceof Applied applied) {
             out.writeVarint(applied.number(), "number");
             ContextWire.write(out, applied.context());
@@ -191,7 +194,8 @@ final class AntiEntropyWire {
     static AppliedQuery readQuery(WireReader in) {
         String store = ValueWire.readName(in);
         long number = in.readVarint("number");
-        return new AppliedQuery(store, number, in.readBoolean("has dot") ? ValueWire.readDot(in) : null);
+        Dot upTo = in.readBoolean("has dot") ? ValueWire.readDot(in) : null;
+        return new AppliedQuery(store, number, upTo, in.remaining() < Long.BYTES ? 0 : in.readLong("census"));
     }
 
     static Applied readApplied(WireReader in, boolean recovering) {
@@ -221,6 +225,9 @@ final class AntiEntropyWire {
             ContextWire.writeForgotten(out, item.context());
             out.close(block);
         }
+        if (page.restarted()) {
+            out.writeBoolean(true);
+        }
     }
 
     static Inventory readInventory(WireReader in) {
@@ -237,7 +244,8 @@ final class AntiEntropyWire {
             items[i] = new Inventory.Item(name, ContextWire.readForgotten(in, ContextWire.read(in)), emptiedAt);
             in.close(block);
         }
-        return new Inventory(store, next, recovering, members, ValueWire.listOf(items));
+        boolean restarted = in.remaining() > 0 && in.readBoolean("restarted");
+        return new Inventory(store, next, recovering, members, ValueWire.listOf(items), restarted);
     }
 
     static StateOffer readOffer(WireReader in) {

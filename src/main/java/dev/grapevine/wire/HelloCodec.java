@@ -1,5 +1,6 @@
 package dev.grapevine.wire;
 
+import dev.grapevine.bytes.Bytes;
 import dev.grapevine.protocol.step.DialFailure;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -31,6 +32,11 @@ public final class HelloCodec {
      * @return a new buffer of exactly the encoded size, owned by the caller
      */
     public static ByteBuf encode(Hello hello, ByteBufAllocator allocator) {
+        return encode(hello, Bytes.EMPTY, allocator);
+    }
+
+    /** Encodes a hello, followed by the fields that releases before 0.4.0 skip. */
+    public static ByteBuf encode(Hello hello, Bytes extension, ByteBufAllocator allocator) {
         WireWriter out = new WireWriter();
         for (int shift = 24; shift >= 0; shift -= 8) {
             out.writeByte(MAGIC >>> shift);
@@ -39,7 +45,8 @@ public final class HelloCodec {
         out.writeVarint(hello.version(), "newest version");
         out.writeText(hello.cluster(), Hello.MAX_CLUSTER_LENGTH, "cluster name");
         ValueWire.writeMember(out, hello.member());
-        return out.toBuffer(allocator);
+        return out.toBuffer(size -> allocator.buffer(size + extension.length(), size + extension.length()))
+                .writeBytes(extension.asByteBuffer());
     }
 
     /**
@@ -50,6 +57,14 @@ public final class HelloCodec {
      * @throws MalformedFrameException if the input is not a valid hello
      */
     public static Hello decode(ByteBuf buffer) {
+        return decodeExtended(buffer).hello();
+    }
+
+    /** A hello and the bytes that follow it. */
+    public record Extended(Hello hello, Bytes extension) {}
+
+    /** Like {@link #decode}, but keeps the bytes that follow the hello. */
+    public static Extended decodeExtended(ByteBuf buffer) {
         if (buffer.readableBytes() > MAX_HELLO_BYTES) {
             throw new MalformedFrameException(
                     "hello must have at most " + MAX_HELLO_BYTES + " bytes, but had " + buffer.readableBytes());
@@ -66,7 +81,7 @@ public final class HelloCodec {
         String cluster = in.readText(Hello.MAX_CLUSTER_LENGTH, "cluster name");
         var member = ValueWire.readMember(in);
         try {
-            return new Hello(cluster, minVersion, version, member);
+            return new Extended(new Hello(cluster, minVersion, version, member), in.readRest());
         } catch (IllegalArgumentException e) {
             throw new MalformedFrameException("hello: " + e.getMessage(), e);
         }

@@ -4,6 +4,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.queue.JobOptions;
 import dev.grapevine.queue.QueueStats;
 import dev.grapevine.queue.WorkQueue;
+import dev.grapevine.replicated.Replicas;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.request.Service;
 import dev.grapevine.spring.GrapevineJson;
@@ -14,10 +15,14 @@ import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import org.springframework.beans.factory.annotation.Value;
+import org.springframework.boot.ApplicationRunner;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.context.event.ApplicationStartedEvent;
 import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationListener;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
@@ -38,12 +43,16 @@ import reactor.core.publisher.Mono;
     DeployedApplication.MailController.class,
     DeployedApplication.OrderController.class,
     DeployedApplication.PriceController.class,
+    DeployedApplication.SettingController.class,
     DeployedApplication.Errors.class
 })
 class DeployedApplication {
 
     /** The property with the file of the {@link EffectLog}. */
     static final String EFFECTS = "deployment.effects";
+
+    /** Reported when the node has begun to join, before the application waits for it. */
+    static final String JOINING = "joining";
 
     record Mail(String id) {}
 
@@ -88,6 +97,22 @@ class DeployedApplication {
     }
 
     @Bean
+    ReplicatedMap<String, String> settings(Grapevine grapevine, GrapevineJson json) {
+        return grapevine.map("settings", json.codec(String.class));
+    }
+
+    @Bean
+    ApplicationRunner defaults(ReplicatedMap<String, String> settings) {
+        return arguments -> settings.update("colour", value -> value == null ? "blue" : value)
+                .block();
+    }
+
+    @Bean
+    ApplicationListener<ApplicationStartedEvent> joining(Grapevine grapevine) {
+        return started -> MemberMain.tell(JOINING, grapevine.self());
+    }
+
+    @Bean
     Service<String, Price> prices(Grapevine grapevine, GrapevineJson json) {
         return grapevine.service("prices", json.codec(String.class), json.codec(Price.class));
     }
@@ -121,16 +146,34 @@ class DeployedApplication {
     }
 
     @RestController
-    record OrderController(ReplicatedMap<String, String> map) {
+    record OrderController(ReplicatedMap<String, String> orders) {
 
         @PostMapping("/orders/{id}")
         Mono<Void> put(@PathVariable("id") String id, @RequestParam("value") String value) {
-            return map.put(id, value);
+            return orders.put(id, value);
         }
 
         @GetMapping("/orders")
         Map<String, String> all() {
-            return map.snapshot();
+            return orders.snapshot();
+        }
+    }
+
+    @RestController
+    record SettingController(ReplicatedMap<String, String> settings) {
+
+        /** Generous, so that a call fails for lack of a majority and not of processor time. */
+        private static final Duration TIMEOUT = Duration.ofSeconds(25);
+
+        @PostMapping("/settings/{key}/write")
+        Mono<Void> write(@PathVariable("key") String key, @RequestParam("value") String value) {
+            return settings.put(key, value, Replicas.majority(), TIMEOUT);
+        }
+
+        @PostMapping("/settings/{key}/read")
+        Mono<String> read(@PathVariable("key") String key) {
+            return settings.caughtUp(Replicas.majority(), TIMEOUT)
+                    .then(Mono.fromCallable(() -> Objects.requireNonNullElse(settings.get(key), "")));
         }
     }
 

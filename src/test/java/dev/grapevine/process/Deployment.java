@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Starts and disrupts the instances of the {@link DeployedApplication}, as Kubernetes and its nodes would. */
@@ -35,8 +34,11 @@ final class Deployment implements AutoCloseable {
             .build();
     private final Path folder;
     private final Path effects;
+    private final int expectedMembers;
+    private int usedDirectories;
 
-    Deployment(Path folder, Path effects) {
+    Deployment(Path folder, Path effects, int expectedMembers) {
+        this.expectedMembers = expectedMembers;
         this.folder = folder;
         this.effects = effects;
     }
@@ -46,16 +48,22 @@ final class Deployment implements AutoCloseable {
         return List.copyOf(serving);
     }
 
-    /** Starts instances with empty directories at the same time, and waits until they are ready. */
-    List<DeployedInstance> start(int count) throws IOException {
-        int first = cluster.members.size();
-        return start(IntStream.range(first, first + count)
-                .mapToObj(number -> folder.resolve("storage-" + number))
-                .toList());
+    /** Returns a directory that no instance has used. */
+    Path emptyDirectory() {
+        return folder.resolve("storage-" + usedDirectories++);
     }
 
-    /** Starts an instance on each directory. Each gets a new address, and seeds as from a headless service. */
-    List<DeployedInstance> start(List<Path> directories) throws IOException {
+    /** Starts instances with empty directories at the same time, and waits until they are ready. */
+    List<DeployedInstance> start(int count) throws IOException, InterruptedException {
+        return start(Stream.generate(this::emptyDirectory).limit(count).toList(), Duration.ZERO);
+    }
+
+    /**
+     * Starts an instance on each directory. Each gets a new address, and seeds as from a headless service.
+     *
+     * @param headStart how long the first instance looks for the others before they are launched
+     */
+    List<DeployedInstance> start(List<Path> directories, Duration headStart) throws IOException, InterruptedException {
         List<String> own =
                 directories.stream().map(directory -> addresses.remove()).toList();
         String seeds = String.join(
@@ -65,6 +73,10 @@ final class Deployment implements AutoCloseable {
             String name = "instance-" + cluster.members.size();
             Map<String, String> properties = properties(own.get(i), seeds, directories.get(i));
             processes.add(cluster.launch(name, own.get(i), List.of(), properties, List.of()));
+            if (i == 0 && !headStart.isZero()) {
+                processes.get(0).awaitNews(TIMEOUT, DeployedApplication.JOINING, 0);
+                assertThat(processes.get(0).endsWithin(headStart)).isFalse();
+            }
         }
         List<DeployedInstance> started = new ArrayList<>();
         for (int i = 0; i < directories.size(); i++) {
@@ -83,6 +95,8 @@ final class Deployment implements AutoCloseable {
                 address,
                 "grapevine.seeds",
                 seeds,
+                "grapevine.expected-members",
+                String.valueOf(expectedMembers),
                 "grapevine.storage.path",
                 directory.toString()));
         properties.put(MemberProcess.MAIN, DeployedApplication.class.getName());

@@ -25,6 +25,7 @@ record DeploymentAuditor(Deployment deployment, DeploymentLedger ledger, List<De
     void awaitLoaded() {
         long since = System.currentTimeMillis();
         await(() -> workloads.stream()
+                .filter(DeploymentWorkload::isAvailable)
                 .flatMap(workload -> deployment.serving().stream()
                         .filter(instance -> !isLoaded(workload, instance, since))
                         .map(instance -> instance + " has too little load of the kind " + workload.kind()))

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.process.DeploymentLedger.Impact;
 import dev.grapevine.process.JobWorkload.Method;
-import java.io.IOException;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -28,23 +28,32 @@ class DeploymentProcessTest {
     private static final int INSTANCES = 3;
     private static final Duration PAUSE = Duration.ofSeconds(40);
 
+    /** Longer than the grace period after which a member without {@code expectedMembers} starts alone. */
+    private static final Duration HEAD_START = Duration.ofSeconds(6);
+
     @TempDir
     Path folder;
 
     private DeploymentLedger ledger;
     private Deployment deployment;
     private JobWorkload jobs;
+    private MajorityWorkload majorities;
     private DeploymentLoad load;
     private DeploymentAuditor auditor;
 
-    private void deploy(int instances, Method method) throws IOException {
+    private void deploy(int instances, Method method) throws Exception {
         ledger = new DeploymentLedger(new EffectLog(folder.resolve("effects")));
-        deployment = new Deployment(folder, ledger.effects.file());
+        deployment = new Deployment(folder, ledger.effects.file(), instances);
         jobs = new JobWorkload(ledger, method);
-        List<DeploymentWorkload> workloads = List.of(jobs, new RequestWorkload(ledger), new WriteWorkload(ledger));
+        majorities = new MajorityWorkload(ledger);
+        List<DeploymentWorkload> workloads =
+                List.of(jobs, majorities, new RequestWorkload(ledger), new WriteWorkload(ledger));
         auditor = new DeploymentAuditor(deployment, ledger, workloads);
         load = new DeploymentLoad(deployment, ledger, workloads);
+        majorities.suspend();
         deployment.start(instances);
+        deployment.awaitStable();
+        majorities.resume();
     }
 
     @AfterEach
@@ -59,15 +68,21 @@ class DeploymentProcessTest {
     @Test
     void acceptedJobsWritesAndRequestsSurviveDeploysAndFaults() throws Exception {
         deploy(INSTANCES, Method.ENQUEUE);
-        deployment.awaitStable();
+        Path stale = deployment.serving().get(0).directory;
+        call(deployment.serving().get(0), "/settings/colour/write?value=red");
 
         phase("rolling deploy", Impact.GRACEFUL, this::rollingDeploy);
-        phase("scale to one and back", Impact.GRACEFUL, this::scaleToOneAndBack);
+        phase("scale to one and back", Impact.GRACEFUL, () -> scaleToOneAndBack(stale));
         phase("kill -9", Impact.FAULT, this::killAndReplace);
         phase("pause", Impact.FAULT, this::pauseAndResume);
         phase("full restart", Impact.OUTAGE, this::fullRestart);
+        phase("full restart with a wiped volume", Impact.OUTAGE, this::restartWithAWipedVolume);
 
         auditor.awaitLoaded();
+        assertThat(deployment.serving())
+                .extracting(instance -> call(instance, "/settings/colour/read"))
+                .as("the stored value, for which each instance writes a default if it is absent")
+                .containsOnly("red");
         load.stop();
         auditor.finalAudit();
     }
@@ -75,7 +90,6 @@ class DeploymentProcessTest {
     @Test
     void theLedgerReportsLostJobsWhenTheyUseSend() throws Exception {
         deploy(2, Method.SEND);
-        deployment.awaitStable();
         auditor.awaitLoaded();
         DeployedInstance sender = deployment.serving().get(0);
 
@@ -88,6 +102,12 @@ class DeploymentProcessTest {
                 .hasMessageContaining(JobWorkload.LOST + "; offered to " + sender);
     }
 
+    private static String call(DeployedInstance instance, String path) {
+        HttpResponse<String> response = instance.post(path).join();
+        assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
+        return response.body();
+    }
+
     private interface Step {
         void run() throws Exception;
     }
@@ -97,6 +117,7 @@ class DeploymentProcessTest {
         ledger.begin(name, impact);
         step.run();
         deployment.awaitStable();
+        majorities.resume();
         auditor.audit();
         ledger.begin("after " + name, Impact.GRACEFUL);
     }
@@ -109,11 +130,13 @@ class DeploymentProcessTest {
         }
     }
 
-    private void scaleToOneAndBack() throws Exception {
+    /** One instance returns on a volume from before the deploy, with overwritten values and jobs that have finished. */
+    private void scaleToOneAndBack(Path stale) throws Exception {
+        majorities.suspend();
         deployment.terminate(deployment.serving().subList(1, INSTANCES));
         deployment.awaitStable();
         auditor.awaitLoaded();
-        deployment.start(INSTANCES - 1);
+        deployment.start(List.of(stale, deployment.emptyDirectory()), Duration.ZERO);
     }
 
     /** The instance's directory is lost with it. */
@@ -135,12 +158,23 @@ class DeploymentProcessTest {
     }
 
     private void fullRestart() throws Exception {
+        restart(deployment.serving().stream().map(each -> each.directory).toList(), Duration.ZERO);
+    }
+
+    /** The instance that loses its volume hands its state over first. It then starts ahead of the other two. */
+    private void restartWithAWipedVolume() throws Exception {
         List<DeployedInstance> old = deployment.serving();
-        deployment.terminate(old);
+        deployment.terminate(old.subList(0, 1));
+        deployment.awaitStable();
+        restart(List.of(deployment.emptyDirectory(), old.get(1).directory, old.get(2).directory), HEAD_START);
+    }
+
+    private void restart(List<Path> directories, Duration headStart) throws Exception {
+        majorities.suspend();
+        deployment.terminate(deployment.serving());
         deployment.awaitStable();
         Instant start = Instant.now();
-        List<DeployedInstance> restarted =
-                deployment.start(old.stream().map(each -> each.directory).toList());
+        List<DeployedInstance> restarted = deployment.start(directories, headStart);
         // An instance that is ready before all have started cannot know which jobs they finished last.
         if (restarted.stream().anyMatch(each -> each.membersWhenReady < INSTANCES)) {
             ledger.begin("staggered start", Impact.FAULT, start);

@@ -20,6 +20,11 @@ interface DeploymentWorkload {
         return 1;
     }
 
+    /** Whether operations can succeed with the instances that run now. */
+    default boolean isAvailable() {
+        return true;
+    }
+
     /** Whether an instance has enough at stake for a disruption to be a test, beyond having accepted operations. */
     default boolean isLoaded(DeployedInstance instance) {
         return true;

@@ -8,7 +8,13 @@ import dev.grapevine.Await;
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.storage.StorageException;
+import dev.grapevine.storage.SyncPolicy;
+import dev.grapevine.storage.log.FileDisk;
+import java.io.File;
 import java.io.IOException;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,6 +55,37 @@ class StorageProcessTest {
     }
 
     @Test
+    @Tag("full")
+    void anotherProcessIsRefusedEvenAfterARefusalInAnotherClassLoader() throws Exception {
+        node().bind().block(PATIENCE);
+        List<URL> classPath = new ArrayList<>();
+        for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
+            classPath.add(Path.of(entry).toUri().toURL());
+        }
+        try (URLClassLoader loader =
+                new URLClassLoader(classPath.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
+            Class<?> type = loader.loadClass(FileDisk.class.getName());
+            Object disk = type.getConstructor(Path.class).newInstance(directory);
+            assertThatThrownBy(() -> type.getMethod("lock").invoke(disk))
+                    .cause()
+                    .hasMessageContaining("another node");
+        }
+        System.gc();
+
+        assertThat(launchOnDirectory().awaitNews(DurableMember.REFUSED, 0)).contains("another node");
+    }
+
+    @Test
+    @Tag("full")
+    void theNextWriteTakesBackALockThatACopyInsideTheJvmHasReleased() throws IOException {
+        Grapevine node = startAlways();
+        Files.readAllBytes(directory.resolve("grapevine.lock"));
+        node.map("written", Codecs.utf8()).put("key", "value").block(PATIENCE);
+
+        assertThat(launchOnDirectory().awaitNews(DurableMember.REFUSED, 0)).contains("another node");
+    }
+
+    @Test
     void theDirectoryOfAnotherProcessIsRefusedUntilThatProcessIsKilled() throws Exception {
         launchOnDirectory().awaitNews(DurableMember.LOADED, 0);
         assertThatThrownBy(() -> node().bind().block(PATIENCE))
@@ -79,6 +116,15 @@ class StorageProcessTest {
         second.map("written", Codecs.utf8()).put("second", "value").block(PATIENCE);
 
         awaitCounts(successor, "399 2");
+    }
+
+    private Grapevine startAlways() {
+        Grapevine node = Grapevine.builder("processes")
+                .bind("127.0.0.1:0")
+                .storage(directory, SyncPolicy.ALWAYS)
+                .build();
+        nodes.add(node);
+        return node.start().block(PATIENCE);
     }
 
     private Grapevine node(String... seeds) {

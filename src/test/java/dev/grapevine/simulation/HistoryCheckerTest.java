@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class HistoryCheckerTest {
 
     private final List<String> violations = new ArrayList<>();
-    private final HistoryChecker checker = new HistoryChecker(violations::add);
+    private HistoryChecker checker = new HistoryChecker(false, violations::add);
 
     @Test
     void eachConfirmedOperationSupersedesTheEarlierOnes() {
@@ -71,6 +71,18 @@ class HistoryCheckerTest {
         checker.exited(1, false);
 
         assertThat(allowedReads()).containsExactly("a");
+    }
+
+    @Test
+    void aSyncedWriteIsLostOnlyWithAsManyDisksAsItHasCopies() {
+        checker = new HistoryChecker(true, violations::add);
+        write("a").run();
+        checker.exited(0, true);
+        checker.exited(1, true);
+        checker.lostDisk(1);
+        assertThat(allowedReads()).containsExactly("a");
+        checker.lostDisk(2);
+        assertThat(allowedReads()).containsExactly("absent", "a");
     }
 
     private Runnable write(String value) {

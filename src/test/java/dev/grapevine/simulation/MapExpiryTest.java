@@ -18,6 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -69,6 +70,39 @@ class MapExpiryTest extends StateScenario {
 
         assertThat(seen).containsExactly("winner", kept ? "loser" : null);
         assertThat(atAll(member -> maps.get(member).size())).containsOnly(kept ? 1 : 0);
+    }
+
+    /** Members 0 and 1 get both writes, and member 2 only the winner. */
+    private void hideALoserFromMember2() {
+        contents();
+        cluster.partition(Set.of(0), Set.of(1, 2));
+        await(expiring(0).put("k", "loser", Duration.ofHours(1)));
+        pass(1);
+        await(expiring(1).put("k", "winner", Duration.ofSeconds(30)));
+        pass(1);
+        cluster.heal();
+        cluster.partition(Set.of(2), Set.of(0, 1));
+        assertThat(cluster.runUntil(() -> expiring(0).siblings("k").size() == 2, Duration.ofSeconds(20)))
+                .isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, remove", "40, remove", "0, update", "40, update"})
+    void anExpiredKeyStaysAbsentWhenAMemberThatMissedTheLoserRemovesTheWinner(int afterSeconds, String how) {
+        hideALoserFromMember2();
+        List<String> seen = new ArrayList<>();
+        expiring(0).changes().subscribe(change -> seen.add(change.value()));
+        pass(afterSeconds);
+        await(
+                how.equals("remove")
+                        ? expiring(2).remove("k")
+                        : expiring(2).update("k", value -> null).then());
+        pass(40);
+        cluster.heal();
+        pass(60);
+
+        assertThat(seen).containsExactly("winner", null);
+        assertThat(contents()).containsOnly(Map.of());
     }
 
     @Test

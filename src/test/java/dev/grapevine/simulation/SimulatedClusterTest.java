@@ -31,6 +31,22 @@ class SimulatedClusterTest {
     }
 
     @Test
+    void anAddedMemberJoinsAfterTheInitialSeedsAreGone() {
+        SimulatedCluster cluster = SimulatedCluster.builder().members(4).start();
+        cluster.awaitMembership(SOON);
+        cluster.await(cluster.node(3).flag("dark").enable(), SOON);
+        IntStream.range(0, 3).forEach(cluster::stop);
+        cluster.awaitMembership(SOON);
+
+        cluster.grow(5);
+        cluster.await(cluster.node(4).ready(), SOON);
+
+        assertThat(cluster.node(4).members()).hasSize(2);
+        assertThat(cluster.node(4).flag("dark").isEnabled()).isTrue();
+        assertThatThrownBy(() -> cluster.grow(4)).hasMessage("members must be between 5 and 4096, but was 4");
+    }
+
+    @Test
     void aKilledMemberIsKnownDeadByAllOthersWithinASecond() {
         for (long seed = 1; seed <= 5; seed++) {
             SimulatedCluster cluster =

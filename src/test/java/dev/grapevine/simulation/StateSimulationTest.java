@@ -15,7 +15,7 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Majority operations and emptied stores under start-up faults, clock skew, partitions and restarts. */
+/** Majority operations and emptied stores under start-up faults, clock skew, partitions, restarts and deploys. */
 class StateSimulationTest {
 
     private static final Duration DEADLINE = Duration.ofSeconds(90);
@@ -26,6 +26,12 @@ class StateSimulationTest {
     @Tag("full")
     void confirmedOperationsKeepTheirOrderAndEmptiedStoresStayEmpty() {
         Seeds.run("StateSimulationTest", 100, seed -> new Scenario(seed).run());
+    }
+
+    @Test
+    @Tag("full")
+    void majoritiesAndStoredStateHoldThroughSurgesAndStaleDirectories() {
+        Seeds.run("StateSimulationTest", 50, seed -> new DeploymentScenario(seed).run());
     }
 
     @Test

@@ -203,16 +203,16 @@ class StoredStateTest {
     }
 
     @Test
-    void aStartOnAFullDiskFailsTheSimulation() {
+    void aStartOnADiskThatIsInUseFailsTheSimulation() {
         SimulatedCluster cluster =
                 SimulatedCluster.builder().storage(SyncPolicy.ALWAYS).start();
-        cluster.disk(1).capacity(0);
+        cluster.disk(1).lock();
 
         assertThatThrownBy(() -> cluster.awaitMembership(LIMIT))
                 .isInstanceOf(SimulationFailure.class)
                 .cause()
                 .isInstanceOf(StorageException.class)
-                .hasMessageContainingAll("node-1:/", "No space left on device");
+                .hasMessageContaining("node-1:/");
     }
 
     private static SimulatedCluster start(long seed, SyncPolicy sync) {

@@ -96,6 +96,7 @@ class CompositeObserverTest {
         observer.jobRetried("mails");
         observer.jobBacklogChanged("mails", 1, 300);
         observer.storedJobsChanged(FixedStats.empty("mails"));
+        observer.stateSizeChanged(1, 2);
         observer.storageLoaded(1, 1);
         observer.storageChanged(new StorageStatus("/data", SyncPolicy.ALWAYS, 1, 0, null, List.of()));
         observer.storageSynced(1);

@@ -39,12 +39,14 @@ class ConfigurationMetadataTest {
                         "grapevine.maps.max-entry",
                         "grapevine.maps.ready-timeout",
                         "grapevine.maps.hand-over-timeout",
+                        "grapevine.state.budget",
+                        "grapevine.backup.path",
                         "grapevine.storage.path",
                         "grapevine.storage.sync",
                         "grapevine.tls.bundle",
                         "grapevine.tls.mode",
                         "grapevine.tls.peer-names")
-                .allMatch(name -> name.startsWith("grapevine.") || name.startsWith("management.endpoint.grapevine."));
+                .allMatch(name -> name.startsWith("grapevine.") || name.startsWith("management.endpoint.grapevine"));
     }
 
     @Test

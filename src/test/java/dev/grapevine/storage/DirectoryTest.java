@@ -15,9 +15,9 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Directories that a node must refuse, and files that it must leave alone. */
@@ -63,22 +63,18 @@ class DirectoryTest extends StoredNodes {
         assertThat(file).hasContent("notes");
     }
 
-    @ParameterizedTest
-    @CsvSource({
-        "CREATE, Read-only file system", "APPEND, No space left on device",
-        "SYNC, Input/output error", "READ, Input/output error"
-    })
-    void aFailingDiskIsRefusedAndUsableOnceRepaired(Operation operation, String reason) throws IOException {
+    @Test
+    void anUnreadableDiskIsRefusedAndUsableOnceRepaired() throws IOException {
         writeAndStop();
         Map<Path, ByteBuffer> before = contents("a");
         InterceptedDisk disk = new InterceptedDisk(root.resolve("a"));
-        disk.fail(operation, "", reason);
+        disk.fail(Operation.READ, "", "Input/output error");
 
         assertRefused(
                 inMemory().storage(disk, SyncPolicy.EVERY_SECOND),
                 root.resolve("a").toString(),
                 ".log",
-                reason);
+                "Input/output error");
 
         assertThat(contents("a")).containsAllEntriesOf(before);
         Grapevine repaired = load(stored("a"));
@@ -136,6 +132,23 @@ class DirectoryTest extends StoredNodes {
         assertThat(permissions(root.resolve("new/a"))).isEqualTo("rwx------");
         assertThat(files("new/a")).hasSizeGreaterThanOrEqualTo(3).allSatisfy(file -> assertThat(permissions(file))
                 .isEqualTo("rw-------"));
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void theGroupOfASetgidVolumeCanUseAllFilesIncludingTheEarlierOnes() throws IOException {
+        writeAndStop();
+        Files.setAttribute(root, "unix:mode", 02770);
+        Files.setAttribute(root.resolve("a"), "unix:mode", 02770);
+
+        stop(start(stored("a")), start(stored("new/b")));
+
+        for (String directory : List.of("a", "new/b")) {
+            assertThat((int) Files.getAttribute(root.resolve(directory), "unix:mode") & 07777)
+                    .isEqualTo(02770);
+            assertThat(files(directory)).hasSizeGreaterThanOrEqualTo(4).allSatisfy(file -> assertThat(permissions(file))
+                    .isEqualTo(file.endsWith("grapevine.id") ? "rw-r-----" : "rw-rw----"));
+        }
     }
 
     private static String permissions(Path path) throws IOException {

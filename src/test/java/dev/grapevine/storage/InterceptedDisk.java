@@ -99,6 +99,11 @@ public final class InterceptedDisk implements Disk {
     }
 
     @Override
+    public void verify(String name) throws IOException {
+        disk.verify(name);
+    }
+
+    @Override
     public List<String> list() throws IOException {
         return disk.list();
     }
@@ -129,6 +134,21 @@ public final class InterceptedDisk implements Disk {
     @Override
     public void syncDirectory() throws IOException {
         disk.syncDirectory();
+    }
+
+    @Override
+    public byte[] readIdentity() throws IOException {
+        return disk.readIdentity();
+    }
+
+    @Override
+    public void writeIdentity(byte[] record, boolean isFinal) throws IOException {
+        disk.writeIdentity(record, isFinal);
+    }
+
+    @Override
+    public void updateIdentity(byte[] record) throws IOException {
+        disk.updateIdentity(record);
     }
 
     private final class InterceptedFile implements DiskFile {

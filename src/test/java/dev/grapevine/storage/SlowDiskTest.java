@@ -8,8 +8,10 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.storage.InterceptedDisk.Operation;
+import dev.grapevine.storage.log.DirectoryReport;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Topic;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -151,11 +153,16 @@ class SlowDiskTest extends StoredNodes {
         Grapevine peer = start(inMemory().storage(disk, SyncPolicy.ALWAYS));
         Grapevine writer = start(inMemory(peer));
         writer.ready().block(PATIENCE);
+        // The peer's record in the census must not be the write that stalls, or the put would wait before it is
+        // applied.
+        Await.until("the census is stored", () -> DirectoryReport.read(Path.of(disk.locate(""))).stores().stream()
+                .anyMatch(store -> store.store().equals("grapevine.replicas")));
+        map(writer).put("key", "earlier", Replicas.all(), PATIENCE).block(PATIENCE);
         CompletableFuture<Void> write;
         try (InterceptedDisk.Stall stall = disk.stall(Operation.SYNC, "")) {
             write = map(writer).put("key", "value", Replicas.all(), PATIENCE).toFuture();
             stall.awaitReached();
-            awaitKeys(Set.of("key"), peer);
+            Await.until("the peer has the write", () -> "value".equals(map(peer).get("key")));
             assertPending(write, Duration.ofMillis(1_500));
         }
         assertThat(write).succeedsWithin(PATIENCE);

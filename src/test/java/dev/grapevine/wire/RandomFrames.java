@@ -106,7 +106,7 @@ final class RandomFrames {
                 () -> new StoreList(
                         random.nextBoolean(), listOf(() -> new StoreList.Held(name(), number())), random.nextBoolean()),
                 () -> new AntiEntropyFrame.StateRequest(name(), random.nextLong(), cursor(), 2 + random.nextInt(99)),
-                () -> new AntiEntropyFrame.AppliedQuery(name(), number(), random.nextBoolean() ? dot() : null),
+                () -> new AntiEntropyFrame.AppliedQuery(name(), number(), random.nextBoolean() ? dot() : null, -1),
                 () -> new AntiEntropyFrame.Applied(name(), number(), context(), random.nextBoolean()),
                 () -> new AntiEntropyFrame.InventoryQuery(name(), random.nextLong()),
                 () -> new AntiEntropyFrame.Inventory(
@@ -114,7 +114,8 @@ final class RandomFrames {
                         random.nextBoolean() ? name() : null,
                         random.nextBoolean(),
                         random.nextInt(99),
-                        listOf(() -> new AntiEntropyFrame.Inventory.Item(name(), context(), number()))),
+                        listOf(() -> new AntiEntropyFrame.Inventory.Item(name(), context(), number())),
+                        true),
                 () -> new AntiEntropyFrame.StateOffer(name()),
                 () -> new AntiEntropyFrame.RangeQuery(
                         name(), random.nextLong(), random.nextInt(99), random.nextBoolean(), listOf(this::span)),

@@ -24,6 +24,12 @@ tests:
       - {series: 'grapevine_maps_diverged{instance="brief"}', values: 1x3 0x16}
       - {series: 'grapevine_maps_difference_age_seconds{instance="lasting"}', values: 61x20}
       - {series: 'grapevine_maps_difference_age_seconds{instance="brief"}', values: 61x3 59x16}
+      - {series: 'grapevine_state_bytes{instance="lasting"}', values: 98x20}
+      - {series: 'grapevine_state_budget_bytes{instance="lasting"}', values: 100x20}
+      - {series: 'grapevine_state_bytes{instance="growing"}', values: 81x20}
+      - {series: 'grapevine_state_budget_bytes{instance="growing"}', values: 100x20}
+      - {series: 'grapevine_state_bytes{instance="brief"}', values: 98x1 79x18}
+      - {series: 'grapevine_state_budget_bytes{instance="brief"}', values: 100x20}
       - {series: 'grapevine_storage_failed{instance="lasting"}', values: 1x20}
       - {series: 'grapevine_storage_failed{instance="brief"}', values: 1x1 0x18}
       - {series: 'grapevine_storage_queued_bytes{instance="lasting"}', values: 16777216x20}
@@ -43,6 +49,9 @@ tests:
           - {value: 1, labels: '{alertname="GrapevineQueueNearlyFull", instance="lasting"}'}
           - {value: 1, labels: '{alertname="GrapevineMapsDiverged", instance="lasting"}'}
           - {value: 1, labels: '{alertname="GrapevineReplicationBehind", instance="lasting"}'}
+          - {value: 1, labels: '{alertname="GrapevineStateNearBudget", instance="lasting"}'}
+          - {value: 1, labels: '{alertname="GrapevineStateNearBudget", instance="growing"}'}
+          - {value: 1, labels: '{alertname="GrapevineStateFull", instance="lasting"}'}
           - {value: 1, labels: '{alertname="GrapevineStorageFailed", instance="lasting"}'}
           - {value: 1, labels: '{alertname="GrapevineStorageSlow", instance="lasting"}'}
           - {value: 1, labels: '{alertname="GrapevineStorageDamaged", instance="lasting"}'}

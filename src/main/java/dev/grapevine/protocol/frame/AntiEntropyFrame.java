@@ -124,11 +124,17 @@ public sealed interface AntiEntropyFrame extends Frame {
      * @param number the request id, from 1, which the response echoes
      * @param upTo the sender's operation up to which all must be applied, or null to request the context. A receiver
      *     that is missing any of them does not respond
+     * @param census the hash of the sender's census, which a voter must share; 0 if it has none
      */
-    record AppliedQuery(String store, long number, @Nullable Dot upTo) implements AntiEntropyFrame {
+    record AppliedQuery(String store, long number, @Nullable Dot upTo, long census) implements AntiEntropyFrame {
+        /** Creates the query of a member without a census. */
+        public AppliedQuery(String store, long number, @Nullable Dot upTo) {
+            this(store, number, upTo, 0);
+        }
+
         @Override
         public int size() {
-            return 48 + SizeBounds.text(store);
+            return (census == 0 ? 48 : 56) + SizeBounds.text(store);
         }
     }
 
@@ -374,9 +380,21 @@ public sealed interface AntiEntropyFrame extends Frame {
      * @param recovering as in {@link Applied}
      * @param knownMembers how many members may hold state, as far as the sender knows
      * @param items at most {@value #MAX_ENTRIES}
+     * @param restarted whether the sender continues an earlier run in the same directory
      */
-    record Inventory(String store, @Nullable String next, boolean recovering, int knownMembers, List<Item> items)
+    record Inventory(
+            String store,
+            @Nullable String next,
+            boolean recovering,
+            int knownMembers,
+            List<Item> items,
+            boolean restarted)
             implements AntiEntropyFrame {
+        /** Creates the page of a new member. */
+        public Inventory(String store, @Nullable String next, boolean recovering, int knownMembers, List<Item> items) {
+            this(store, next, recovering, knownMembers, items, false);
+        }
+
         /**
          * A store and the operations applied to it.
          *

@@ -20,6 +20,9 @@ final class JobAdopter {
     /** With {@code expectedMembers}, a minority leaves the jobs to the majority for this long. */
     private static final long MINORITY_NANOS = 300 * SECOND;
 
+    /** How long a member that may be stale waits for the one that knows which jobs are done. */
+    private static final long STALE_NANOS = 60 * SECOND;
+
     /** How long a release that is not renewed protects its owner's running jobs. */
     private static final long RELEASE_NANOS = 10 * SECOND;
 
@@ -36,25 +39,19 @@ final class JobAdopter {
     private final JobIndex index;
     private final JobTable table;
     private final RetryPolicy retries;
-    private final int expectedMembers;
     private final Predicate<String> isOpen;
     private final JobEffects out;
+    private final long startedAt;
 
     private int budget = JOBS_PER_AGREEMENT;
 
-    JobAdopter(
-            JobIndex index,
-            JobTable table,
-            RetryPolicy retries,
-            int expectedMembers,
-            Predicate<String> isOpen,
-            JobEffects out) {
+    JobAdopter(JobIndex index, JobTable table, RetryPolicy retries, Predicate<String> isOpen, JobEffects out) {
         this.index = index;
         this.table = table;
         this.retries = retries;
-        this.expectedMembers = expectedMembers;
         this.isOpen = isOpen;
         this.out = out;
+        this.startedAt = index.now().nanos();
     }
 
     /**
@@ -62,15 +59,18 @@ final class JobAdopter {
      *
      * @param isLast whether all members are stopping, so that each works on its own jobs despite its release
      */
-    long advance(boolean isLast) {
+    long advance(JobCore.Context context, boolean isLast) {
         long next = Long.MAX_VALUE;
         List<JobOwner> gone = index.ownersWithLanes().stream()
                 .filter(owner -> owner.isGone() && !owner.origin.equals(index.self))
                 .toList();
+        if (!gone.isEmpty() && context.mayBeStale() && index.now().nanos() - startedAt < STALE_NANOS) {
+            return startedAt + STALE_NANOS - index.now().nanos();
+        }
         for (JobOwner owner : gone) {
             long rank = rank(owner.origin);
             for (JobLane lane : List.copyOf(owner.lanes.values())) {
-                long wait = untilAdoption(lane, rank, isLast);
+                long wait = untilAdoption(lane, rank, context.isMinority(), isLast);
                 if (wait > 0) {
                     next = Math.min(next, wait);
                 } else if (budget > 0) {
@@ -92,7 +92,7 @@ final class JobAdopter {
         return JobIds.mix(JobIds.hash(owner) ^ JobIds.hash(member));
     }
 
-    private long untilAdoption(JobLane lane, long rank, boolean isLast) {
+    private long untilAdoption(JobLane lane, long rank, boolean isMinority, boolean isLast) {
         JobOwner owner = lane.owner;
         long orphanedAt;
         if (owner.releasedAt != null && isLast) {
@@ -100,9 +100,8 @@ final class JobAdopter {
         } else if (owner.releasedAt != null) {
             orphanedAt = lane.key.group() == JobLane.RUNNING ? owner.releasedAt + RELEASE_NANOS : lane.changedAt;
         } else {
-            boolean isMajority = index.members().size() > expectedMembers / 2;
             orphanedAt =
-                    Objects.requireNonNull(owner.absentSince).nanos() + (isMajority ? ABSENCE_NANOS : MINORITY_NANOS);
+                    Objects.requireNonNull(owner.absentSince).nanos() + (isMinority ? MINORITY_NANOS : ABSENCE_NANOS);
         }
         long now = index.now().nanos();
         // A member that has opened the queue goes first, because it has the subscribers of its dead letters.

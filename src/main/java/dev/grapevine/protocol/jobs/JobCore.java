@@ -40,8 +40,16 @@ public final class JobCore {
      * @param isReady whether its replica is complete, without which it starts and adopts nothing
      * @param isLeaving whether it has left or is stopping
      * @param isStoring whether its replica outlives it
+     * @param isMinority whether the expected size of the cluster is set, and no majority is present
+     * @param mayBeStale whether an absent member may have finished or cancelled jobs that this replica still holds
      */
-    public record Context(Set<Origin> members, boolean isReady, boolean isLeaving, boolean isStoring) {}
+    public record Context(
+            Set<Origin> members,
+            boolean isReady,
+            boolean isLeaving,
+            boolean isStoring,
+            boolean isMinority,
+            boolean mayBeStale) {}
 
     private final JobIndex index;
     private final JobTable table;
@@ -52,7 +60,7 @@ public final class JobCore {
     private final Predicate<CallName> hasWorker;
     private final JobEffects out;
 
-    private Context context = new Context(Set.of(), false, false, false);
+    private Context context = new Context(Set.of(), false, false, false, false, false);
     private long lastSerial;
     private long sweepAt;
 
@@ -62,13 +70,11 @@ public final class JobCore {
     /**
      * Creates a core with an empty index.
      *
-     * @param expectedMembers the expected size of the cluster, or 0 if it is not configured
      * @param isOpen tests whether this member has opened a queue
      * @param hasWorker tests whether a queue has a worker; {@link #workersChanged} must follow each change
      */
     public JobCore(
             Origin self,
-            int expectedMembers,
             Predicate<String> isOpen,
             Predicate<CallName> hasWorker,
             RandomGenerator random,
@@ -79,7 +85,7 @@ public final class JobCore {
         this.retries = new RetryPolicy(index, table, random, out);
         this.workers = new WorkerTracker(index, table, retries, out);
         this.attempts = new AttemptScheduler(index, table, retries, workers::isRunning, hasWorker, out);
-        this.adopter = new JobAdopter(index, table, retries, expectedMembers, isOpen, out);
+        this.adopter = new JobAdopter(index, table, retries, isOpen, out);
         this.hasWorker = hasWorker;
         this.out = out;
         this.sweepAt = now.nanos();
@@ -186,7 +192,7 @@ public final class JobCore {
         if (!context.isLeaving) {
             sweep();
             workers.claim();
-            next = Math.min(next, Math.min(adopter.advance(false), untilTimer()));
+            next = Math.min(next, Math.min(adopter.advance(context, false), untilTimer()));
             attempts.dispatch();
         } else {
             next = Math.min(next, canHandOver() ? release(false) : workOff());
@@ -236,7 +242,7 @@ public final class JobCore {
         if (self == null || self.releasedAt == null || index.now().nanos() - self.releasedAt >= RENEWAL_NANOS) {
             table.release();
         }
-        long next = adopter.advance(true);
+        long next = adopter.advance(context, true);
         attempts.dispatch();
         return Math.min(next, RENEWAL_NANOS);
     }

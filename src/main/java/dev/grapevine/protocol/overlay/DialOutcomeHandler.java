@@ -98,6 +98,7 @@ final class DialOutcomeHandler {
         target.dialling = false;
         target.refusal = isRefusal(cause) ? detail + " (" + cause + ")" : null;
         target.starting = cause == DialFailure.NOT_READY;
+        target.answeredByForeigner(cause == DialFailure.FOREIGN_CLUSTER, now);
         if (cause == DialFailure.SELF) {
             target.self = true;
             target.candidate = null;

@@ -10,6 +10,21 @@ final class DialTarget {
     final Address address;
     boolean seed;
 
+    /** Whether it is a seed only because a name or a provider lists it. */
+    boolean discovered;
+
+    /** Whether it is still a seed only because the latest lookup failed. */
+    boolean outdated;
+
+    /** Since when it is a seed. */
+    long listedSince;
+
+    /** Since when another cluster has answered every dial while lookups kept listing the address. */
+    @Nullable Long foreignSince;
+
+    /** Whether the latest dial asked for a link only if the seeds of both sides agree. */
+    boolean tentative;
+
     /** The present member at this address, if any. */
     @Nullable Origin member;
 
@@ -50,6 +65,24 @@ final class DialTarget {
         this.notBefore = now;
     }
 
+    /** Records how the latest lookup lists the address. */
+    void listed(boolean isSeed, boolean isFixed, boolean isOutdated, long now) {
+        listedSince = seed ? listedSince : now;
+        foreignSince = isSeed && !isOutdated ? foreignSince : null;
+        seed = isSeed;
+        discovered = isSeed && !isFixed;
+        outdated = isOutdated;
+    }
+
+    /** Records whether another cluster has answered a failed dial. */
+    void answeredByForeigner(boolean foreign, long now) {
+        if (!foreign) {
+            foreignSince = null;
+        } else if (foreignSince == null && discovered && !outdated) {
+            foreignSince = now;
+        }
+    }
+
     /** Records a successful dial. */
     void reached() {
         dialling = false;
@@ -57,6 +90,7 @@ final class DialTarget {
         asked = false;
         failures = 0;
         refusal = null;
+        foreignSince = null;
         starting = false;
     }
 }

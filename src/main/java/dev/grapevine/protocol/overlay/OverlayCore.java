@@ -52,6 +52,7 @@ public final class OverlayCore {
     private final MemberChangeHandler memberChanges;
     private final DialQueue queue;
     private final DialOutcomeHandler outcomes;
+    private final DeploymentGuard deployment;
     private boolean dialling;
     private long nextSweep;
 
@@ -64,7 +65,11 @@ public final class OverlayCore {
     /** Whether seed discovery returned no seeds. */
     private boolean nothingNamed;
 
+    /** Whether a name or a provider lists any address, if only this node's. */
+    private boolean anyDiscovered;
+
     private boolean seedsIncomplete;
+    private boolean seedsCached;
     private boolean awaitsStarting;
 
     /** Frozen on leaving: giving up the search does not show that there is no cluster. */
@@ -79,6 +84,7 @@ public final class OverlayCore {
      */
     public OverlayCore(Member self, OverlaySettings settings, RandomGenerator random) {
         this.self = self;
+        this.deployment = new DeploymentGuard(self, targets);
         this.backoff = new DialBackoff(settings, random);
         this.lost = new LostMembers(settings.lostRetention().toNanos(), MAX_LOST);
         this.view = new PartialView(self.origin(), settings, backoff, random, present, links, targets, lost);
@@ -101,7 +107,7 @@ public final class OverlayCore {
         dialling = true;
         nextSweep = now.nanos();
         seedsAwaited = more;
-        take(seeds, now, out);
+        take(new Input.Seeds(seeds), now, out);
     }
 
     /**
@@ -116,19 +122,28 @@ public final class OverlayCore {
             seedsAwaited = false;
             nothingNamed = seeds.seeds().isEmpty();
             seedsIncomplete = seeds.incomplete();
-            take(seeds.seeds(), now, out);
+            seedsCached = seeds.cached();
+            take(seeds, now, out);
         }
     }
 
-    private void take(List<Address> seeds, Time now, Effects out) {
+    private void take(Input.Seeds seeds, Time now, Effects out) {
         TreeSet<Address> named = new TreeSet<>();
-        for (Address seed : seeds) {
+        for (Address seed : seeds.seeds()) {
             if (named.size() < MAX_SEEDS && !seed.equals(self.address())) {
                 named.add(seed);
             }
         }
-        targets.all().forEach(target -> target.seed = named.contains(target.address));
-        named.forEach(seed -> targets.at(seed, now.nanos()).seed = true);
+        TreeSet<Address> fixed = new TreeSet<>(seeds.fixed());
+        TreeSet<Address> outdated = new TreeSet<>(seeds.outdated());
+        deployment.seeds(
+                seeds.seeds(), seedsAwaited || nothingNamed || !seeds.seeds().isEmpty());
+        anyDiscovered = !fixed.containsAll(seeds.seeds());
+        named.forEach(seed -> targets.at(seed, now.nanos()));
+        for (DialTarget target : targets.all()) {
+            Address address = target.address;
+            target.listed(named.contains(address), fixed.contains(address), outdated.contains(address), now.nanos());
+        }
         step(now, out);
     }
 
@@ -139,8 +154,8 @@ public final class OverlayCore {
      */
     public void leave(Effects out) {
         PeerSearch last = search();
-        abandoned = new PeerSearch(
-                last.pending() || last.incomplete() || !links.isEmpty(), last.incomplete(), last.refusals());
+        boolean pending = last.pending() || last.incomplete() || !links.isEmpty();
+        abandoned = new PeerSearch(pending, last.incomplete(), last.cached(), last.standalone(), last.refusals());
         dialling = false;
         view.end();
         targets.clear();
@@ -276,6 +291,11 @@ public final class OverlayCore {
                 && !links.isLinkedAt(target.address);
     }
 
+    /** Returns the check of whether a peer belongs to this deployment. */
+    public DeploymentGuard deployment() {
+        return deployment;
+    }
+
     /** Makes the search wait for members that are starting, because they may be loading the cluster's state. */
     public void awaitStartingMembers() {
         awaitsStarting = true;
@@ -291,8 +311,17 @@ public final class OverlayCore {
                 .map(target -> target.refusal)
                 .filter(Objects::nonNull)
                 .toList();
-        boolean loading = awaitsStarting && unreached.stream().anyMatch(target -> target.starting);
-        return new PeerSearch(isSeeking() || loading, seedsIncomplete || !unreached.isEmpty(), refusals);
+        boolean loading =
+                unreached.stream().anyMatch(target -> target.starting && (awaitsStarting || target.tentative));
+        // A name that lists only this node may not list the others yet.
+        boolean onlySelf =
+                anyDiscovered && links.isEmpty() && !targets.any(target -> target.discovered && !target.self);
+        boolean incomplete = seedsIncomplete || onlySelf || !unreached.isEmpty();
+        boolean standalone = !seedsAwaited
+                && !seedsIncomplete
+                && !anyDiscovered
+                && !targets.any(target -> target.seed && !target.self);
+        return new PeerSearch(isSeeking() || loading, incomplete, seedsCached, standalone, refusals);
     }
 
     /** Caps the backoff of unreached addresses, which could otherwise outlast the grace period. */

@@ -10,7 +10,7 @@ public enum DialFailure {
     TIMEOUT,
     /** The host name cannot be resolved, or there is no route to the host. */
     UNREACHABLE,
-    /** The peer belongs to a cluster with a different name. */
+    /** The peer belongs to a cluster with a different name, or to another deployment with the same name. */
     FOREIGN_CLUSTER,
     /** The peer supports no protocol version that this node supports. */
     WRONG_VERSION,

@@ -86,6 +86,18 @@ public sealed interface Effect {
         }
     }
 
+    /**
+     * What is known about the members that are not present has changed.
+     *
+     * @param voters how many of them the present members must outnumber to be a majority
+     * @param mayBeStale whether one of them may have stored newer state than the present members
+     * @param awaited how many of them this member's readiness waits for, because its directory is empty
+     */
+    record AbsenceChanged(int voters, boolean mayBeStale, int awaited) implements OfMembership {
+        /** No member is known to be absent. */
+        public static final AbsenceChanged NONE = new AbsenceChanged(0, false, 0);
+    }
+
     /** The health of this member changed. */
     record HealthChanged(NodeHealth health) implements OfMembership {}
 
@@ -132,6 +144,9 @@ public sealed interface Effect {
      * @param lag the age of the latest write in milliseconds, including the clock skew between the members
      */
     record WritesApplied(String store, int count, long lag) implements OfStore {}
+
+    /** A stale member held entries that the cluster had removed, and they were removed again. */
+    record StaleEntriesDropped(String store, int count) implements OfStore {}
 
     /** The progress of the initial sync changed. */
     record FillingChanged(Filling filling) implements OfStore {}

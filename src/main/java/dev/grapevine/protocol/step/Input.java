@@ -69,13 +69,17 @@ public sealed interface Input {
     /**
      * Replaces the seed addresses with a new resolution.
      *
+     * @param fixed the seeds that are configured as addresses; the others come from a name or a provider
+     * @param outdated the seeds that are kept only because their latest lookup failed
      * @param incomplete whether a lookup failed or returned nothing
+     * @param cached whether a name has had only one attempt, because a cache has answered all retries
      */
-    record Seeds(List<Address> seeds, boolean incomplete) implements OfLink {
+    record Seeds(List<Address> seeds, List<Address> fixed, List<Address> outdated, boolean incomplete, boolean cached)
+            implements OfLink {
 
-        /** Creates the result of a single lookup. */
+        /** Creates a list of fixed addresses. */
         public Seeds(List<Address> seeds) {
-            this(seeds, seeds.isEmpty());
+            this(seeds, seeds, List.of(), seeds.isEmpty(), false);
         }
     }
 
@@ -249,7 +253,12 @@ public sealed interface Input {
      *
      * @param confirmsOnDisk whether this member confirms only what {@link Synced} has covered
      */
-    record Restore(List<StoredState> stores, boolean confirmsOnDisk) implements OfStore {}
+    record Restore(List<StoredState> stores, boolean confirmsOnDisk, DirectoryId id) implements OfStore {
+        /** Restores a directory that is not recognized in later runs. */
+        public Restore(List<StoredState> stores, boolean confirmsOnDisk) {
+            this(stores, confirmsOnDisk, DirectoryId.NONE);
+        }
+    }
 
     /** The journal is on disk up to the position of an {@link Effect.Journaled}. */
     record Synced(long position) implements OfStore {}

@@ -2,7 +2,7 @@ package dev.grapevine.protocol.step;
 
 /** The reason why a connection or input from the network was rejected. Rejections are counted by reason. */
 public enum RejectReason {
-    /** The peer's hello named a different cluster. */
+    /** The peer's hello named a different cluster, or came from another deployment with the same name. */
     FOREIGN_CLUSTER,
     /** The peer's hello named no supported protocol version. */
     WRONG_VERSION,

@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -64,8 +65,11 @@ public final class AntiEntropyCore {
     private final LocalWriter localWriter;
     private final DeadMembers absentees = new DeadMembers();
     private final WriterRegistry writers;
+    private final Census census;
+    private final CensusWriter censusWriter;
     private final RecoveryTracker recovery;
     private final InventorySync inventories;
+    private final HorizonPublisher horizons;
     private final PeerCapabilities capabilities;
     private long prunedAt;
 
@@ -101,22 +105,18 @@ public final class AntiEntropyCore {
         // Ensures that no timestamp precedes the start, whatever the first input is.
         clock.now(now.wallMillis());
         this.writers = new WriterRegistry(self, absentees, now);
-        this.recovery = new RecoveryTracker(writers);
+        this.census = new Census(self, writers, absentees, () -> entries(Census.STORE), this::isSyncing, now);
+        this.recovery = new RecoveryTracker(self, writers, census);
+        this.censusWriter = new CensusWriter(self, census, recovery, writers, links, now);
         this.capabilities = capabilities;
-        this.stores = new StoreRegistry(
-                self,
-                settings,
-                limits,
-                random,
-                clock,
-                writers,
-                new StoreTombstones(absentees, limits.tombstones()),
-                capabilities);
+        StoreTombstones tombstones = new StoreTombstones(absentees, limits.tombstones());
+        this.stores = new StoreRegistry(self, settings, limits, random, clock, writers, tombstones, capabilities);
         this.readiness = new InitialSyncTracker(settings, stores);
         this.confirmations = new ConfirmationCoordinator(stores, links, recovery, capabilities);
         this.inventories = new InventorySync(stores, recovery);
         this.clocks = new ClockSkewDetector(settings.maxDrift().toMillis());
         this.localWriter = new LocalWriter(self, settings, stores, links);
+        this.horizons = new HorizonPublisher(stores, tombstones, localWriter, clock, now);
         this.frames = new StoreFrameHandler(inventories, stores, readiness, confirmations, clocks, links);
     }
 
@@ -149,6 +149,14 @@ public final class AntiEntropyCore {
     /** Restores the stored state, and starts the journal. */
     public void restore(Input.Restore restore, Time now, Effects out) {
         stores.restore(restore, now, out);
+        if (restore.stores().stream()
+                .anyMatch(stored -> DotSet.of(stored.state().context()).origins() >= AntiEntropyFrame.MAX_ORIGINS)) {
+            prunedAt -=
+                    PRUNE_INTERVAL_NANOS; // the earlier runs were too short to prune, and no digest has room for this
+            // one
+        }
+        horizons.apply(now, out);
+        census.restored(restore);
     }
 
     /** Emits the journal entries of this step. */
@@ -252,7 +260,7 @@ public final class AntiEntropyCore {
         if (capabilities.supports(peer, Capability.INVENTORY)) {
             inventories.linkUp(peer, now, out);
         } else {
-            recovery.synced(peer, true); // an older release offers no more than the initial sync
+            recovery.synced(peer, true, false); // an older release offers no more than the initial sync
         }
     }
 
@@ -277,7 +285,8 @@ public final class AntiEntropyCore {
     /** Handles a frame. An invalid frame is rejected as a whole and has no effect on the state. */
     public void receive(Origin from, AntiEntropyFrame frame, Time now, Effects out) {
         frames.receive(from, frame, now, out);
-        localWriter.restorePresence(stores.get(frame.store()), now, out);
+        localWriter.followUp(stores.get(frame.store()), now, out);
+        horizons.apply(now, out);
     }
 
     /**
@@ -335,7 +344,8 @@ public final class AntiEntropyCore {
 
     /** Continues incremental work, in response to {@link Effect.Unfinished}. */
     public void proceed(Time now, Effects out) {
-        localWriter.restorePresence(stores.proceed(now, out), now, out);
+        localWriter.followUp(stores.proceed(now, out), now, out);
+        horizons.apply(now, out);
     }
 
     /** Returns whether an operation was applied locally. */
@@ -353,6 +363,7 @@ public final class AntiEntropyCore {
     public long untilTick(Time now) {
         boolean idle = confirmations.isEmpty()
                 && inventories.isIdle()
+                && horizons.isIdle()
                 && !readiness.isInProgress()
                 && stores.all().stream().allMatch(store -> store.sync().isIdle());
         long due = Long.MAX_VALUE;
@@ -367,7 +378,7 @@ public final class AntiEntropyCore {
 
     /** Runs the anti-entropy rounds that are due, and handles stalled transfers. */
     public void tick(Time now, Effects out) {
-        writers.tick(now);
+        writers.tick(now, census.renewalHorizon(), census.isMinority(), isSyncing());
         inventories.tick(now, out);
         recovery.evaluate();
         long idle = 2 * settings.transferTimeout().toNanos();
@@ -378,11 +389,37 @@ public final class AntiEntropyCore {
         }
         stores.askToProceed(out);
         stores.compact(links.isEmpty(), now);
+        horizons.tick(now, out);
+    }
+
+    private boolean isSyncing() {
+        return !inventories.isIdle();
+    }
+
+    /** Returns the writes to the {@link Census} that are due after a tick. */
+    public List<Input.Write> updateCensus(Time now) {
+        return censusWriter.tick(now);
+    }
+
+    /** Records that this member announces its leave, and returns the writes to the {@link Census}. */
+    public List<Input.Write> leave() {
+        recovery.leave();
+        return censusWriter.leave();
+    }
+
+    /** Returns what is known about the members that are not present. */
+    public Effect.AbsenceChanged absence() {
+        return new Effect.AbsenceChanged(recovery.opposingMembers(), census.mayBeStale(), readiness.awaitedMembers());
     }
 
     /** Returns whether the initial sync is in progress: this member has joined but is not ready yet. */
     public boolean isInInitialSync() {
         return readiness.isInProgress();
+    }
+
+    /** Returns whether the initial sync is in progress and has no ready peer to sync from. */
+    public boolean lacksReadyPeer() {
+        return readiness.lacksReadyPeer();
     }
 
     /** Returns whether readiness is waiting for unreached peers, as of the latest {@link #advanceInitialSync}. */
@@ -397,6 +434,8 @@ public final class AntiEntropyCore {
      */
     public void advanceInitialSync(PeerSearch search, Predicate<Origin> knowsMembers, Time now, Effects out) {
         boolean wasRefused = readiness.isRefused();
+        boolean lacksState = !search.standalone() && census.lacksStoredState(readiness.hasReadyPeer());
+        readiness.awaitMembers(lacksState && writers.expected() > 0 ? recovery.unaccountedMembers() : 0);
         if (readiness.evaluate(
                 search,
                 knowsMembers.and(peer -> !inventories.isPending(peer)),
@@ -429,6 +468,7 @@ public final class AntiEntropyCore {
     public void memberChanged(Origin member, MemberStatus status, Time now) {
         absentees.memberChanged(member, status, now);
         writers.memberChanged(member, status);
+        census.memberChanged(member, status, now);
         stores.all().forEach(store -> store.replica().memberChanged(member));
     }
 
@@ -453,6 +493,12 @@ public final class AntiEntropyCore {
                 && absentees.areFewerThan(members.size(), now)) {
             full.forEach(store -> store.sync().prune(members, absentees.all(), links, out));
         }
+    }
+
+    /** Handles the end of this member's writes, ahead of the last handover. */
+    public void stopWriting(Time now, Effects out) {
+        flushWrites();
+        horizons.stop(now, out);
     }
 
     /** Copies the applied operations of each store, as the fixed target of a handover. */
@@ -517,6 +563,17 @@ public final class AntiEntropyCore {
     public SortedTree<Siblings> entries(String name) {
         Store store = stores.get(name);
         return store == null ? SortedTree.empty() : store.replica().shown();
+    }
+
+    /** Like {@link #entries}, including the hidden ones, such as expired values that have not been removed yet. */
+    public SortedTree<Siblings> held(String name) {
+        Store store = stores.get(name);
+        return store == null ? SortedTree.empty() : store.replica().map().entries();
+    }
+
+    /** Visits the names of the open stores. */
+    public void forEachStore(Consumer<String> visitor) {
+        stores.all().forEach(store -> visitor.accept(store.replica().name()));
     }
 
     /**

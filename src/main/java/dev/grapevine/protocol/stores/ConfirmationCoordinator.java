@@ -154,7 +154,8 @@ final class ConfirmationCoordinator {
             sendDigest(new Place(from, query.store()), now, out);
         }
         CausalContext context = upTo == null ? stores.context(query.store()) : CausalContext.EMPTY;
-        Applied answer = new Applied(query.store(), query.number(), context, current && !recovery.isRecovered());
+        boolean votes = recovery.votesFor(query.census());
+        Applied answer = new Applied(query.store(), query.number(), context, current && !votes);
         Effect.Send send = new Effect.Send(from, Lane.DATA, answer);
         long position = stores.confirmablePosition(query.store());
         if (stores.journal().isConfirmable(position)) {
@@ -222,7 +223,7 @@ final class ConfirmationCoordinator {
     /** Returns whether the call has ended. */
     private boolean advance(PendingCall call, Set<Origin> members, Time now, Effects out) {
         long elapsed = now.nanos() - call.startedAt;
-        int needed = call.wanted.members().applyAsInt(members.size());
+        int needed = call.wanted.members().applyAsInt(call.wanted.majority() ? recovery.size() : members.size());
         boolean read = call.ordered || hasRead(call, needed, members, elapsed);
         Bytes key = call.key;
         Verdict verdict = null;
@@ -242,13 +243,16 @@ final class ConfirmationCoordinator {
             write(call); // an unconfirmed write stays in effect, and the error lists the members that have it
         }
         Set<Origin> by = call.peers(members, progress -> key == null ? call.isSatisfied(progress) : progress.stored);
-        boolean confirmed = read && by.size() + 1 >= needed;
+        int votes =
+                key == null ? by.size() : call.peers(members, call::isStored).size();
+        boolean confirmed = read && votes + (call.wanted.majority() && !recovery.votes() ? 0 : 1) >= needed;
         if (verdict == null && confirmed && stores.journal().isConfirmable(call.position)) {
             verdict = Verdict.DONE;
         } else if (verdict == null && elapsed >= call.wanted.limit()) {
             boolean answered =
                     call.peers(members, progress -> progress.caughtUp).size() + 1 >= needed;
-            verdict = confirmed ? Verdict.NOT_STORED : answered && !read ? Verdict.RECOVERING : Verdict.LATE;
+            boolean lacksVotes = (answered && !read) || (read && by.size() + 1 >= needed);
+            verdict = confirmed ? Verdict.NOT_STORED : lacksVotes ? Verdict.RECOVERING : Verdict.LATE;
         }
         if (verdict != null) {
             out.add(new Effect.Confirmed(call.wanted.id(), verdict, by, needed));
@@ -261,7 +265,7 @@ final class ConfirmationCoordinator {
         if (call.wanted.ofAll() && !recovery.isReady()) {
             return false;
         }
-        int self = recovery.isRecovered() ? 1 : 0;
+        int self = recovery.votes() ? 1 : 0;
         if (call.peers(members, call::isRead).size() + (call.wanted.majority() ? self : 1) >= needed) {
             return true;
         }
@@ -295,9 +299,14 @@ final class ConfirmationCoordinator {
             if (!call.required.isEmpty() && !progress.stored) {
                 sendDigest(place, now, out);
             }
+            StoreRegistry.Store census = stores.get(Census.STORE);
+            if (call.wanted.majority() && !progress.recovered && census != null) {
+                census.sync().requestDigest(place.peer(), out); // the peer may have missed a change, or made one
+            }
         }
         inFlight.put(place, new Query(++lastQuery, now.nanos()));
-        out.add(new Effect.Send(place.peer(), Lane.DATA, new AppliedQuery(place.store(), lastQuery, null)));
+        AppliedQuery query = new AppliedQuery(place.store(), lastQuery, null, recovery.censusHash());
+        out.add(new Effect.Send(place.peer(), Lane.DATA, query));
         if (call.key != null && !capabilities.supports(place.peer(), Capability.COMPACT_SYNC)) {
             // 0.1.0 ignores the query, and confirms writes by its digests.
             StoreSync sync = stores.open(place.store(), now).sync();

@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * of its stores. It counts as not ready, and its digests count as complete one second after the last one.
  *
  * <p>Without a ready peer, the cluster may be behind an unreached address. The node therefore waits for a grace period,
- * and for as long as it or a linked peer is refused.
+ * and for as long as it or a linked peer is refused. A member with an empty directory also waits for the expected members
+ * that may have the stored state.
  */
 final class InitialSyncTracker {
 
@@ -56,6 +57,7 @@ final class InitialSyncTracker {
     private boolean joined;
     private boolean ownDialsRefused;
     private boolean sawRefusal;
+    private int awaited;
 
     /** The data that a linked peer held when its link opened. */
     private static final class Peer {
@@ -84,6 +86,10 @@ final class InitialSyncTracker {
         return joined && !filling.isReady();
     }
 
+    boolean lacksReadyPeer() {
+        return isInProgress() && reference == null;
+    }
+
     boolean isInGracePeriod() {
         return inGracePeriod;
     }
@@ -94,6 +100,20 @@ final class InitialSyncTracker {
      */
     boolean isRefused() {
         return ownDialsRefused;
+    }
+
+    boolean hasReadyPeer() {
+        return reference != null;
+    }
+
+    /** Sets the number of further members to sync with. */
+    void awaitMembers(int members) {
+        awaited = members;
+    }
+
+    /** Returns for how many members this one is still waiting after the grace period. */
+    int awaitedMembers() {
+        return isInProgress() && !inGracePeriod ? awaited : 0;
     }
 
     void join(Time now) {
@@ -161,10 +181,11 @@ final class InitialSyncTracker {
         if (refused || search.pending()) {
             graceFrom = now.nanos(); // a slow first attempt must not use up the time for retries
         }
+        boolean awaitsRetry = search.cached() && !settings.readyGracePeriod().isZero();
         inGracePeriod = reference == null
                 && !refused
                 && (search.incomplete() || sawRefusal) // a peer that was just accepted has yet to introduce its cluster
-                && !hasPassed(settings.readyGracePeriod(), graceFrom, now);
+                && (awaitsRetry || !hasPassed(settings.readyGracePeriod(), graceFrom, now));
         if (refused) {
             timeoutFrom = now.nanos(); // once accepted, the node still needs time to sync
             filling = new Filling(Stage.SEEKING, refusals, 0, 0);
@@ -196,6 +217,9 @@ final class InitialSyncTracker {
                 evaluate(origin, peer, progress, now, ask);
             }
         });
+        if (awaited > 0) {
+            progress.missing.add(awaited + " more of the expected members, which may have the stored state");
+        }
         if (progress.missing.isEmpty() && !searching) {
             Origin source = reference != null || peers.isEmpty() ? reference : peers.firstKey();
             if (source == null || knowsAllOf.test(source)) {
@@ -204,7 +228,8 @@ final class InitialSyncTracker {
             progress.missing.add("the members and stores of " + source);
         }
         boolean late = hasPassed(settings.readyTimeout(), timeoutFrom, now);
-        return progress.filling(late ? Stage.TIMED_OUT : peers.isEmpty() ? Stage.SEEKING : Stage.FILLING);
+        return progress.filling(
+                late ? Stage.TIMED_OUT : peers.isEmpty() && awaited == 0 ? Stage.SEEKING : Stage.FILLING);
     }
 
     private static boolean hasPassed(Duration period, long from, Time now) {

@@ -9,6 +9,7 @@ import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.Time;
+import dev.grapevine.protocol.stores.replica.HorizonTable;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -19,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * Pulls the list of all stores, including tombstones, from each newly linked peer, and fetches what is missing locally.
  *
  * <p>Peers are queried one at a time: after the first, the tombstones usually have the same hash and are not listed
- * again. The next page is requested when the previous one is applied, which bounds the memory.
+ * again. The next page is requested when the previous one is applied, which bounds the memory. Horizons decide which
+ * tombstones may be evicted, so they are listed ahead, on a first page with a single other store.
  */
 final class InventorySync {
 
@@ -32,6 +34,7 @@ final class InventorySync {
         private final List<Inventory.Item> missing = new ArrayList<>();
         private @Nullable String cursor = InventoryQuery.FIRST;
         private boolean recovering;
+        private boolean restarted;
         private long retryAt;
         private int retries;
     }
@@ -70,16 +73,22 @@ final class InventorySync {
 
     void answer(Origin from, InventoryQuery query, Effects out) {
         boolean withTombstones = query.emptiedSum() != stores.emptiedSum();
+        boolean withHorizons = query.store().equals(InventoryQuery.FIRST) && stores.get(HorizonTable.STORE) != null;
+        int maxBytes = withHorizons ? 0 : PAGE_BYTES;
         List<Inventory.Item> items = new ArrayList<>();
         int bytes = 0;
         Inventory.Item item = stores.item(query.store(), withTombstones);
-        while (item != null && (items.isEmpty() || bytes + item.size() <= PAGE_BYTES)) {
+        while (item != null && (items.isEmpty() || bytes + item.size() <= maxBytes)) {
             items.add(item);
             bytes += item.size();
             item = stores.item(item.name() + InventoryQuery.FIRST, withTombstones);
         }
+        if (withHorizons) {
+            items.add(new Inventory.Item(HorizonTable.STORE, stores.context(HorizonTable.STORE), 0));
+        }
         String next = item == null ? null : item.name();
-        Inventory page = new Inventory(query.store(), next, !recovery.isRecovered(), recovery.knownMembers(), items);
+        Inventory page = new Inventory(
+                query.store(), next, !recovery.isRecovered(), recovery.knownMembers(), items, recovery.isRestarted());
         out.add(new Effect.Send(from, Lane.BULK, page));
     }
 
@@ -97,6 +106,7 @@ final class InventorySync {
         }
         scan.cursor = page.next();
         scan.recovering |= page.recovering();
+        scan.restarted = page.restarted();
         scan.retries = 0;
         // The digests sent at link-up have already started most fetches.
         scan.retryAt = now.nanos() + (scan.missing.isEmpty() ? 0 : RETRY_NANOS);
@@ -126,7 +136,7 @@ final class InventorySync {
         }
         if (scan.missing.isEmpty() && scan.cursor == null) {
             scans.remove(peer);
-            recovery.synced(peer, !scan.recovering);
+            recovery.synced(peer, !scan.recovering, scan.restarted);
         } else if (!scan.missing.isEmpty() && now.nanos() - scan.retryAt >= 0) {
             scan.retryAt = now.nanos() + RETRY_NANOS;
             scan.missing.forEach(item -> stores.fetch(peer, item.name(), DotSet.of(item.context()), now, out));

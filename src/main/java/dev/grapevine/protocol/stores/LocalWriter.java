@@ -18,6 +18,7 @@ import dev.grapevine.protocol.stores.replica.StoreReplica;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Applies this member's writes locally and pushes them to every linked peer immediately. */
@@ -60,6 +61,22 @@ final class LocalWriter {
         return made;
     }
 
+    /** Writes or removes keys of a store that belongs to the library, whose entries have limits of their own. */
+    void writeInternal(String name, Map<Bytes, @Nullable Bytes> writes, Time now, Effects out) {
+        if (writes.isEmpty()) {
+            return;
+        }
+        Store store = stores.open(name, now);
+        List<Operation> made = new ArrayList<>();
+        writes.forEach((key, value) -> {
+            Operation operation = store.replica().write(key, value, now, out);
+            if (operation != null) {
+                made.add(operation);
+            }
+        });
+        broadcast(store, made, now, out);
+    }
+
     private static boolean isRenewal(String store, @Nullable Bytes value) {
         return value != null && TypedValue.isTyped(store) && TypedValue.isRenewal(value);
     }
@@ -86,7 +103,7 @@ final class LocalWriter {
 
     /** Removes obsolete values of a store. */
     void sweep(Store store, Time now, Effects out) {
-        restorePresence(store, now, out);
+        followUp(store, now, out);
         StoreReplica replica = store.replica();
         Input.Expiry added = stores.addedExpiry(replica.name());
         if (added == null) {
@@ -97,10 +114,11 @@ final class LocalWriter {
         }
     }
 
-    /** Runs in the step that applies a removal, so that readers never see this member's own entries missing. */
-    void restorePresence(@Nullable Store store, Time now, Effects out) {
+    /** Makes the writes that other members' operations call for, in the same step, so that readers see no gap. */
+    void followUp(@Nullable Store store, Time now, Effects out) {
         if (store != null) {
             broadcast(store, store.replica().restorePresence(now, out), now, out);
+            broadcast(store, store.replica().removeOutdated(now, out), now, out);
         }
     }
 

@@ -106,7 +106,12 @@ final class PendingCall {
 
     /** Returns whether a peer has done all that the call needs of it so far. */
     boolean isSatisfied(Progress progress) {
-        return (ordered || isRead(progress)) && (required.isEmpty() || progress.stored);
+        return (ordered || isRead(progress)) && (required.isEmpty() || isStored(progress));
+    }
+
+    /** A copy at a member without a vote does not count, because majority reads do not ask it. */
+    boolean isStored(Progress progress) {
+        return progress.stored && (progress.recovered || !wanted.majority());
     }
 
     boolean isRead(Progress progress) {

@@ -2,26 +2,30 @@ package dev.grapevine.protocol.stores;
 
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.stores.replica.WriterRegistry;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
- * Decides when a new member may count toward a majority read.
+ * Decides when a member may count toward a majority.
  *
  * <p>It may replace a member that confirmed writes and lost them. So it first syncs with enough recovered peers to
  * intersect every such majority (Liskov and Cowling, "Viewstamped Replication Revisited", 2012, section 4.3). In a new
- * cluster no peer is recovered; there it syncs with every known member instead.
+ * cluster no peer is recovered; there it syncs with every known member instead. A member that still has all that it
+ * confirmed needs no peer, as long as the {@link Census} has a place for it.
  */
 final class RecoveryTracker {
 
-    private final WriterRegistry writers;
+    /** A linked peer whose state is applied here. */
+    private record Peer(Origin origin, boolean isRecovered, boolean isRestarted) {}
 
-    /** The linked peers whose state is applied here, and whether each was recovered. */
-    private final Map<Origin, Boolean> synced = new TreeMap<>();
+    private final Origin self;
+    private final WriterRegistry writers;
+    private final Census census;
+    private final Map<Origin, Peer> synced = new TreeMap<>();
 
     /** Synced peers whose link has closed since. */
     private final Set<Origin> unlinked = new HashSet<>();
@@ -29,14 +33,28 @@ final class RecoveryTracker {
     private int reportedMembers;
     private boolean ready;
     private boolean recovered;
+    private boolean left;
 
-    RecoveryTracker(WriterRegistry writers) {
+    /** Whether this member has every write that it, or its previous run, has confirmed. */
+    private boolean isIntact;
+
+    /** Whether the cluster has continued without this member, which therefore replaces no absent one. */
+    private boolean isReturning;
+
+    private boolean wasCounted;
+
+    RecoveryTracker(Origin self, WriterRegistry writers, Census census) {
+        this.self = self;
         this.writers = writers;
+        this.census = census;
     }
 
     /** Records the end of the initial sync, after which the members are known. */
     void ready() {
         ready = true;
+        isIntact = census.continuesVoter();
+        isReturning = census.isRestarted() && !census.inheritsVote();
+        recovered = isIntact && !isReturning;
         evaluate();
     }
 
@@ -44,8 +62,20 @@ final class RecoveryTracker {
         return ready;
     }
 
-    void synced(Origin peer, boolean peerRecovered) {
-        synced.put(peer, peerRecovered);
+    boolean isRestarted() {
+        return census.isRestarted();
+    }
+
+    void leave() {
+        left = true;
+    }
+
+    boolean hasLeft() {
+        return left;
+    }
+
+    void synced(Origin peer, boolean peerRecovered, boolean peerRestarted) {
+        synced.put(peer, new Peer(peer, peerRecovered, peerRestarted));
         unlinked.remove(peer);
         evaluate();
     }
@@ -60,11 +90,11 @@ final class RecoveryTracker {
      * Returns the peers to sync with again, because this member recovers if enough of them have recovered meanwhile.
      */
     List<Origin> worthRescanning() {
-        return recovered || !ready || synced.size() <= writers.clusterSize() - majority()
+        return recovered || !ready || synced.size() <= size() - majority()
                 ? List.of()
-                : synced.entrySet().stream()
-                        .filter(peer -> !peer.getValue())
-                        .map(Map.Entry::getKey)
+                : synced.values().stream()
+                        .filter(peer -> !peer.isRecovered)
+                        .map(Peer::origin)
                         .toList();
     }
 
@@ -75,24 +105,114 @@ final class RecoveryTracker {
 
     /** Returns how many members may hold state, both present and lost. */
     int knownMembers() {
-        return Math.max(writers.known(), reportedMembers);
+        return Math.max(census.holders(), reportedMembers);
+    }
+
+    /**
+     * Returns how many members with stored state have yet to be synced with. Each new member, like this one, may stand
+     * for a missing one whose directory is lost.
+     */
+    int unaccountedMembers() {
+        int fresh = 1 + count(peer -> !peer.isRestarted && !peer.isRecovered);
+        int missing = count(Peer::isRestarted) == 0 ? 0 : census.missing() - fresh;
+        return Math.max(0, Math.max(missing, writers.expected() - 1 - synced.size()));
+    }
+
+    /** Returns whether the expected members have started from backups or empty, so that no earlier member will return. */
+    boolean isRestoredCluster() {
+        return !recovered
+                && census.isCopy()
+                && count(peer -> peer.isRestarted || peer.isRecovered) == 0
+                && synced.size() + 1 >= writers.expected();
+    }
+
+    /** Returns how many absent members the present ones must outnumber to be a majority. */
+    int opposingMembers() {
+        if (census.absentVoters() == 0) {
+            return 0;
+        }
+        // A restarted peer has no entry until it is ready, and probably stands for an absent run.
+        int starting = count(peer -> peer.isRestarted && census.get(peer.origin) == null);
+        int absent = Math.max(0, census.absentVoters() - starting);
+        return starting == 0 && census.mayAbsentBeMajority() ? Math.max(absent, writers.present()) : absent;
+    }
+
+    /** Returns the size from which a majority is computed. */
+    int size() {
+        return census.size();
     }
 
     int majority() {
-        return writers.clusterSize() / 2 + 1;
+        return size() / 2 + 1;
     }
 
     boolean isRecovered() {
         return recovered;
     }
 
+    /** Returns whether this member counts toward its own majority calls. */
+    boolean votes() {
+        return recovered && (left || isCounted());
+    }
+
+    /**
+     * Returns whether this member counts toward a peer's majority call. Both must agree on who counts, or a member and
+     * its replacement could each complete a majority.
+     *
+     * @param censusHash the hash of the peer's census; 0 if it has none
+     */
+    boolean votesFor(long censusHash) {
+        return recovered && (censusHash == 0 || (censusHash == census.hash() && isCounted()));
+    }
+
+    long censusHash() {
+        return census.hash();
+    }
+
+    private boolean isCounted() {
+        CensusEntry own = census.get(self);
+        return own == null ? !census.isInUse() : own.counts();
+    }
+
+    /** Returns whether the synced peers have every write that a member which this one may replace has confirmed. */
+    boolean hasSyncedWithEnough() {
+        int size = size();
+        int majority = size / 2 + 1;
+        if (count(peer -> peer.isRecovered && !census.hasLostVote(peer.origin)) > size - majority) {
+            return true;
+        }
+        return count(peer -> true) + 1 >= Math.max(majority, Math.min(size, knownMembers() - unlinked.size()))
+                && !(isReturning && census.mayAbsentBeMajority());
+    }
+
+    /** Returns whether a majority has restarted in its own directories, and the others have had their time to return. */
+    private boolean hasOutwaitedTheRest() {
+        return census.isRestarted() && census.absentVoters() == 0 && count(Peer::isRestarted) + 1 >= majority();
+    }
+
+    /** A peer that has left no longer counts toward the size, although its link may still be open. */
+    private int count(Predicate<Peer> condition) {
+        return (int) synced.values().stream()
+                .filter(peer -> condition.test(peer) && !census.hasLeft(peer.origin))
+                .count();
+    }
+
     void evaluate() {
+        if (recovered && !left && wasCounted && !isCounted() && census.isInUse()) {
+            recovered = false; // the others replaced this member, or gave it up, during a partition
+            isIntact = true;
+            isReturning = true;
+        }
         if (ready && !recovered) {
-            int size = writers.clusterSize();
             unlinked.removeIf(writers::hasEnded);
-            recovered = Collections.frequency(synced.values(), true) > size - majority()
-                    || synced.size() + 1 >= Math.max(majority(), Math.min(size, knownMembers() - unlinked.size()));
-            reportedMembers = recovered ? 0 : reportedMembers;
+            recovered = (isIntact && census.voters() < writers.expected())
+                    || hasSyncedWithEnough()
+                    || hasOutwaitedTheRest();
+        }
+        wasCounted = recovered && census.get(self) != null && isCounted();
+        if (recovered) {
+            unlinked.clear();
+            reportedMembers = 0;
         }
     }
 }

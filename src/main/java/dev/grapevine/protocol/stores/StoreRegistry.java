@@ -24,6 +24,7 @@ import dev.grapevine.protocol.step.JournalEntry;
 import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.StoredState;
 import dev.grapevine.protocol.step.Time;
+import dev.grapevine.protocol.stores.replica.HorizonTable;
 import dev.grapevine.protocol.stores.replica.Journal;
 import dev.grapevine.protocol.stores.replica.LogBudget;
 import dev.grapevine.protocol.stores.replica.StoreReplica;
@@ -34,7 +35,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -72,6 +75,9 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
 
     /** The origin that this member writes as in stores opened from now on. */
     private Origin writer;
+
+    /** This member's origins whose horizons lack a store that was emptied, or have yet to be closed. */
+    private final Set<Origin> outdatedHorizons = new TreeSet<>();
 
     private boolean proceeds;
     private long evictUpTo = Long.MIN_VALUE;
@@ -120,8 +126,17 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
             StoreTombstones.Store before = tombstones.remove(name);
             CausalContext applied = before == null ? CausalContext.EMPTY : before.applied();
             long grace = TypedValue.isTyped(name) ? random.nextLong(GRACE_MILLIS, 2 * GRACE_MILLIS) : GRACE_MILLIS;
-            StoreReplica replica =
-                    new StoreReplica(name, writer, writers, grace, applied, settings, clock, logs.open(), journal);
+            StoreReplica replica = new StoreReplica(
+                    name,
+                    writer,
+                    writers,
+                    grace,
+                    applied,
+                    settings,
+                    clock,
+                    logs.open(),
+                    journal,
+                    tombstones.horizons());
             StoreSync sync =
                     new StoreSync(name, settings, replica, new OriginPruner(limits), window, random, now, capabilities);
             long since = before == null ? now.nanos() : before.since();
@@ -135,6 +150,15 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
         return store;
     }
 
+    Origin writer() {
+        return writer;
+    }
+
+    /** Returns the live set of this member's origins whose horizons must be published. */
+    Set<Origin> outdatedHorizons() {
+        return outdatedHorizons;
+    }
+
     Journal journal() {
         return journal;
     }
@@ -144,7 +168,6 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
         for (StoredState stored : restore.stores()) {
             if (stored.state().entries().size() > 0 || byName.containsKey(stored.store())) {
                 open(stored.store(), now).replica.restore(stored.state(), now, out);
-                writers.restored();
             } else {
                 long emptiedAt = stored.emptiedAt() == 0 ? now.wallMillis() : stored.emptiedAt();
                 addTombstone(stored.store(), stored.state().context(), now.nanos(), emptiedAt, now);
@@ -252,6 +275,7 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
         for (String name : settled) {
             Store store = Objects.requireNonNull(byName.remove(name));
             logs.close(store.replica.log());
+            outdatedHorizons.addAll(store.replica.dots().used());
             keep(name, store.replica.map().context().toContext(), store.since, now.wallMillis(), now);
         }
     }
@@ -279,7 +303,9 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
      * the counter and would discard a reused dot as a duplicate, so this member continues under a new epoch.
      */
     private void forgotten(CausalContext applied, Time now) {
-        if (applied.runs().get(writer) > 0) {
+        if (applied.runs().counters().keySet().stream()
+                .anyMatch(origin -> origin.id().equals(writer.id()) && origin.epoch() >= writer.epoch())) {
+            outdatedHorizons.add(writer);
             writer = DotSet.of(applied).successor(writer, now.wallMillis());
         }
     }
@@ -452,13 +478,17 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
 
     /**
      * Returns how many operations of a snapshot no matching peer is known to have applied. Presence entries end with
-     * their members, and do not count.
+     * their members, and the others repair the census, so neither counts.
      */
     long heldAlone(Map<String, DotSet> snapshot, Predicate<Origin> kind, boolean withEmpty) {
         long alone = 0;
         for (Map.Entry<String, DotSet> applied : snapshot.entrySet()) {
             Store store = byName.get(applied.getKey());
-            if (store != null && !store.replica.isPresence() && (withEmpty || store.replica.hasContent())) {
+            if (store != null
+                    && !store.replica.isPresence()
+                    && !applied.getKey().equals(Census.STORE)
+                    && (withEmpty
+                            || (store.replica.hasContent() && !applied.getKey().equals(HorizonTable.STORE)))) {
                 alone += store.sync.heldAlone(applied.getValue(), kind);
             }
         }

@@ -2,11 +2,15 @@ package dev.grapevine.protocol.stores;
 
 import dev.grapevine.crdt.CausalContext;
 import dev.grapevine.crdt.DotSet;
+import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.replica.DeadMembers;
+import dev.grapevine.protocol.stores.replica.Horizon;
+import dev.grapevine.protocol.stores.replica.HorizonTable;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
@@ -17,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * Keeps the tombstones of empty stores. A tombstone is just the store's causal context, which prevents removed entries
  * from being resurrected. Tombstones are replicated like any other state, by {@link InventorySync}.
  *
- * <p>Bounded by the total number of store names and origins. The oldest tombstones are evicted first, except for stores
- * whose entries a lost member may still hold.
+ * <p>Bounded by the total number of store names and origins. The oldest tombstones that {@linkplain Horizon horizons}
+ * have made redundant are evicted first. Of the others, those whose entries a lost member may still hold go last.
  */
 final class StoreTombstones {
 
@@ -50,12 +54,24 @@ final class StoreTombstones {
         }
     }
 
+    /** Horizons are published once this share of the capacity is in use, and again before another is added. */
+    private static final int SHARES = 16;
+
     private final DeadMembers absentees;
+    private final HorizonTable horizons = new HorizonTable();
     private final int maxNames;
     private final TreeMap<String, Store> stores = new TreeMap<>();
     private final TreeSet<Store> byAge =
             new TreeSet<>(Comparator.comparingLong(Store::emptiedAt).thenComparing(Store::name));
+
+    /** The tombstones that were due for eviction, but that no horizon covered. They are not in {@link #byAge}. */
+    private final TreeSet<Store> needed = new TreeSet<>(byAge.comparator());
+
+    /** For each closed horizon, its exceptions that are among the needed tombstones. */
+    private final Map<Origin, Set<Long>> emptiedExceptions = new TreeMap<>();
+
     private int names;
+    private long namesSincePublished;
     private long sum;
     private CausalContext last = CausalContext.EMPTY;
 
@@ -88,6 +104,7 @@ final class StoreTombstones {
         Store store = stores.remove(name);
         if (store != null) {
             byAge.remove(store);
+            needed.remove(store);
             names -= store.names();
             sum -= store.hash();
         }
@@ -105,24 +122,85 @@ final class StoreTombstones {
     /** Adds or replaces a tombstone, and passes each evicted one to {@code evicted}. */
     void add(String name, CausalContext applied, long since, long emptiedAt, Time now, Consumer<Store> evicted) {
         last = applied.equals(last) ? last : applied; // consecutive maps often have equal contexts: share the instance
-        put(new Store(name, last, since, now.nanos(), emptiedAt));
+        Store added = new Store(name, last, since, now.nanos(), emptiedAt);
+        put(added);
+        namesSincePublished += added.names();
         while (names > maxNames) {
-            Store oldest = oldest(now);
+            while (!byAge.isEmpty() && !isCovered(byAge.first())) {
+                needed.add(byAge.pollFirst());
+            }
+            Store oldest = byAge.isEmpty() ? oldestNeeded(now) : byAge.first();
             remove(oldest.name);
             evicted.accept(oldest);
         }
+    }
+
+    /** Returns whether horizons cover all writes of a store. A wrong answer affects only the order of eviction. */
+    private boolean isCovered(Store store) {
+        DotSet applied = DotSet.of(store.applied);
+        long hash = Horizon.hash(store.name);
+        boolean isCovered = !applied.hasPrunedAny();
+        for (Origin writer : applied.named()) {
+            Horizon horizon = horizons.of(writer);
+            if (horizon == null) {
+                return false;
+            }
+            Long counter = horizon.except().get(hash);
+            if (counter != null && counter > 0 && counter == applied.run(writer) && horizon.isClosed()) {
+                emptiedExceptions
+                        .computeIfAbsent(writer, none -> new TreeSet<>())
+                        .add(hash);
+            }
+            isCovered &= counter == null
+                    && (horizon.isClosed() || store.emptiedAt <= horizon.upTo().millis());
+        }
+        return isCovered;
+    }
+
+    /** Makes the needed tombstones of these writers candidates for eviction again. */
+    void reconsider(Set<Origin> writers) {
+        needed.removeIf(
+                store -> (store.applied.runs().counters().keySet().stream().anyMatch(writers::contains)
+                                || store.applied.cloud().stream().anyMatch(range -> writers.contains(range.origin())))
+                        && byAge.add(store));
+    }
+
+    HorizonTable horizons() {
+        return horizons;
+    }
+
+    /** Returns whether there are so many tombstones that their eviction must be prepared. */
+    boolean isFilling() {
+        return names > maxNames / SHARES;
+    }
+
+    /** Returns whether tombstones are added so fast that the next horizon must not wait. */
+    boolean isBursting() {
+        return namesSincePublished > maxNames / SHARES;
+    }
+
+    /** Returns the exceptions that can be dropped from each horizon, because those stores have been emptied. */
+    Map<Origin, Set<Long>> emptiedExceptions() {
+        return emptiedExceptions;
+    }
+
+    /** Records that this member has brought the horizons up to date. */
+    void published() {
+        emptiedExceptions.clear();
+        namesSincePublished = 0;
     }
 
     /**
      * Returns the oldest tombstone whose entries no absent member can resurrect, or simply the oldest after too many
      * skips. Skipped tombstones move to the end.
      */
-    private Store oldest(Time now) {
-        for (int i = 0; i < MAX_SKIPPED && mayComeBack(byAge.first()); i++) {
-            Store spared = byAge.first();
+    private Store oldestNeeded(Time now) {
+        for (int i = 0; i < MAX_SKIPPED && mayComeBack(needed.first()); i++) {
+            Store spared = needed.first();
             put(new Store(spared.name, spared.applied, spared.since, spared.until, now.wallMillis()));
+            needed.add(byAge.pollFirst());
         }
-        return byAge.first();
+        return needed.first();
     }
 
     private boolean mayComeBack(Store store) {

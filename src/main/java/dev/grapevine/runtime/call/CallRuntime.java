@@ -14,6 +14,7 @@ import dev.grapevine.request.CallOptions;
 import dev.grapevine.request.Service;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.SystemEnvironment;
+import dev.grapevine.runtime.ingress.StateBudget;
 import dev.grapevine.runtime.support.CommandQueue;
 import dev.grapevine.runtime.support.InFlightCalls;
 import dev.grapevine.runtime.support.LogSanitizer;
@@ -71,6 +72,7 @@ public final class CallRuntime {
             LongSupplier nanos,
             GrapevineObserver observer,
             Supplier<String> node,
+            StateBudget budget,
             int maxPayloadBytes) {
         this.threads = threads;
         this.gateway = new CallGateway(commands, new TaskDispatcher(threads, MAX_SIGNAL_THREADS));
@@ -83,7 +85,7 @@ public final class CallRuntime {
                 maxPayloadBytes,
                 new ConcurrentHashMap<>());
         this.handlers = new LocalHandlers(context, threads);
-        this.usage = new JobUsage(SystemEnvironment.maxJobBytes(), observer);
+        this.usage = new JobUsage(SystemEnvironment.maxJobBytes(), budget, observer);
     }
 
     public Scheduler threads() {
@@ -155,10 +157,9 @@ public final class CallRuntime {
     }
 
     /** Returns the pipeline of the enqueued jobs, which runs until the node stops. Subscribe on the event loop. */
-    public Mono<Void> runJobs(
-            Origin self, int expectedMembers, JobStore store, Scheduler eventLoop, Environment environment) {
+    public Mono<Void> runJobs(Origin self, JobStore store, Scheduler eventLoop, Environment environment) {
         JobReporter reporter = new JobReporter(context, queues, environment.wallMillis());
-        JobLoop loop = new JobLoop(self, expectedMembers, store, eventLoop, environment, context, usage, reporter);
+        JobLoop loop = new JobLoop(self, store, eventLoop, environment, context, usage, reporter);
         gateway.onEmit(loop::observe);
         jobs = loop;
         return loop.run();

@@ -110,7 +110,6 @@ final class JobLoop {
 
     JobLoop(
             Origin self,
-            int expectedMembers,
             JobStore store,
             Scheduler eventLoop,
             Environment environment,
@@ -126,7 +125,6 @@ final class JobLoop {
         this.reporter = reporter;
         this.core = new JobCore(
                 self,
-                expectedMembers,
                 reporter::isOpen,
                 queue -> !context.respondersOf(queue).isEmpty(),
                 environment.random(),

@@ -4,6 +4,7 @@ import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.protocol.jobs.JobCounts;
 import dev.grapevine.queue.BacklogFullException;
 import dev.grapevine.queue.QueueStats;
+import dev.grapevine.runtime.ingress.StateBudget;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -30,6 +31,7 @@ final class JobUsage {
             implements QueueStats {}
 
     private final long maxBytes;
+    private final StateBudget budget;
     private final GrapevineObserver observer;
     private final Map<String, QueueStats> queues = new ConcurrentHashMap<>();
 
@@ -42,7 +44,8 @@ final class JobUsage {
     private final Map<String, QueueStats> unreported = new LinkedHashMap<>();
     private @Nullable Long reportedAt;
 
-    JobUsage(long maxBytes, GrapevineObserver observer) {
+    JobUsage(long maxBytes, StateBudget budget, GrapevineObserver observer) {
+        this.budget = budget;
         this.maxBytes = maxBytes;
         this.observer = observer;
     }
@@ -58,8 +61,14 @@ final class JobUsage {
                 .toList();
     }
 
-    /** Returns whether a job stays within a share of both limits. An empty queue takes a job above its own. */
+    /** Returns whether a job stays within all limits. A share above 1 also exceeds the state budget, by a quarter as much. */
     boolean fits(String queue, long size, long capacity, double share) {
+        long excess = (long) (Math.max(0, share - 1) * budget.limit() / 4);
+        return budget.fits(size - excess) && fitsQueues(queue, size, capacity, share);
+    }
+
+    /** Returns whether a job stays within a share of both limits of jobs. An empty queue takes a job above its own. */
+    private boolean fitsQueues(String queue, long size, long capacity, double share) {
         long used = reserved.getOrDefault(queue, 0L) + of(queue).bytes();
         return (used == 0 || used + size <= limit(capacity) * share) && total.get() + size <= maxBytes * share;
     }
@@ -69,7 +78,10 @@ final class JobUsage {
         return Math.min(capacity, maxBytes / 10 * 9);
     }
 
-    BacklogFullException full(String queue, long capacity, String circumstance) {
+    BacklogFullException full(String queue, long size, long capacity, String circumstance) {
+        if (!budget.fits(size)) {
+            return new BacklogFullException("Cannot enqueue a job in queue '" + queue + "': " + budget.refuse());
+        }
         long used = reserved.getOrDefault(queue, 0L) + of(queue).bytes();
         String full = "Queue '" + queue + "' is full" + circumstance + ". ";
         if ((double) used / limit(capacity) >= (double) total.get() / maxBytes) {
@@ -93,8 +105,13 @@ final class JobUsage {
 
     /** Counts bytes that are on their way to the store, or with a negative number that have arrived. */
     void reserve(String queue, long bytes) {
-        total.addAndGet(bytes);
+        add(bytes);
         reserved.merge(queue, bytes, (before, added) -> before + added == 0 ? null : before + added);
+    }
+
+    private void add(long bytes) {
+        total.addAndGet(bytes);
+        budget.addJobs(bytes);
     }
 
     void update(JobCounts counts) {
@@ -109,7 +126,7 @@ final class JobUsage {
                 counts.bytes(),
                 since);
         QueueStats before = counts.bytes() == 0 ? queues.remove(counts.queue()) : queues.put(counts.queue(), stats);
-        total.addAndGet(counts.bytes() - (before == null ? 0 : before.bytes()));
+        add(counts.bytes() - (before == null ? 0 : before.bytes()));
         unreported.put(counts.queue(), stats);
     }
 

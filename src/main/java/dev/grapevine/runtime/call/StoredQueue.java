@@ -99,7 +99,7 @@ final class StoredQueue<T> {
             Draft draft = new Draft(loop.get(), job, jobOptions, 0, parent);
             return draft.fits(1)
                     ? Mono.just(draft)
-                    : Mono.error(usage.full(name.name(), options.capacityBytes(), workerHint()));
+                    : Mono.error(usage.full(name.name(), draft.bytes(), options.capacityBytes(), workerHint()));
         });
     }
 
@@ -269,6 +269,7 @@ final class StoredQueue<T> {
                             ? Mono.just(this)
                             : Mono.error(usage.full(
                                     name.name(),
+                                    bytes(),
                                     options.capacityBytes(),
                                     " for bulks since a minute ago" + workerHint())));
         }

@@ -1,18 +1,20 @@
 package dev.grapevine.runtime.cluster;
 
 import dev.grapevine.membership.Quorum;
+import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.runtime.support.LatestValue;
 import java.time.Instant;
 import java.util.function.LongSupplier;
 import reactor.core.publisher.Flux;
 import reactor.core.scheduler.Scheduler;
 
-/** Tracks whether a majority of the expected members is present. Updated on the event loop; read from any thread. */
+/** Tracks whether a majority of the cluster is present. Updated on the event loop; read from any thread. */
 public final class QuorumView {
 
     private final int expected;
     private final LongSupplier wallMillis;
     private final LatestValue<Quorum> state;
+    private final LatestValue<Effect.AbsenceChanged> absence = new LatestValue<>(Effect.AbsenceChanged.NONE);
 
     /**
      * Creates a view without members.
@@ -29,14 +31,38 @@ public final class QuorumView {
         return Instant.ofEpochMilli(wallMillis.getAsLong());
     }
 
-    /** Updates the number of present members, including this one. */
-    public void present(int members) {
+    /** Records the absent members, which the next {@link #update} considers. */
+    public void absent(Effect.AbsenceChanged changed) {
+        absence.set(changed);
+    }
+
+    /** Returns what is known about the absent members. */
+    public Effect.AbsenceChanged absence() {
+        return absence.get();
+    }
+
+    /** Emits what is known about the absent members, and then each change. */
+    public Flux<Effect.AbsenceChanged> absences(Scheduler delivery) {
+        return absence.changes(delivery);
+    }
+
+    /**
+     * Updates the numbers of members, including this one.
+     *
+     * @param answering those that are not suspected
+     */
+    public void update(int answering, int members) {
         Quorum before = state.get();
-        if (members != before.present()) {
-            boolean isMajority = members > Math.max(members, expected) / 2;
+        boolean isMajority = isMajority(answering, members);
+        if (answering != before.present() || isMajority != before.isMajority()) {
             Instant since = isMajority == before.isMajority() ? before.since() : now();
-            state.set(new Quorum(members, expected, isMajority, since));
+            state.set(new Quorum(answering, expected, isMajority, since));
         }
+    }
+
+    /** Returns whether some of the present members are a majority. */
+    public boolean isMajority(int some, int members) {
+        return some > Math.max(expected, members + absence().voters()) / 2;
     }
 
     /** Returns the current quorum; fails if the expected size is not configured. */
@@ -60,5 +86,6 @@ public final class QuorumView {
 
     public void complete() {
         state.complete();
+        absence.complete();
     }
 }

@@ -21,6 +21,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -67,6 +68,8 @@ public final class Ingress implements PublishIngress, WriteIngress {
 
     /** Writes whose calls have completed. They are applied ahead of all {@link #awaitingBind}. */
     private final List<BufferedWrite> bufferedWrites = new ArrayList<>();
+
+    private final AtomicLong bufferedBytes = new AtomicLong();
 
     private volatile @Nullable Stages stages;
     private volatile boolean closed;
@@ -155,6 +158,12 @@ public final class Ingress implements PublishIngress, WriteIngress {
         }
         abandoned.forEach(call -> call.error(StoppedErrors.create()));
         stopped.tryEmitEmpty();
+    }
+
+    /** Returns the heap that the accepted writes may add to the stores when they are applied. Thread-safe. */
+    public long queuedBytes() {
+        Stages open = stages;
+        return open == null ? bufferedBytes.get() : open.writes.queuedBytes();
     }
 
     @Override
@@ -373,6 +382,7 @@ public final class Ingress implements PublishIngress, WriteIngress {
                         "Cannot buffer more than " + exceeded + " before the node is started; start it first");
             }
             bufferedWrites.add(new BufferedWrite(write, length));
+            bufferedBytes.addAndGet(WriteQueue.weight(write));
             return true;
         }
     }

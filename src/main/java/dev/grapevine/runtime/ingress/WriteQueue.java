@@ -1,12 +1,14 @@
 package dev.grapevine.runtime.ingress;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.crdt.HeapWeights;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.runtime.support.CommandQueue;
 import dev.grapevine.runtime.support.StoppedErrors;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
@@ -30,6 +32,9 @@ final class WriteQueue {
 
     /** The last batch, while it can take more writes. Guarded by this. */
     private @Nullable Batch open;
+
+    /** The heap that the batches will add to the stores, if all their keys are new. */
+    private final AtomicLong queuedBytes = new AtomicLong();
 
     /** Confined to the event loop. */
     private boolean ended;
@@ -70,12 +75,24 @@ final class WriteQueue {
         });
     }
 
+    long queuedBytes() {
+        return queuedBytes.get();
+    }
+
+    /** Returns the heap that a write adds if its key is new. */
+    static long weight(Input input) {
+        return input instanceof Input.Write write && write.value() != null
+                ? HeapWeights.entry(write.key().length(), write.value().length())
+                : 0;
+    }
+
     /** Fails all writes that have not been applied yet. Runs on the event loop. */
     void end() {
         ended = true;
     }
 
     private synchronized void enqueue(Call call, int length) {
+        queuedBytes.addAndGet(weight(call.write));
         if (open != null && open.fits(call.write, length)) {
             open.add(call, length);
             return;
@@ -99,11 +116,10 @@ final class WriteQueue {
     private void applyBatch(Batch batch) {
         seal(batch);
         List<Call> calls = batch.calls.stream().filter(call -> !call.cancelled).toList();
-        if (calls.isEmpty()) {
-            return;
-        }
         List<Input.Write> writes = calls.stream().map(call -> call.write).toList();
-        boolean isApplied = apply(writes.size() == 1 ? writes.get(0) : new Input.Writes(batch.store, writes));
+        boolean isApplied =
+                writes.isEmpty() || apply(writes.size() == 1 ? writes.get(0) : new Input.Writes(batch.store, writes));
+        queuedBytes.addAndGet(-batch.weight);
         for (Call call : calls) {
             if (isApplied) {
                 call.sink.success();
@@ -138,6 +154,7 @@ final class WriteQueue {
         final String store;
         final List<Call> calls = new ArrayList<>();
         long bytes;
+        long weight;
 
         Batch(String store) {
             this.store = store;
@@ -150,6 +167,7 @@ final class WriteQueue {
         void add(Call call, int length) {
             calls.add(call);
             bytes += length;
+            weight += weight(call.write);
         }
     }
 }

@@ -1,21 +1,29 @@
 package dev.grapevine.runtime.link;
 
+import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.observe.GrapevineObserver;
+import dev.grapevine.protocol.frame.Affiliation;
+import dev.grapevine.protocol.overlay.DeploymentGuard;
 import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.RejectReason;
+import dev.grapevine.protocol.step.Time;
 import dev.grapevine.runtime.cluster.MembershipLog;
 import dev.grapevine.runtime.support.LogSanitizer;
 import dev.grapevine.transport.Handshake;
+import dev.grapevine.wire.AffiliationCodec;
 import dev.grapevine.wire.Hello;
+import dev.grapevine.wire.MalformedFrameException;
+import java.util.List;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The node's side of the link handshake. Admits members of the same cluster with a compatible protocol version, allows
+ * The node's side of the link handshake. Admits members of the same cluster and deployment with a compatible protocol version, allows
  * one connection per pair of members, and refuses connections from the node to itself.
  */
 public final class NodeHandshake implements Handshake {
@@ -28,6 +36,7 @@ public final class NodeHandshake implements Handshake {
     private @Nullable Member self;
     private @Nullable PeerLinks links;
     private Function<Member, @Nullable DialFailure> membershipCheck = member -> DialFailure.NOT_READY;
+    private @Nullable Deployment deployment;
     private boolean open;
     private boolean warned;
 
@@ -53,6 +62,11 @@ public final class NodeHandshake implements Handshake {
         membershipCheck = membership;
     }
 
+    /** Sets the check that tells this deployment from others with the same cluster name. */
+    public void setDeployment(DeploymentGuard guard, Supplier<Time> clock) {
+        deployment = new Deployment(guard, clock);
+    }
+
     /** Updates the description of the local member that is sent in hellos. */
     public void updateSelf(Member member) {
         self = member;
@@ -72,8 +86,27 @@ public final class NodeHandshake implements Handshake {
     }
 
     @Override
+    public Bytes extension(@Nullable Address dialled) {
+        return deployment == null ? Bytes.EMPTY : deployment.extension(dialled);
+    }
+
+    @Override
+    public void admitted(Bytes extension) {
+        if (deployment != null) {
+            deployment.admitted(extension);
+        }
+    }
+
+    @Override
     public @Nullable DialFailure judge(Hello remote, boolean dialled) {
-        DialFailure failure = check(remote, dialled);
+        return judge(remote, Bytes.EMPTY, dialled);
+    }
+
+    @Override
+    public @Nullable DialFailure judge(Hello remote, Bytes extension, boolean dialled) {
+        DialFailure failure = check(remote, extension, dialled);
+        boolean namesake =
+                failure == DialFailure.FOREIGN_CLUSTER && remote.cluster().equals(cluster);
         if (failure != null && !dialled) { // an outbound refusal is logged when its dial fails
             refusals.refused(
                     remote.member().address(),
@@ -81,12 +114,12 @@ public final class NodeHandshake implements Handshake {
                     "refused a connection from " + MembershipLog.describe(remote.member()) + " of cluster '"
                             + remote.cluster()
                             + "', protocol versions " + remote.minVersion() + " to " + remote.version() + ": "
-                            + failure);
+                            + (namesake ? "it belongs to another deployment, with other seeds" : failure));
         }
         return failure;
     }
 
-    private @Nullable DialFailure check(Hello remote, boolean dialled) {
+    private @Nullable DialFailure check(Hello remote, Bytes extension, boolean dialled) {
         if (!open || self == null || links == null) {
             return DialFailure.NOT_READY;
         }
@@ -95,6 +128,13 @@ public final class NodeHandshake implements Handshake {
         }
         if (remote.minVersion() > Hello.PROTOCOL_VERSION || remote.version() < Hello.MIN_PROTOCOL_VERSION) {
             return DialFailure.WRONG_VERSION;
+        }
+        // Before the check of ids, which another deployment may share. An older release sends no extension.
+        DialFailure foreign = deployment == null || extension.length() == 0
+                ? null
+                : deployment.judge(remote.member(), extension, dialled);
+        if (foreign != null) {
+            return foreign;
         }
         DialFailure refusal = membershipCheck.apply(remote.member());
         if (refusal != null) {
@@ -123,5 +163,33 @@ public final class NodeHandshake implements Handshake {
     @Override
     public void distrusted(Address peer, String cause) {
         refusals.distrusted(peer, cause);
+    }
+
+    /** Adapts the guard to the encoded extension of a hello. */
+    private record Deployment(DeploymentGuard guard, Supplier<Time> clock) {
+
+        Bytes extension(@Nullable Address dialled) {
+            return AffiliationCodec.encode(guard.affiliation(dialled, clock.get()));
+        }
+
+        @Nullable DialFailure judge(Member peer, Bytes extension, boolean dialled) {
+            try {
+                Affiliation remote = AffiliationCodec.decode(extension);
+                return dialled ? null : guard.judge(peer, remote, clock.get());
+            } catch (MalformedFrameException e) {
+                return DialFailure.NOT_A_PEER;
+            }
+        }
+
+        void admitted(Bytes extension) {
+            try {
+                List<Long> lineage = extension.length() == 0
+                        ? List.of()
+                        : AffiliationCodec.decode(extension).lineage();
+                guard.admitted(lineage, clock.get());
+            } catch (MalformedFrameException e) { // the renewal of a link is not judged
+                log.debug("Ignored the malformed extension of a hello", e);
+            }
+        }
     }
 }

@@ -7,11 +7,13 @@ import dev.grapevine.protocol.step.Input;
 import dev.grapevine.transport.Transport;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -34,6 +36,10 @@ public final class SeedResolver {
     /** The hosts of a service are resolved concurrently, so that one slow lookup does not delay all others. */
     private static final int LOOKUP_CONCURRENCY = 16;
 
+    private static final Pattern LITERAL = Pattern.compile("[0-9.]+|.*:.*");
+
+    private static final String PROVIDER = "the seed provider";
+
     private static final Duration TIMEOUT = Duration.ofSeconds(SeedProvider.PATIENCE_SECONDS);
     private static final Duration LOOKUP_REFRESH = Duration.ofSeconds(10);
     private static final Duration MIN_REFRESH = Duration.ofSeconds(1);
@@ -43,13 +49,24 @@ public final class SeedResolver {
 
     private static final Duration RETRY_INCREMENT = Duration.ofMillis(25);
 
+    /** What the node still needs its seeds for. */
+    public enum Phase {
+        /** It is not ready and knows no other member. */
+        ALONE,
+        /** It is not ready. */
+        STARTING,
+        READY
+    }
+
     private final String node;
-    private final List<String> fixed;
+    private final Address self;
+    private final List<Seed> configured;
     private final @Nullable SeedProvider provider;
     private final int defaultPort;
     private final Transport transport;
     private final RandomGenerator random;
-    private final BooleanSupplier ready;
+    private final Supplier<Phase> phase;
+    private final NameRetries names;
 
     /** The provider's last result. */
     private List<String> provided = List.of();
@@ -61,24 +78,27 @@ public final class SeedResolver {
     private SortedMap<String, String> lastErrors = new TreeMap<>();
 
     private Input.@Nullable Seeds lastEmitted;
-    private boolean incomplete;
     private long retries;
 
     public SeedResolver(
             String node,
-            List<String> fixed,
+            Address self,
+            List<String> configured,
             @Nullable SeedProvider provider,
             int defaultPort,
             Transport transport,
             RandomGenerator random,
-            BooleanSupplier ready) {
+            Supplier<Phase> phase) {
         this.node = node;
-        this.fixed = fixed;
+        this.self = self;
+        this.configured =
+                configured.stream().map(text -> Seed.parse(text, defaultPort)).toList();
         this.provider = provider;
         this.defaultPort = defaultPort;
         this.transport = transport;
         this.random = random;
-        this.ready = ready;
+        this.phase = phase;
+        this.names = new NameRetries(transport);
     }
 
     /** Returns the seed addresses, emitted whenever they change. Never completes. */
@@ -91,14 +111,22 @@ public final class SeedResolver {
     private Duration nextDelay() {
         Duration refresh = provider == null ? LOOKUP_REFRESH : provider.refresh();
         long nanos = (refresh.compareTo(MIN_REFRESH) < 0 ? MIN_REFRESH : refresh).toNanos();
-        if (incomplete && !ready.getAsBoolean()) {
+        if (lastEmitted != null && needsRetry(lastEmitted)) {
             nanos = Math.min(nanos, FIRST_RETRY.toNanos() + retries++ * RETRY_INCREMENT.toNanos());
         }
         return Duration.ofNanos(nanos - nanos / 4 + random.nextLong(nanos / 2));
     }
 
-    private List<Input.Seeds> ifChanged(List<Address> addresses) {
-        Input.Seeds seeds = new Input.Seeds(addresses, incomplete);
+    private boolean needsRetry(Input.Seeds seeds) {
+        boolean failed = seeds.incomplete() || seeds.cached();
+        return switch (phase.get()) {
+            case ALONE -> failed || !seeds.fixed().equals(seeds.seeds());
+            case STARTING -> failed;
+            case READY -> false;
+        };
+    }
+
+    private List<Input.Seeds> ifChanged(Input.Seeds seeds) {
         if (seeds.equals(lastEmitted)) {
             return List.of();
         }
@@ -107,21 +135,31 @@ public final class SeedResolver {
     }
 
     /** Runs one round, which resolves all current seeds. */
-    private Mono<List<Address>> lookUp() {
-        Round round = new Round(new TreeMap<>(), new TreeMap<>());
+    private Mono<Input.Seeds> lookUp() {
+        Round round = new Round(new TreeMap<>(), new TreeMap<>(), new TreeSet<>(), new TreeSet<>());
         return queryProvider(round.errors())
                 .thenMany(Flux.defer(() -> Flux.fromIterable(parseSeeds(round.errors()))))
                 .concatMap(seed -> addresses(seed, round))
-                .then(Mono.fromSupplier(() -> {
-                    lastResults = round.results();
-                    // A failed lookup falls back on its previous result, so only a seed without any is missing.
-                    incomplete = lastResults.isEmpty()
-                            || lastResults.containsValue(List.<Address>of())
-                            || (provider != null && provided.isEmpty());
-                    List<Address> all = merged(round.results(), round.errors());
-                    logErrors(round.errors());
-                    return all;
-                }));
+                .then(Mono.fromSupplier(() -> end(round)));
+    }
+
+    private Input.Seeds end(Round round) {
+        lastResults = round.results();
+        // A failed lookup falls back on its previous result, so only a seed without any is missing.
+        boolean incomplete = lastResults.isEmpty()
+                || lastResults.containsValue(List.<Address>of())
+                || (provider != null && provided.isEmpty());
+        List<Address> all = merged(round.results(), round.errors());
+        logErrors(round.errors());
+        boolean providerFailed = round.errors().containsKey(PROVIDER);
+        return new Input.Seeds(
+                all,
+                all.stream().filter(round.fixed()::contains).toList(),
+                all.stream()
+                        .filter(seed -> providerFailed || round.outdated().contains(seed))
+                        .toList(),
+                incomplete,
+                names.endRound());
     }
 
     /** Queries the provider. If it fails, its last result stays in use. */
@@ -135,14 +173,14 @@ public final class SeedResolver {
                 .publishOn(transport.scheduler())
                 .defaultIfEmpty(List.of())
                 .doOnNext(seeds -> provided = seeds)
-                .doOnError(error -> errors.put("the seed provider", String.valueOf(error)))
+                .doOnError(error -> errors.put(PROVIDER, String.valueOf(error)))
                 .onErrorComplete()
                 .then();
     }
 
     private List<Seed> parseSeeds(SortedMap<String, String> errors) {
         TreeMap<String, Seed> seeds = new TreeMap<>();
-        for (String text : Stream.concat(fixed.stream(), provided.stream())
+        for (String text : Stream.concat(configured.stream().map(Seed::toString), provided.stream())
                 .limit(MAX_ADDRESSES)
                 .toList()) {
             try {
@@ -162,7 +200,30 @@ public final class SeedResolver {
                     transport.resolveService(service.name()).timeout(TIMEOUT, transport.scheduler());
             return withFallback(name, hosts.flatMap(found -> resolveHosts(found, name, round)), round);
         }
-        return resolveHost(name, ((Seed.Host) seed).address(), round);
+        Address host = ((Seed.Host) seed).address();
+        Mono<List<Address>> lookup = resolveHost(name, host, round);
+        return configured.contains(seed)
+                ? lookup.delayUntil(
+                        found -> isFixed(host, found).filter(isFixed -> isFixed).doOnNext(isFixed -> round.fixed()
+                                .addAll(found)))
+                : lookup;
+    }
+
+    /** Returns whether a configured host always means the same machine: it is an address, or a name of this one. */
+    private Mono<Boolean> isFixed(Address host, List<Address> found) {
+        if (found.isEmpty() || found.contains(host) || isLiteralOrLocal(host)) {
+            return Mono.just(true);
+        }
+        return transport
+                .isOwnHostName(host.host())
+                .timeout(TIMEOUT, transport.scheduler())
+                .onErrorReturn(false);
+    }
+
+    private boolean isLiteralOrLocal(Address host) {
+        return LITERAL.matcher(host.host()).matches()
+                || host.host().equalsIgnoreCase("localhost")
+                || host.host().equalsIgnoreCase(self.host());
     }
 
     /** Resolves the hosts of a service. A host that fails does not affect the others. */
@@ -179,14 +240,18 @@ public final class SeedResolver {
     }
 
     private Mono<List<Address>> resolveHost(String name, Address host, Round round) {
-        return withFallback(name, transport.resolve(host).timeout(TIMEOUT, transport.scheduler()), round);
+        boolean mayBeCached = phase.get() == Phase.READY || isLiteralOrLocal(host);
+        Mono<List<Address>> lookup = mayBeCached ? transport.resolve(host) : names.resolve(host);
+        return withFallback(name, lookup.timeout(TIMEOUT, transport.scheduler()), round);
     }
 
     /** Records the result of a lookup, falling back on its last result if it fails. */
     private Mono<List<Address>> withFallback(String name, Mono<List<Address>> lookup, Round round) {
         return lookup.onErrorResume(error -> {
                     round.errors().put(name, String.valueOf(error));
-                    return Mono.just(lastResults.getOrDefault(name, List.of()));
+                    List<Address> last = lastResults.getOrDefault(name, List.of());
+                    round.outdated().addAll(last);
+                    return Mono.just(last);
                 })
                 .doOnNext(found -> round.results().put(name, found));
     }
@@ -222,6 +287,10 @@ public final class SeedResolver {
         lastErrors = errors;
     }
 
-    /** The results and errors of one round, by subject. */
-    private record Round(SortedMap<String, List<Address>> results, SortedMap<String, String> errors) {}
+    /** The results and errors of one round by subject, and the addresses that {@link Input.Seeds} singles out. */
+    private record Round(
+            SortedMap<String, List<Address>> results,
+            SortedMap<String, String> errors,
+            Set<Address> fixed,
+            Set<Address> outdated) {}
 }

@@ -4,6 +4,7 @@ import dev.grapevine.crdt.TypedValue;
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.runtime.store.StoreViews;
 import dev.grapevine.runtime.support.CommandQueue;
 import java.time.Duration;
 import java.util.List;
@@ -48,10 +49,16 @@ final class AntiEntropyPipeline {
                 || effect instanceof Effect.Unfinished) {
             return; // handled once per diff by the other stages
         }
+        if ((effect instanceof Effect.WritesApplied applied && StoreViews.isBookkeeping(applied.store()))
+                || (effect instanceof Effect.Compared compared && StoreViews.isBookkeeping(compared.store()))) {
+            return;
+        }
         if (effect instanceof Effect.WritesApplied applied) {
             observer.writesApplied(TypedValue.name(applied.store()), applied.count(), Duration.ofMillis(applied.lag()));
         } else if (effect instanceof Effect.Compared compared) {
             observer.compared(views.comparisons().compared(compared));
+        } else if (effect instanceof Effect.StaleEntriesDropped dropped) {
+            log.staleEntriesDropped(TypedValue.name(dropped.store()), dropped.count());
         } else if (effect instanceof Effect.FillingChanged changed) {
             log.fillingChanged(changed.filling());
             views.fillingChanged(changed.filling());

@@ -9,6 +9,7 @@ import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.ingress.Ingress;
+import dev.grapevine.runtime.ingress.StateBudget;
 import dev.grapevine.runtime.store.MapView;
 import dev.grapevine.runtime.store.MergedEntries;
 import dev.grapevine.runtime.store.StoreContext;
@@ -35,6 +36,7 @@ public final class HandleRegistry {
 
     private final NodeViews views;
     private final Ingress ingress;
+    private final StateBudget budget;
     private final ReplayRegistry replays;
     private final Scheduler delivery;
     private final AcknowledgeTimeouts acknowledgements;
@@ -45,6 +47,7 @@ public final class HandleRegistry {
     HandleRegistry(
             NodeViews views,
             Ingress ingress,
+            StateBudget budget,
             ReplayRegistry replays,
             AcknowledgeTimeouts acknowledgements,
             Backlog backlog,
@@ -52,6 +55,7 @@ public final class HandleRegistry {
             GrapevineObserver observer) {
         this.views = views;
         this.ingress = ingress;
+        this.budget = budget;
         this.replays = replays;
         this.delivery = environment.delivery();
         this.acknowledgements = acknowledgements;
@@ -127,6 +131,7 @@ public final class HandleRegistry {
                             type.store(name),
                             view,
                             ingress,
+                            budget,
                             views.confirmations(),
                             views.quorum(),
                             delivery,

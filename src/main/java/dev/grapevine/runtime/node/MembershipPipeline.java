@@ -34,13 +34,15 @@ final class MembershipPipeline {
                 .filter(Effect.MemberChanged.class::isInstance)
                 .map(Effect.MemberChanged.class::cast)
                 .toList();
-        if (changes.isEmpty()) {
-            return;
+        effects.stream().filter(Effect.AbsenceChanged.class::isInstance).forEach(absence -> views.quorum()
+                .absent((Effect.AbsenceChanged) absence));
+        if (!changes.isEmpty()) {
+            changes.stream().filter(change -> !change.status().isPresent()).forEach(change -> views.comparisons()
+                    .removeMember(change.member().origin()));
+            log.membersChanged(views.members().changed(changes), self);
         }
-        changes.stream().filter(change -> !change.status().isPresent()).forEach(change -> views.comparisons()
-                .removeMember(change.member().origin()));
-        log.membersChanged(views.members().changed(changes), self);
-        views.quorum().present(views.members().answering());
+        views.quorum()
+                .update(views.members().answering(), views.members().members().size());
     }
 
     private void report(Effect.OfMembership effect) {
@@ -54,6 +56,8 @@ final class MembershipPipeline {
             log.healthChanged(changed.health());
             views.healthChanged(changed.health());
             observer.healthChanged(changed.health());
+        } else if (effect instanceof Effect.AbsenceChanged changed) {
+            log.absenceChanged(changed);
         } else if (effect instanceof Effect.LeaveConfirmed) {
             views.leaveConfirmed();
         } else {

@@ -95,8 +95,7 @@ public final class NodeBinder {
         node.calls().open(transport.scheduler());
         JobStore jobs = new ReplicatedJobStore(node, transport.scheduler());
         node.calls()
-                .runJobs(
-                        described.origin(), config.expectedMembers(), jobs, transport.scheduler(), config.environment())
+                .runJobs(described.origin(), jobs, transport.scheduler(), config.environment())
                 .subscribe(null, error -> shutdown.failed(error).subscribe());
         node.views().stores().tracker().run().subscribe();
         return resources;
@@ -114,15 +113,23 @@ public final class NodeBinder {
         }
         SeedResolver watch = new SeedResolver(
                 node.log().node(),
+                self.member().address(),
                 config.seeds(),
                 config.seedProvider(),
                 config.defaultPort(),
                 transport,
                 config.environment().random(),
-                () -> node.views().currentFilling().isReady());
+                this::phase);
         return status.joined()
                 .thenMany(Flux.defer(watch::changes))
                 .doOnNext(seeds -> node.log().seedsChanged(seeds.seeds()))
                 .cast(Input.class);
+    }
+
+    private SeedResolver.Phase phase() {
+        if (node.views().currentFilling().isReady()) {
+            return SeedResolver.Phase.READY;
+        }
+        return node.views().members().members().size() > 1 ? SeedResolver.Phase.STARTING : SeedResolver.Phase.ALONE;
     }
 }

@@ -5,8 +5,10 @@ import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.UserThreads;
 import dev.grapevine.runtime.call.CallRuntime;
 import dev.grapevine.runtime.ingress.Ingress;
+import dev.grapevine.runtime.ingress.StateBudget;
 import dev.grapevine.runtime.link.NodeHandshake;
 import dev.grapevine.runtime.storage.NodeStorage;
+import dev.grapevine.runtime.store.StoreCatalog;
 import dev.grapevine.runtime.support.CommandQueue;
 import dev.grapevine.runtime.topic.AcknowledgeTimeouts;
 import dev.grapevine.runtime.topic.Backlog;
@@ -20,6 +22,7 @@ import reactor.core.scheduler.Scheduler;
  * @param observer the user's observer, guarded so that its exceptions do not reach the node
  * @param commands the queue of local commands for the core
  * @param ingress the entry point of publish calls and writes
+ * @param budget limits the heap of all stores and enqueued jobs
  * @param handles the open topics and maps
  * @param calls the services and queues
  */
@@ -36,6 +39,7 @@ public record NodeComponents(
         AcknowledgeTimeouts acknowledgements,
         Backlog backlog,
         Ingress ingress,
+        StateBudget budget,
         HandleRegistry handles,
         CallRuntime calls,
         NodeStorage storage) {
@@ -56,6 +60,7 @@ public record NodeComponents(
         Backlog backlog = new Backlog(config.backlogBytes(), commands, environment.nanos(), observer);
         NodeStorage storage = new NodeStorage(config.disk(), config.sync(), config.cluster(), environment, observer);
         Ingress ingress = new Ingress(MAX_CALLS, MAX_CALL_BYTES, commands, config.settings(), environment, storage);
+        StateBudget budget = budget(config, views.stores().catalog(), ingress, observer);
         return new NodeComponents(
                 config,
                 new NodeStatus(environment.lifecycle()),
@@ -69,15 +74,24 @@ public record NodeComponents(
                 acknowledgements,
                 backlog,
                 ingress,
-                new HandleRegistry(views, ingress, replays, acknowledgements, backlog, environment, observer),
+                budget,
+                new HandleRegistry(views, ingress, budget, replays, acknowledgements, backlog, environment, observer),
                 new CallRuntime(
                         commands,
                         callThreads(config),
                         environment.nanos(),
                         observer,
                         log::node,
+                        budget,
                         config.settings().dissemination().maxPayloadBytes()),
                 storage);
+    }
+
+    /** The operation log counts as full, so that a removal, which adds to it, always makes room. */
+    private static StateBudget budget(
+            NodeConfig config, StoreCatalog catalog, Ingress ingress, GrapevineObserver observer) {
+        long logBytes = config.settings().antiEntropy().logBytes();
+        return new StateBudget(config.stateBudget(), () -> logBytes + catalog.bytes(), ingress::queuedBytes, observer);
     }
 
     /** Handlers get threads of their own, so that blocking ones do not starve the subscribers of topics. */

@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param zone the failure domain, or empty if it is unknown
  * @param epoch the epoch of this start, or null to use the wall clock
  * @param backlogBytes the budget of the subscriber backlog
+ * @param stateBudget the budget of all stores and enqueued jobs, in bytes
  * @param drainTimeout how long a stop waits for requests and jobs
  * @param disk where the stores are persisted, or null to hold them only in memory
  * @param transport creates the transport when the node binds
@@ -49,6 +50,7 @@ public record NodeConfig(
         @Nullable Long epoch,
         NodeSettings settings,
         long backlogBytes,
+        long stateBudget,
         Duration drainTimeout,
         @Nullable Disk disk,
         SyncPolicy sync,

@@ -40,6 +40,8 @@ final class NodeLog {
     private @Nullable Long seekingSince;
     private boolean alone;
     private boolean refused;
+    private boolean awaitsMembers;
+    private boolean reportedStale;
 
     /**
      * Creates the log of an unbound node.
@@ -82,6 +84,14 @@ final class NodeLog {
 
     RefusalLog refusals() {
         return refusals;
+    }
+
+    void staleEntriesDropped(String store, int count) {
+        log.info(
+                "{}: dropped {} stale entries of '{}', which the cluster had already removed",
+                node,
+                count,
+                LogSanitizer.sanitize(store));
     }
 
     void seedsChanged(List<Address> addresses) {
@@ -149,6 +159,23 @@ final class NodeLog {
     }
 
     /** Logs refusals and timeouts of the initial sync, and their end. */
+    void absenceChanged(Effect.AbsenceChanged changed) {
+        if (changed.mayBeStale() && !reportedStale) {
+            reportedStale = true;
+            log.info(
+                    "{}: members that ran when this state was stored have not returned yet, and may have newer state",
+                    node);
+        }
+        if (changed.awaited() > 0 && !awaitsMembers) {
+            awaitsMembers = true;
+            log.info(
+                    "{}: the storage directory is empty; waiting up to readyTimeout for {} more of the expected"
+                            + " members, which may have the stored state",
+                    node,
+                    changed.awaited());
+        }
+    }
+
     void fillingChanged(Filling changed) {
         refusalsChanged(changed.refusals());
         if (changed.stage() == filling) {

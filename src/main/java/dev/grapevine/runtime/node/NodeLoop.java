@@ -6,6 +6,7 @@ import dev.grapevine.protocol.NodeCore;
 import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.ingress.AdmissionController;
@@ -63,8 +64,10 @@ final class NodeLoop {
                 new AntiEntropyPipeline(node.views(), node.log(), node.observer(), node.commands(), eventLoop);
         this.dispatcher = new EffectDispatcher(self.origin(), node, eventLoop, links, admission);
         node.handshake().setMembershipCheck(core::refusalOf);
+        node.handshake().setDeployment(core.deployment(), environment::now);
         links.setPublishCapacity(core.publishCapacity());
         node.views().stores().setEntriesSource(core::entries);
+        node.views().stores().setCatalogSource(core::held, core::forEachStore);
         node.storage().connect(eventLoop, node.commands(), core);
     }
 
@@ -135,6 +138,9 @@ final class NodeLoop {
             String message = String.valueOf(refused.getMessage());
             log.debug("{}", message);
             node.handshake().refusals().refused(address, refused.failure(), message);
+            if (refused.failure() == DialFailure.FOREIGN_CLUSTER) {
+                node.observer().rejected(RejectReason.FOREIGN_CLUSTER, message);
+            }
             return new Input.DialFailed(address, refused.failure(), LogSanitizer.sanitize(message));
         }
         log.warn("Failed to dial {}: the transport signalled an error other than LinkRefusedException", address, error);

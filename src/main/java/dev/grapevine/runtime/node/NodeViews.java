@@ -75,7 +75,7 @@ public final class NodeViews {
         return topics;
     }
 
-    StoreViews stores() {
+    public StoreViews stores() {
         return stores;
     }
 

@@ -10,6 +10,7 @@ import dev.grapevine.protocol.jobs.JobFormat;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.Input.Confirm.What;
 import dev.grapevine.runtime.call.JobStore;
+import dev.grapevine.runtime.cluster.QuorumView;
 import dev.grapevine.runtime.store.StoreView;
 import java.time.Duration;
 import java.util.LinkedHashSet;
@@ -55,11 +56,14 @@ final class ReplicatedJobStore implements JobStore {
             members = current;
             origins = current.stream().map(Member::origin).collect(Collectors.toCollection(LinkedHashSet::new));
         }
+        QuorumView quorum = node.views().quorum();
         return new JobCore.Context(
                 origins,
                 node.views().currentFilling().isReady(),
                 hasLeft() || node.status().isStopRequested(),
-                node.storage().isStoring());
+                node.storage().isStoring(),
+                node.config().expectedMembers() > 0 && !quorum.isMajority(origins.size(), origins.size()),
+                quorum.absence().mayBeStale());
     }
 
     private boolean hasLeft() {
@@ -71,7 +75,11 @@ final class ReplicatedJobStore implements JobStore {
         Scheduler inStep = Schedulers.immediate();
         NodeViews views = node.views();
         return Flux.merge(
-                view.versions(inStep), views.members().views(inStep), views.filling(inStep), views.joinStates(inStep));
+                view.versions(inStep),
+                views.members().views(inStep),
+                views.filling(inStep),
+                views.joinStates(inStep),
+                views.quorum().absences(inStep));
     }
 
     @Override

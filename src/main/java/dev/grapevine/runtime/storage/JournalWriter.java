@@ -56,7 +56,7 @@ final class JournalWriter {
     /** Each failed snapshot leaves one more log. */
     private static final long MAX_SNAPSHOT_BACKOFF_NANOS = 600 * SECOND;
 
-    /** How often an idle node checks that its files still exist. A writing one does so every second. */
+    /** How often an idle node checks that it still owns its files. A writing one does so at each sync, or every second. */
     private static final long IDLE_CHECK_NANOS = 10 * SECOND;
 
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
@@ -127,6 +127,12 @@ final class JournalWriter {
         this.syncedAt = nanos.getAsLong();
         this.retryAt = syncedAt;
         this.verifiedAt = syncedAt;
+        this.logFailure = directory.startFailure();
+        if (logFailure != null) {
+            log.failed(logFailure);
+            hasGap = true;
+            backOff(MAX_BACKOFF_NANOS);
+        }
         this.status = currentStatus();
         observer.storageChanged(status);
         wakeIn(0); // a snapshot may be due
@@ -233,6 +239,8 @@ final class JournalWriter {
             wakeIn(SECOND); // keeps the status current while the disk hangs
         } else if (!hasGap) {
             writeIfDue(now, untilRetry);
+        } else if (isClosing && position == 0 && directory.startFailure() != null) {
+            release(null); // nothing has changed, and the core may not even have been restored
         } else if (coreFailure != null || (untilRetry > 0 && isClosing)) {
             release(logFailure == null ? coreFailure : logFailure);
         } else if (untilRetry > 0) {
@@ -282,18 +290,18 @@ final class JournalWriter {
         List<JournalEntry> batch = takeQueue();
         hasUnsynced = !syncs && (hasUnsynced || !batch.isEmpty());
         long now = nanos.getAsLong();
-        boolean verifies = now - verifiedAt >= SECOND;
+        boolean verifies = syncs || now - verifiedAt >= SECOND;
         verifiedAt = verifies ? now : verifiedAt;
         onLogWorker(
                 () -> {
-                    if (verifies) {
-                        directory.verify();
-                    }
                     directory.append(batch);
                     if (syncs) {
                         long startedAt = nanos.getAsLong();
                         directory.sync();
                         observer.storageSynced(nanos.getAsLong() - startedAt);
+                    }
+                    if (verifies) { // afterwards, so that a node which takes over later is sure to read this batch
+                        directory.verify();
                     }
                     return Optional.ofNullable(state).map(directory::rotate);
                 },
@@ -458,6 +466,6 @@ final class JournalWriter {
             log.unsaved(String.valueOf(failure.getMessage()));
             endWaiting(failure);
         }
-        threads.close(directory, closed::tryEmitEmpty);
+        threads.close(directory, failure == null && coreFailure == null, closed::tryEmitEmpty);
     }
 }

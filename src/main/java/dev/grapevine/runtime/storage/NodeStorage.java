@@ -6,10 +6,12 @@ import dev.grapevine.protocol.NodeCore;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.StoredState;
+import dev.grapevine.protocol.stores.Census;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.ingress.WriteBarrier;
 import dev.grapevine.runtime.storage.StorageThreads.Outcome;
 import dev.grapevine.runtime.support.CommandQueue;
+import dev.grapevine.runtime.support.StoppedErrors;
 import dev.grapevine.storage.Disk;
 import dev.grapevine.storage.StorageException;
 import dev.grapevine.storage.StorageStatus;
@@ -41,6 +43,8 @@ public final class NodeStorage implements WriteBarrier {
     // Confined to the event loop.
     private @Nullable Loaded loaded;
     private List<StoredState> stores = List.of();
+    /** Null unless the core is running. */
+    private @Nullable NodeCore core;
 
     private volatile @Nullable JournalWriter writer;
 
@@ -72,7 +76,7 @@ public final class NodeStorage implements WriteBarrier {
                             new SplittableRandom(environment.random().nextLong());
                     return Mono.<Outcome<StateDirectory.Opened>>create(sink -> threads.run(
                                     () -> StateDirectory.open(
-                                            used, cluster, candidate, environment.nanos(), random, log),
+                                            used, cluster, sync, candidate, environment.nanos(), random, log),
                                     sink::success))
                             .doOnNext(outcome -> {
                                 if (outcome.value() == null) {
@@ -93,6 +97,7 @@ public final class NodeStorage implements WriteBarrier {
         loaded = new Loaded(opened.directory(), threads, log);
         stores = opened.stores();
         long entries = stores.stream()
+                .filter(store -> !store.store().equals(Census.STORE))
                 .mapToLong(store -> store.state().entries().size())
                 .sum();
         log.loaded(entries, outcome.nanos(), sync);
@@ -108,13 +113,14 @@ public final class NodeStorage implements WriteBarrier {
     /** Queues the loaded stores for the core, ahead of any other command for them. */
     public void restore(CommandQueue commands) {
         if (loaded != null) {
-            commands.accept(new Input.Restore(stores, requiresSync()));
+            commands.accept(new Input.Restore(stores, requiresSync(), loaded.directory.id()));
             stores = List.of();
         }
     }
 
     /** Begins to store the journal of a core. */
     public void connect(Scheduler eventLoop, CommandQueue commands, NodeCore core) {
+        this.core = core;
         if (loaded != null) {
             writer = new JournalWriter(
                     loaded.directory,
@@ -130,6 +136,14 @@ public final class NodeStorage implements WriteBarrier {
         }
     }
 
+    /** Returns the state of the stores, with or without a disk. Call on the event loop. */
+    public List<StoredState> capture() {
+        if (core == null) {
+            throw StoppedErrors.create();
+        }
+        return core.capture();
+    }
+
     /** Queues the changes of a step. */
     public void append(Effect.Journaled changes) {
         if (writer != null) {
@@ -139,6 +153,7 @@ public final class NodeStorage implements WriteBarrier {
 
     /** Records that a step has failed, after which the core's state must not replace what is stored. */
     public void coreFailed(Throwable error) {
+        core = null;
         if (writer != null) {
             writer.coreFailed(error);
         }
@@ -199,6 +214,6 @@ public final class NodeStorage implements WriteBarrier {
         stores = List.of();
         return unused == null
                 ? Mono.empty()
-                : Mono.create(sink -> unused.threads.close(unused.directory, sink::success));
+                : Mono.create(sink -> unused.threads.close(unused.directory, true, sink::success));
     }
 }

@@ -77,14 +77,14 @@ public final class StorageThreads {
     }
 
     /** Cancels the snapshot and closes the directory after the calls in flight. {@code done} runs on a worker. */
-    void close(StateDirectory directory, Runnable done) {
+    void close(StateDirectory directory, boolean isComplete, Runnable done) {
         snapshots.schedule(() -> {
             abortSnapshot();
             logs.schedule(() -> {
                 try {
-                    directory.close();
+                    directory.close(isComplete);
                 } catch (RuntimeException failure) {
-                    log.debug("The lock may be held until the process ends", failure);
+                    log.debug("The directory was not closed cleanly", failure);
                 }
                 done.run();
                 dispose();

@@ -179,6 +179,10 @@ public final class ConfirmationTracker {
                 };
         String counts = ". Members required: " + result.needed() + "; confirmed: " + (confirmedBy.size() + 1) + " ("
                 + names + ")";
+        if (call.replicas.needsExpected()
+                && result.needed() > call.replicas.of(members.get().size(), expected)) {
+            counts += ". Members that did not leave gracefully count until they are replaced, or for an hour";
+        }
         return new NotConfirmedException(summary + cause + counts, confirmedBy, result.needed());
     }
 

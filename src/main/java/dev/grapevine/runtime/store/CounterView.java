@@ -65,7 +65,8 @@ public final class CounterView extends TypedView implements ReplicatedCounter {
     public Mono<Void> add(long amount) {
         return Mono.defer(() -> {
             totals.checkStoreLimit();
-            return totals.decide(2 * CounterTotals.BYTES, entries -> add(entries, amount));
+            return totals.decide(
+                    2 * CounterTotals.BYTES, entries -> totals.withinBudget(entries, add(entries, amount)));
         });
     }
 

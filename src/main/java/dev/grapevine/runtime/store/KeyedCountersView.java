@@ -123,7 +123,7 @@ public final class KeyedCountersView<K> extends TypedView implements KeyedCounte
                 // The total may wrap: only its distance from the floor counts.
                 Part after = new Part(before.end, before.additions + 1, before.total + amount);
                 result.accept(Math.addExact(counter.value(), amount));
-                return List.of(write(prefix, writer, false, after, now));
+                return map.withinBudget(entries, List.of(write(prefix, writer, false, after, now)));
             });
         });
     }

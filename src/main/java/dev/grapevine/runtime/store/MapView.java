@@ -63,6 +63,7 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
 
     private final ValueDecoder<V> decoder;
     private final MapQuota quota;
+    private final GrowthGuard growth;
     private final SerialQueue updates;
 
     public MapView(StoreType type, StoreContext store, Codec<K> keys, Codec<V> content, MapOptions<V> options) {
@@ -85,6 +86,7 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
         this.values = type == StoreType.MAP ? content : typedCodec(options.timeToLive());
         this.decoder = new ValueDecoder<>(name(), values, options.conflicts(), store.observer(), store.failures());
         this.quota = new MapQuota(name(), options.maxEntries(), options.maxBytes());
+        this.growth = new GrowthGuard(name(), type, store.budget());
         this.updates = updates;
     }
 
@@ -234,7 +236,7 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
             return decideAndGet(encoded, encoded.length(), (entries, found) -> {
                 Siblings siblings = unexpired(entries.get(encoded));
                 found.accept(siblings != null);
-                return siblings == null ? List.of() : renewals(encoded, siblings);
+                return siblings == null ? List.of() : withinBudget(entries, renewals(encoded, siblings));
             });
         });
     }
@@ -284,12 +286,14 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
         Bytes value = write.value();
         return quota.isLimited() || store.view().isMerged()
                 ? decide(
-                        write.key().length() + (value == null ? 0 : value.length()), entries -> resolve(entries, write))
+                        write.key().length() + (value == null ? 0 : value.length()),
+                        entries -> withinBudget(entries, resolve(entries, write)))
                 : store.ingress().write(store.name(), write.key(), value);
     }
 
     private Mono<Void> confirm(Input.Write write, Replicas replicas, Duration timeout) {
-        ConditionalWrite conditional = conditionalWrite(null, entries -> resolve(entries, write));
+        ConditionalWrite conditional =
+                conditionalWrite(null, entries -> withinBudget(entries, resolve(entries, write)));
         return store.ingress()
                 .write(
                         store.name(),
@@ -319,6 +323,13 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
     private void checkLimits(Bytes key, Bytes value) {
         checkStoreLimit();
         quota.check(store.view().entries(), key, value);
+        growth.check(store.view().entries(), key, value);
+    }
+
+    /** Returns writes that were computed on the event loop, or fails if one grows the state beyond its budget. */
+    List<Input.Write> withinBudget(SortedTree<Siblings> entries, List<Input.Write> writes) {
+        writes.forEach(write -> growth.check(entries, write.key(), write.value()));
+        return writes;
     }
 
     /** Fails if writing to this store would exceed the limit of non-empty stores. */
@@ -376,9 +387,11 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
                     && !store.view().isMerged()) {
                 return List.of(); // rewriting a stale value would make it win over newer ones
             }
-            return expiring instanceof Sibling only && Objects.equals(unchanged, value)
-                    ? renewals(key, only)
-                    : resolve(entries, write);
+            return withinBudget(
+                    entries,
+                    expiring instanceof Sibling only && Objects.equals(unchanged, value)
+                            ? renewals(key, only)
+                            : resolve(entries, write));
         });
         return store.ingress()
                 .updateUnsynced(store.name(), key.length() + (value == null ? 0 : value.length()), conditional)

@@ -2,6 +2,7 @@ package dev.grapevine.runtime.store;
 
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.runtime.cluster.QuorumView;
+import dev.grapevine.runtime.ingress.StateBudget;
 import dev.grapevine.runtime.ingress.WriteIngress;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
@@ -13,6 +14,7 @@ import reactor.core.scheduler.Scheduler;
  * @param name the store's name
  * @param view its visible entries
  * @param ingress accepts writes
+ * @param budget limits the growth of all stores
  * @param confirmations tracks calls that wait for other members
  * @param quorum reports whether a majority is present
  * @param delivery the scheduler on which subscribers are called
@@ -24,6 +26,7 @@ public record StoreContext(
         String name,
         StoreView view,
         WriteIngress ingress,
+        StateBudget budget,
         ConfirmationTracker confirmations,
         QuorumView quorum,
         Scheduler delivery,
@@ -38,6 +41,7 @@ public record StoreContext(
                 name,
                 view,
                 new QuorumWriteGuard(ingress, quorum),
+                budget,
                 confirmations,
                 quorum,
                 delivery,

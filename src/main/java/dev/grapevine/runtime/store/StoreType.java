@@ -6,19 +6,21 @@ import org.jspecify.annotations.Nullable;
 
 /** The data type of a store. All types except plain maps record it in each value. */
 public enum StoreType {
-    MAP(0, "a map"),
-    EXPIRING_MAP(TypedValue.EXPIRING_MAP, "a map with a time to live"),
-    SET(2, "a set"),
-    FLAG(3, "a flag"),
-    COUNTER(TypedValue.COUNTER, "a counter"),
-    REGISTER(5, "a register"),
-    PRESENCE(6, "a presence"),
-    KEYED_COUNTERS(7, "keyed counters");
+    MAP(0, "map", "a map"),
+    EXPIRING_MAP(TypedValue.EXPIRING_MAP, "map", "a map with a time to live"),
+    SET(2, "set", "a set"),
+    FLAG(3, "flag", "a flag"),
+    COUNTER(TypedValue.COUNTER, "counter", "a counter"),
+    REGISTER(5, "register", "a register"),
+    PRESENCE(6, "presence", "a presence"),
+    KEYED_COUNTERS(7, "counters", "keyed counters");
 
     private final int number;
+    private final String label;
     private final String description;
 
-    StoreType(int number, String description) {
+    StoreType(int number, String label, String description) {
+        this.label = label;
         this.number = number;
         this.description = description;
     }
@@ -26,6 +28,29 @@ public enum StoreType {
     /** Returns whether this is a map. Maps with and without a TTL are interchangeable. */
     public boolean isMap() {
         return this == MAP || this == EXPIRING_MAP;
+    }
+
+    /** Returns the label of a store, given one of its values. */
+    public static String labelOf(String store, Bytes value) {
+        StoreType type = TypedValue.isTyped(store) ? of(value) : MAP;
+        return type == null ? "unknown" : type.label();
+    }
+
+    /** Returns the type as operators see it in the list of stores. */
+    String label() {
+        return label;
+    }
+
+    /**
+     * Returns the heap per entry of this type's indexes. It includes the record of a hidden key from the start, because
+     * all entries may be hidden at once, without a write that could be refused.
+     */
+    int indexBytes() {
+        return switch (this) {
+            case EXPIRING_MAP, KEYED_COUNTERS -> 104;
+            case PRESENCE -> 168;
+            default -> 0;
+        };
     }
 
     int number() {

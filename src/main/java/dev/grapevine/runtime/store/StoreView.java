@@ -113,6 +113,11 @@ public final class StoreView {
         return result;
     }
 
+    /** Returns whether this view holds a converted copy of the entries of the map's other store. */
+    synchronized boolean copiesTwin() {
+        return isMerged && twin != null;
+    }
+
     boolean isMerged() {
         return isMerged;
     }

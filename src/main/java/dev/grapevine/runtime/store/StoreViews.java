@@ -4,11 +4,14 @@ import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.crdt.TypedValue;
 import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.stores.Census;
+import dev.grapevine.protocol.stores.replica.HorizonTable;
 import dev.grapevine.runtime.support.DrainSubscription;
 import dev.grapevine.runtime.support.LogSanitizer;
 import dev.grapevine.runtime.support.WeakValueCache;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -39,6 +42,9 @@ public final class StoreViews {
     private final Map<String, List<Effect>> changes = new LinkedHashMap<>();
 
     private Function<String, SortedTree<Siblings>> core = store -> SortedTree.empty();
+    private Function<String, SortedTree<Siblings>> held = store -> SortedTree.empty();
+    private Consumer<Consumer<String>> openStores = visitor -> {};
+    private final StoreCatalog catalog = new StoreCatalog();
     private final PresenceTracker tracker = new PresenceTracker();
     private volatile boolean completed;
 
@@ -47,13 +53,46 @@ public final class StoreViews {
         this.core = entries;
     }
 
+    /** Sets the functions that read a store's entries including the hidden ones, and that visit the core's stores. */
+    public void setCatalogSource(Function<String, SortedTree<Siblings>> entries, Consumer<Consumer<String>> stores) {
+        this.held = entries;
+        this.openStores = stores;
+    }
+
+    public StoreCatalog catalog() {
+        return catalog;
+    }
+
+    /** Returns a store's entries including the hidden ones. Runs on the event loop. */
+    SortedTree<Siblings> held(String store) {
+        return held.apply(store);
+    }
+
+    /** Updates the catalog for all stores, since hidden entries come and go without an effect. Runs on the event loop. */
+    public void weighAll() {
+        catalog.names().stream().filter(store -> held(store).size() == 0).forEach(this::weigh);
+        openStores.accept(this::weigh);
+    }
+
+    /** Updates the catalog for one store. Runs on the event loop. */
+    void weigh(String store) {
+        StoreView twin = views.find(TypedValue.twin(store));
+        catalog.update(store, held(store), core.apply(store).size(), twin != null && twin.copiesTwin());
+    }
+
     public PresenceTracker tracker() {
         return tracker;
     }
 
+    /** Returns whether a store holds what the replication itself needs, which users do not see. */
+    public static boolean isBookkeeping(String store) {
+        return store.equals(Census.STORE) || store.equals(HorizonTable.STORE);
+    }
+
     /** Returns the view of a store, creating it if necessary. Thread-safe. */
     public StoreView of(String store) {
-        StoreView view = views.of(store, () -> new StoreView(retained));
+        // The retained views count against the limit of stores, which the census and the horizons must not.
+        StoreView view = views.of(store, () -> new StoreView(isBookkeeping(store) ? new HashSet<>() : retained));
         if (completed) {
             view.complete();
         }
@@ -111,6 +150,7 @@ public final class StoreViews {
                     .forEach(store -> staged.computeIfAbsent(store, this::of).stage(core.apply(store)));
             changes.forEach((store, storeChanges) ->
                     publish(store, Objects.requireNonNull(staged.get(store)), storeChanges, toWake));
+            changes.keySet().forEach(this::weigh);
             changes.clear();
         }
     }

@@ -1,19 +1,10 @@
 package dev.grapevine.simulation.network;
 
-import dev.grapevine.protocol.step.DialFailure;
-import dev.grapevine.protocol.step.RejectReason;
-import dev.grapevine.wire.Hello;
-import org.jspecify.annotations.Nullable;
+import dev.grapevine.transport.Handshake;
 
 /** Handles handshakes and incoming connections at a simulated host, on the event loop of its node. */
-public interface Acceptor {
-
-    Hello hello();
-
-    @Nullable DialFailure judge(Hello remote, boolean dialled);
+public interface Acceptor extends Handshake {
 
     /** Called when a peer's connection is open. Returns false to have it closed. */
     boolean accepted(ConnectionEnd end);
-
-    void rejected(RejectReason reason, String detail);
 }

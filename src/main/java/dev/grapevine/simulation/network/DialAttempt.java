@@ -1,5 +1,6 @@
 package dev.grapevine.simulation.network;
 
+import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Address;
 import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.RejectReason;
@@ -79,7 +80,7 @@ public final class DialAttempt {
                     network.conditions().draw(),
                     () -> attempt.fail(DialFailure.UNREACHABLE, "no such host"));
         } else {
-            attempt.sendHello(to, fromAcceptor.hello());
+            attempt.sendHello(to, fromAcceptor.hello(), fromAcceptor.extension(address));
         }
         return attempt::giveUp;
     }
@@ -96,7 +97,7 @@ public final class DialAttempt {
         }
     }
 
-    private void sendHello(SimulatedHost to, Hello hello) {
+    private void sendHello(SimulatedHost to, Hello hello, Bytes extension) {
         if (network.isBlocked(from, to)) {
             return; // the attempt times out
         }
@@ -104,7 +105,7 @@ public final class DialAttempt {
         if (to.acceptor() == null || network.isRejected(from, to)) {
             answer(to, travel + network.conditions().draw(), () -> refusedByHost(to));
         } else {
-            network.post(to.thread(), travel, () -> arrived(to, hello));
+            network.post(to.thread(), travel, () -> arrived(to, hello, extension));
         }
     }
 
@@ -121,41 +122,44 @@ public final class DialAttempt {
         }
     }
 
-    private void arrived(SimulatedHost to, Hello hello) {
+    private void arrived(SimulatedHost to, Hello hello, Bytes extension) {
         Acceptor acceptor = to.acceptor();
         if (acceptor == null) {
             answer(to, network.conditions().draw(), () -> refusedByHost(to));
             return;
         }
-        DialFailure refusal = judge(to, acceptor, hello);
+        DialFailure refusal = judge(to, acceptor, hello, extension);
         if (refusal != null) {
             acceptor.rejected(COUNTED.getOrDefault(refusal, RejectReason.NOT_READY), "hello of " + hello.member());
             answer(to, network.conditions().draw(), () -> fail(refusal, "refused by the peer"));
             return;
         }
+        acceptor.admitted(extension);
         Hello reply = acceptor.hello();
+        Bytes replyExtension = acceptor.extension(null);
         Scheduler toThread = to.thread();
-        answer(to, network.conditions().draw(), () -> replied(to, toThread, hello, reply));
+        answer(to, network.conditions().draw(), () -> replied(to, toThread, hello, reply, replyExtension));
     }
 
-    private @Nullable DialFailure judge(SimulatedHost to, Acceptor acceptor, Hello hello) {
+    private @Nullable DialFailure judge(SimulatedHost to, Acceptor acceptor, Hello hello, Bytes extension) {
         if (to.ends().size() >= network.limits().maxConnections()) {
             acceptor.rejected(RejectReason.TOO_MANY_CONNECTIONS, "connection of " + hello.member());
             return DialFailure.NOT_READY;
         }
-        return acceptor.judge(hello, false);
+        return acceptor.judge(hello, extension, false);
     }
 
-    private void replied(SimulatedHost to, Scheduler toThread, Hello hello, Hello reply) {
+    private void replied(SimulatedHost to, Scheduler toThread, Hello hello, Hello reply, Bytes extension) {
         if (over || from.thread() != fromThread || network.isBlocked(to, from)) {
             return;
         }
-        DialFailure refusal = fromAcceptor.judge(reply, true);
+        DialFailure refusal = fromAcceptor.judge(reply, extension, true);
         if (refusal != null) {
             fail(refusal, "refused by the dialler");
             return;
         }
         giveUp();
+        fromAcceptor.admitted(extension);
         ConnectionEnd near = new ConnectionEnd(network, from, reply, true);
         ConnectionEnd far = new ConnectionEnd(network, to, hello, false);
         ConnectionEnd.join(near, far);

@@ -1,5 +1,6 @@
 package dev.grapevine.simulation.network;
 
+import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Address;
 import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.RejectReason;
@@ -81,6 +82,21 @@ final class SimulatedEndpoint implements Endpoint, Acceptor {
     @Override
     public @Nullable DialFailure judge(Hello remote, boolean dialled) {
         return handshake.judge(remote, dialled);
+    }
+
+    @Override
+    public @Nullable DialFailure judge(Hello remote, Bytes extension, boolean dialled) {
+        return handshake.judge(remote, extension, dialled);
+    }
+
+    @Override
+    public Bytes extension(@Nullable Address dialled) {
+        return handshake.extension(dialled);
+    }
+
+    @Override
+    public void admitted(Bytes extension) {
+        handshake.admitted(extension);
     }
 
     @Override

@@ -23,6 +23,7 @@ import dev.grapevine.replicated.ReplicatedFlag;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.replicated.ReplicatedRegister;
 import dev.grapevine.replicated.ReplicatedSet;
+import dev.grapevine.replicated.StoreStats;
 import dev.grapevine.request.Service;
 import dev.grapevine.spring.support.JobTransactions;
 import dev.grapevine.storage.StorageStatus;
@@ -30,6 +31,7 @@ import dev.grapevine.tls.TlsStatus;
 import dev.grapevine.topic.Order;
 import dev.grapevine.topic.Topic;
 import dev.grapevine.topic.TopicPattern;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -191,6 +193,11 @@ public final class RestartableGrapevine implements Grapevine {
     }
 
     @Override
+    public Mono<Void> backup(Path directory) {
+        return Mono.defer(() -> node.backup(directory));
+    }
+
+    @Override
     public Optional<TlsStatus> currentTls() {
         return node.currentTls();
     }
@@ -240,6 +247,16 @@ public final class RestartableGrapevine implements Grapevine {
     @Override
     public List<QueueStats> queueStats() {
         return node.queueStats();
+    }
+
+    @Override
+    public List<StoreStats> storeStats() {
+        return node.storeStats();
+    }
+
+    @Override
+    public Mono<Boolean> dropStore(String name) {
+        return Mono.defer(() -> node.dropStore(name));
     }
 
     @Override

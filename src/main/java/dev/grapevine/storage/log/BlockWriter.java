@@ -39,8 +39,8 @@ final class BlockWriter {
         FileName temporary = name;
         disk.rename(temporary, temporary.withSuffix(""));
         name = temporary.withSuffix("");
-        files.remove(temporary);
         files.resize(name, length);
+        files.remove(temporary);
         disk.syncDirectory();
     }
 
@@ -115,6 +115,13 @@ final class BlockWriter {
         length += position;
         position = Format.BLOCK_HEADER;
         block = block.length > MAX_REUSED_BYTES ? new byte[2 * BLOCK_BYTES] : block;
+    }
+
+    /** Fails if the file was truncated or overwritten in place, which the next block would hide. */
+    void checkLength() {
+        if (disk.get("write", name, file::size) != length) {
+            throw new StorageException("Cannot write " + disk.locate(name) + ": it was overwritten while in use", null);
+        }
     }
 
     void sync() {

@@ -27,24 +27,37 @@ final class DirectoryLoader {
      * @param files the sizes of the logs and snapshots, including the damaged ones
      * @param base the snapshot that was loaded, or null
      * @param writers the runs that created the files
+     * @param lastWriter the run that created the newest file, or null if that is unknown
      * @param tail the end of the last log, or null if no log was loaded
      * @param damaged the paths of the damaged and missing files
      * @param hasHoles whether something in the loaded files was lost
+     * @param writeFailure why the files could not be prepared for a new log, or null
      */
     record Content(
             List<StoredState> stores,
             NavigableMap<FileName, Long> files,
             @Nullable FileName base,
             List<Origin> writers,
+            @Nullable Origin lastWriter,
             @Nullable Tail tail,
             List<String> damaged,
-            boolean hasHoles) {}
+            boolean hasHoles,
+            @Nullable StorageException writeFailure) {
+
+        RunRecord.Position end() {
+            if (files.isEmpty()) {
+                return RunRecord.Position.EMPTY;
+            }
+            Map.Entry<FileName, Long> newest = files.lastEntry();
+            long length = tail != null && tail.log.equals(newest.getKey()) ? tail.to : newest.getValue();
+            return new RunRecord.Position(newest.getKey().withSuffix(""), length);
+        }
+    }
 
     /** The valid blocks at the end of a log that are not known to have been synced, from and to an offset. */
     record Tail(FileName log, long from, long to) {}
 
     private final DiskAccess disk;
-    private final String cluster;
     private final LoadListener listener;
     private final RecordReader records = new RecordReader();
     private final TreeMap<FileName, Long> files = new TreeMap<>();
@@ -54,12 +67,16 @@ final class DirectoryLoader {
     /** The offset of the first damage in each file that has some. */
     private final TreeMap<FileName, Long> damage = new TreeMap<>();
 
+    private @Nullable String cluster;
     private Replay replay = new Replay();
+    private @Nullable Origin lastWriter;
     private @Nullable Tail tail;
+    private @Nullable StorageException writeFailure;
     private long read;
     private long total;
 
-    DirectoryLoader(DiskAccess disk, String cluster, LoadListener listener) {
+    /** Without a cluster, it is that of the first file. */
+    DirectoryLoader(DiskAccess disk, @Nullable String cluster, LoadListener listener) {
         this.disk = disk;
         this.cluster = cluster;
         this.listener = listener;
@@ -75,22 +92,40 @@ final class DirectoryLoader {
         FileName base = loadSnapshot();
         Set<FileName> later =
                 base == null ? files.keySet() : files.tailMap(base, false).keySet();
+        String gap = firstMissingLog(base, later);
+        if (gap != null) {
+            replay.recordsLost();
+        }
         later.forEach(this::replayFile);
         List<String> damaged = new ArrayList<>();
-        String missing = damage.isEmpty() ? firstMissingLog(base, later) : null;
+        String missing = damage.isEmpty() ? gap : null;
         if (missing != null) {
             listener.missing(missing);
             damaged.add(missing);
         }
-        names.stream().filter(DirectoryLoader::isTemporary).forEach(disk::delete);
+        names.stream().filter(DirectoryLoader::isTemporary).forEach(name -> tryToWrite(() -> disk.delete(name)));
         damage.forEach(this::keepDamaged);
         files.keySet().stream().filter(FileName::isDamaged).map(disk::locate).forEach(damaged::add);
-        disk.syncDirectory(); // an earlier start may have been killed before it did
+        tryToWrite(disk::syncDirectory); // an earlier start may have been killed before it did
         if (replay.skipped() > 0) {
             listener.skipped(replay.skipped());
         }
         boolean hasHoles = missing != null || !damage.isEmpty() || replay.skipped() > 0;
-        return new Content(replay.result(), files, base, writers, tail, damaged, hasHoles);
+        return new Content(replay.result(), files, base, writers, lastWriter, tail, damaged, hasHoles, writeFailure);
+    }
+
+    /** On some file systems, even a sync or a deletion needs free space. */
+    private void tryToWrite(Runnable change) {
+        try {
+            change.run();
+        } catch (StorageException failure) {
+            writeFailure = writeFailure == null ? failure : writeFailure;
+        }
+    }
+
+    /** Returns the cluster of the loaded files, or null if none has a header. */
+    @Nullable String cluster() {
+        return cluster;
     }
 
     private static boolean isTemporary(FileName name) {
@@ -101,9 +136,11 @@ final class DirectoryLoader {
         try (BlockReader blocks = new BlockReader(disk, name, null)) {
             files.put(name, blocks.size());
             ByteBuffer first = blocks.read();
+            lastWriter = null;
             if (first != null) {
                 FileHeader header = checkedHeader(name, first);
                 writers.add(header.writer());
+                lastWriter = header.writer();
                 LogEnd end = header.previous();
                 files.headMap(name, false).descendingKeySet().stream()
                         .filter(FileName::isLog)
@@ -124,6 +161,7 @@ final class DirectoryLoader {
                                 + ". Use the newer release that wrote it, or an empty directory");
             }
             FileHeader header = records.header(block);
+            cluster = cluster == null ? header.cluster() : cluster;
             if (!header.cluster().equals(cluster)) {
                 throw refusal(
                         name,
@@ -166,7 +204,7 @@ final class DirectoryLoader {
         long skipped = replay.skipped();
         try (BlockReader blocks = new BlockReader(disk, name, length)) {
             boolean isEnded = replayBlocks(blocks);
-            blocks.sync(); // later writes will depend on its content
+            tryToWrite(blocks::sync); // later writes will depend on its content
             if (name.isLog()) {
                 tail = new Tail(name, blocks.synced(), blocks.offset());
             } else if (!isEnded || replay.skipped() > skipped) {
@@ -174,6 +212,7 @@ final class DirectoryLoader {
             }
             if (blocks.firstDamage() >= 0) {
                 damage.put(name, blocks.firstDamage());
+                replay.recordsLost();
             }
             read += blocks.size();
         }
@@ -185,14 +224,14 @@ final class DirectoryLoader {
         long expected = 0;
         for (ByteBuffer block = blocks.next(); block != null; block = blocks.next()) {
             if (blocks.offset() != expected + Format.BLOCK_HEADER + block.remaining()) {
-                replay.interrupt();
+                replay.recordsLost();
             }
             expected = blocks.offset();
             try {
                 isEnded = records.replay(block, replay);
             } catch (RuntimeException malformed) {
                 blocks.markDamaged();
-                replay.interrupt();
+                replay.recordsLost();
             }
             listener.progress(read + expected, total);
         }

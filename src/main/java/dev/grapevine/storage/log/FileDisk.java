@@ -2,22 +2,18 @@ package dev.grapevine.storage.log;
 
 import dev.grapevine.storage.Disk;
 import dev.grapevine.storage.DiskFile;
-import dev.grapevine.storage.StorageException;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.FileAttribute;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
@@ -28,20 +24,18 @@ import reactor.core.scheduler.Schedulers;
 /** A directory of a real file system. */
 public final class FileDisk implements Disk {
 
-    private static final String LOCK = "grapevine.lock";
-
-    /** Closing any channel of a file releases the whole process's lock on it, so a second node must not open one. */
-    private static final Set<Path> LOCKED = ConcurrentHashMap.newKeySet();
-
-    private record Lock(Path directory, FileChannel channel) {}
-
     private final Path directory;
     private final boolean isPosix;
-    private final AtomicReference<@Nullable Lock> lock = new AtomicReference<>();
+    private final IdentityFiles identity;
+    private final AtomicReference<@Nullable DirectoryLock> lock = new AtomicReference<>();
+
+    /** The keys of the files that were created under the lock and have not been deleted. */
+    private final Map<String, Object> created = new ConcurrentHashMap<>();
 
     public FileDisk(Path directory) {
         this.directory = directory.toAbsolutePath();
         this.isPosix = directory.getFileSystem().supportedFileAttributeViews().contains("posix");
+        this.identity = new IdentityFiles(this.directory);
     }
 
     @Override
@@ -58,26 +52,23 @@ public final class FileDisk implements Disk {
     @Override
     public void lock() throws IOException {
         createDirectory(directory);
-        Path real = directory.toRealPath();
-        if (!LOCKED.add(real)) {
-            throw inUse();
-        }
-        try {
-            lock.set(new Lock(real, lockedChannel()));
-        } catch (IOException | RuntimeException failure) {
-            LOCKED.remove(real);
-            throw failure;
+        List<String> names = list();
+        lock.set(DirectoryLock.acquire(directory));
+        for (String name : names) { // release 0.3.0 did not share its files
+            if (FileName.parse(name) != null) {
+                FileModes.share(directory.resolve(name), FileModes.GROUP_READ_WRITE);
+            }
         }
     }
 
-    private void createDirectory(Path path) throws IOException {
+    void createDirectory(Path path) throws IOException {
         Path parent = path.getParent();
         if (Files.isDirectory(path) || parent == null) {
             return;
         }
         createDirectory(parent);
         try {
-            Files.createDirectory(path, permissions("rwx------"));
+            FileModes.createDirectory(path);
         } catch (FileAlreadyExistsException existing) {
             if (!Files.isDirectory(path)) { // otherwise another node has just created a common parent
                 throw new NotDirectoryException(path.toString());
@@ -86,35 +77,26 @@ public final class FileDisk implements Disk {
         sync(parent);
     }
 
-    private FileChannel lockedChannel() throws IOException {
-        FileChannel channel = openForWriting(LOCK, StandardOpenOption.CREATE);
-        try {
-            if (channel.tryLock() == null) {
-                throw inUse();
+    @Override
+    public void unlock() throws IOException {
+        DirectoryLock held = lock.getAndSet(null);
+        if (held != null) {
+            created.clear();
+            try (held) {
+                identity.close();
             }
-            return channel;
-        } catch (OverlappingFileLockException heldByAnotherClassLoader) {
-            throw inUse(); // the channel stays open, see LOCKED
-        } catch (IOException | RuntimeException failure) {
-            channel.close();
-            throw failure;
         }
     }
 
-    private StorageException inUse() {
-        return new StorageException(
-                "Cannot lock " + locate(LOCK) + ": another node is using this directory. Give each node its own", null);
-    }
-
     @Override
-    public void unlock() throws IOException {
-        Lock held = lock.getAndSet(null);
-        if (held != null) {
-            try {
-                held.channel.close();
-            } finally {
-                LOCKED.remove(held.directory);
-            }
+    public void verify(String name) throws IOException {
+        DirectoryLock held = lock.get();
+        if (held == null) {
+            throw new IOException("The directory is not locked");
+        }
+        held.renew();
+        if (!name.isEmpty() && !DirectoryLock.hasKey(directory.resolve(name), created.get(name))) {
+            throw new IOException("it was deleted, moved or replaced while in use");
         }
     }
 
@@ -127,18 +109,15 @@ public final class FileDisk implements Disk {
 
     @Override
     public DiskFile create(String name) throws IOException {
-        return new ChannelFile(openForWriting(name, StandardOpenOption.CREATE_NEW));
-    }
-
-    private FileChannel openForWriting(String name, StandardOpenOption creation) throws IOException {
-        return FileChannel.open(
-                directory.resolve(name), Set.of(creation, StandardOpenOption.WRITE), permissions("rw-------"));
-    }
-
-    private FileAttribute<?>[] permissions(String mode) {
-        return isPosix
-                ? new FileAttribute<?>[] {PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(mode))}
-                : new FileAttribute<?>[0];
+        Path file = directory.resolve(name);
+        FileChannel channel = FileModes.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+        try {
+            created.put(name, DirectoryLock.keyOf(file));
+        } catch (IOException failure) {
+            channel.close();
+            throw failure;
+        }
+        return new ChannelFile(channel);
     }
 
     @Override
@@ -149,16 +128,37 @@ public final class FileDisk implements Disk {
     @Override
     public void rename(String from, String to) throws IOException {
         Files.move(directory.resolve(from), directory.resolve(to), StandardCopyOption.ATOMIC_MOVE);
+        Object key = created.remove(from);
+        if (key != null) {
+            created.put(to, key);
+        }
     }
 
     @Override
     public void delete(String name) throws IOException {
+        created.remove(name);
         Files.deleteIfExists(directory.resolve(name));
     }
 
     @Override
     public void syncDirectory() throws IOException {
         sync(directory);
+    }
+
+    @Override
+    public byte[] readIdentity() {
+        return identity.read();
+    }
+
+    @Override
+    public void writeIdentity(byte[] record, boolean isFinal) throws IOException {
+        identity.write(record, isFinal);
+        syncDirectory();
+    }
+
+    @Override
+    public void updateIdentity(byte[] record) throws IOException {
+        identity.overwrite(record, false);
     }
 
     private void sync(Path path) throws IOException {
@@ -169,7 +169,7 @@ public final class FileDisk implements Disk {
         }
     }
 
-    private record ChannelFile(FileChannel channel) implements DiskFile {
+    record ChannelFile(FileChannel channel) implements DiskFile {
 
         @Override
         public long size() throws IOException {

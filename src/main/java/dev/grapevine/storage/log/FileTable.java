@@ -23,6 +23,9 @@ final class FileTable {
     /** The newest snapshot that is known to be intact. */
     private volatile @Nullable FileName base;
 
+    /** The last fallback that was deleted, which a copy that replaces the directory may still have. */
+    private volatile List<FileName> deleted = List.of();
+
     FileTable(DiskAccess disk, Map<FileName, Long> sizes, @Nullable FileName base) {
         this.disk = disk;
         this.sizes = new ConcurrentSkipListMap<>(sizes);
@@ -79,6 +82,15 @@ final class FileTable {
                 .toList();
     }
 
+    /** Returns whether a log or snapshot was neither loaded nor written by this run. */
+    boolean isForeign(FileName name) {
+        // A snapshot may be getting its final name, which is entered before the temporary one is removed.
+        return name.suffix().isEmpty()
+                && !sizes.containsKey(name.withSuffix(FileName.TEMPORARY))
+                && !sizes.containsKey(name)
+                && !deleted.contains(name);
+    }
+
     /** Returns the generation of the next log, which continues the last log or a later snapshot. */
     long nextGeneration() {
         return sizes.keySet().stream()
@@ -88,11 +100,13 @@ final class FileTable {
     }
 
     void deleteFallback() {
-        for (FileName name : sizes.keySet()) {
-            if (isFallback(name) && !name.isDamaged()) {
-                disk.delete(name);
-                sizes.remove(name);
-            }
+        List<FileName> fallback = sizes.keySet().stream()
+                .filter(name -> isFallback(name) && !name.isDamaged())
+                .toList();
+        deleted = fallback.isEmpty() ? deleted : fallback;
+        for (FileName name : fallback) {
+            disk.delete(name);
+            sizes.remove(name);
         }
     }
 

@@ -32,6 +32,7 @@ final class LogWriter {
     }
 
     void append(List<JournalEntry> entries) {
+        blocks.checkLength();
         for (JournalEntry entry : entries) {
             if (entry instanceof JournalEntry.Applied applied) {
                 records.operation(applied.store(), applied.operation());

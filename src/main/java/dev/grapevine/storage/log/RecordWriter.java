@@ -74,10 +74,16 @@ final class RecordWriter {
     }
 
     void commit(StoredState stored) {
+        commit(
+                stored.state().entries().sum(),
+                stored.emptiedAt(),
+                stored.state().context());
+    }
+
+    void commit(long rootHash, long emptiedAt, CausalContext context) {
         start(Format.COMMIT);
-        out.writeLong(stored.state().entries().sum());
-        out.writeVarint(stored.emptiedAt());
-        CausalContext context = stored.state().context();
+        out.writeLong(rootHash);
+        out.writeVarint(emptiedAt);
         out.writeVarint(context.runs().counters().size());
         context.runs().counters().forEach((origin, run) -> dot(new Dot(origin, run)));
         out.writeVarint(context.cloud().size());

@@ -5,6 +5,7 @@ import dev.grapevine.clock.Dot;
 import dev.grapevine.crdt.CausalContext;
 import dev.grapevine.crdt.DotMap;
 import dev.grapevine.crdt.DotSet;
+import dev.grapevine.crdt.HeapWeights;
 import dev.grapevine.crdt.Sibling;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
@@ -27,6 +28,9 @@ final class Replay {
 
     private static final int BATCH_KEYS = 4096;
 
+    /** A map buffers its changes, and holds the values that they replace until it applies them. This bounds those of all maps. */
+    private static final int MAX_BUFFERED_BYTES = 8 << 20;
+
     private static final class Store {
         final DotMap map;
         long emptiedAt;
@@ -45,6 +49,8 @@ final class Replay {
     private @Nullable String staging;
     private SortedTree<Siblings> staged = DotMap.NOTHING;
     private long skipped;
+    private long bufferedBytes;
+    private boolean hasLostRecords;
 
     void apply(String name, Operation operation) {
         Store store = stores.computeIfAbsent(
@@ -52,18 +58,27 @@ final class Replay {
         DotSet context = store.map.context();
         Dot dot = operation.dot();
         int ranges = store.ranges + addedRanges(context, dot);
-        // Beyond these limits, the context would not fit in a digest.
+        // Holes and a lost pruning must not grow the context beyond a digest. An intact log is replayed whole.
         boolean fits = ranges <= AntiEntropyFrame.MAX_RANGES
                 && (context.origins() < AntiEntropyFrame.MAX_ORIGINS || context.names(dot.origin()));
-        if (!fits || context.contains(dot) || store.map.firstMissing(operation.superseded()) != null) {
+        if ((hasLostRecords && !fits)
+                || context.contains(dot)
+                || store.map.firstMissing(operation.superseded()) != null) {
             skipped++;
             return;
         }
         Bytes value = operation.value();
         Sibling written = value == null ? null : new Sibling(dot, operation.stamp(), value);
+        Siblings replaced = operation.superseded().isEmpty() ? null : store.map.get(operation.key());
+        bufferedBytes +=
+                replaced == null ? 0 : HeapWeights.entry(operation.key().length(), replaced);
         store.map.apply(operation.key(), dot, written, operation.superseded());
         store.ranges = ranges;
         store.emptiedAt = 0;
+        if (bufferedBytes > MAX_BUFFERED_BYTES) {
+            stores.values().forEach(each -> each.map.entries());
+            bufferedBytes = 0;
+        }
     }
 
     private static int addedRanges(DotSet context, Dot dot) {
@@ -105,7 +120,13 @@ final class Replay {
         interrupt();
     }
 
-    /** Discards an uncommitted state, at damage or at the end of a file. */
+    /** Notes that records are damaged or missing, which also ends an uncommitted state. */
+    void recordsLost() {
+        hasLostRecords = true;
+        interrupt();
+    }
+
+    /** Discards an uncommitted state at the end of a file. */
     void interrupt() {
         staging = null;
         staged = DotMap.NOTHING;

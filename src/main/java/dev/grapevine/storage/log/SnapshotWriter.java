@@ -1,9 +1,14 @@
 package dev.grapevine.storage.log;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.crdt.CausalContext;
+import dev.grapevine.crdt.DotMap;
+import dev.grapevine.crdt.Siblings;
+import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.protocol.step.StoredState;
-import java.util.Iterator;
+import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /** Writes one snapshot in slices, so that it can be paced and cancelled. Used by one thread at a time. */
@@ -16,15 +21,18 @@ public final class SnapshotWriter {
 
     private record Output(BlockWriter blocks, RecordWriter records) {}
 
+    private record Commit(long rootHash, long emptiedAt, CausalContext context) {}
+
     private final DiskAccess disk;
     private final FileTable files;
     private final FileName name;
     private final FileHeader header;
-    private final Iterator<StoredState> stores;
+    private final Queue<StoredState> stores;
     private @Nullable Output output;
-    private @Nullable StoredState store;
-    /** The index of the next entry of {@link #store}. */
-    private int index;
+    private @Nullable Commit commit;
+
+    /** The rest of the current store. Written entries are released, since the node may have replaced their values. */
+    private SortedTree<Siblings> unwritten = DotMap.NOTHING;
 
     private long length;
 
@@ -33,7 +41,7 @@ public final class SnapshotWriter {
         this.files = files;
         this.name = name;
         this.header = header;
-        this.stores = stores.iterator();
+        this.stores = new ArrayDeque<>(stores);
     }
 
     /** Returns the bytes written so far. */
@@ -62,6 +70,16 @@ public final class SnapshotWriter {
         return !hasMore;
     }
 
+    /** Writes the whole snapshot or leaves nothing of it, and returns its size. */
+    long writeAll() {
+        try {
+            while (!writeSlice()) {}
+            return length;
+        } finally {
+            abort();
+        }
+    }
+
     private Output create() {
         files.deleteFallback();
         BlockWriter blocks = new BlockWriter(disk, name);
@@ -77,20 +95,21 @@ public final class SnapshotWriter {
 
     private boolean writeRecords(Output out) {
         RecordWriter records = out.records;
-        if (store != null && index < store.state().entries().size()) {
+        if (unwritten.size() > 0) {
             // An iterator's garbage would cause collections, which pause the event loop.
-            index = store.state().entries().visit(index, (key, siblings) -> {
+            int written = unwritten.visit(0, (key, siblings) -> {
                 records.entry(Bytes.wrap(key), siblings);
                 return fitsSlice(out);
             });
-        } else if (store != null) {
-            records.commit(store);
-            store = null;
-        } else if (stores.hasNext()) {
-            StoredState next = stores.next();
+            unwritten = unwritten.without(0, written);
+        } else if (commit != null) {
+            records.commit(commit.rootHash, commit.emptiedAt, commit.context);
+            commit = null;
+        } else if (!stores.isEmpty()) {
+            StoredState next = stores.remove();
             records.begin(next.store(), true);
-            index = 0;
-            store = next;
+            unwritten = next.state().entries();
+            commit = new Commit(unwritten.sum(), next.emptiedAt(), next.state().context());
         } else {
             records.end();
             return false;

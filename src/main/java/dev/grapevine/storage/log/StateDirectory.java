@@ -4,15 +4,20 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.crdt.DotSet;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.step.DirectoryId;
 import dev.grapevine.protocol.step.JournalEntry;
 import dev.grapevine.protocol.step.StoredState;
 import dev.grapevine.storage.Disk;
 import dev.grapevine.storage.StorageException;
+import dev.grapevine.storage.SyncPolicy;
 import dev.grapevine.storage.log.FileHeader.LogEnd;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.SplittableRandom;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
@@ -40,7 +45,7 @@ public final class StateDirectory {
 
     private static final int MAX_EPOCH_JUMP = 1 << 20;
 
-    /** A directory that is ready for writing, and the stores that it held. */
+    /** An open directory, and the stores that it held. */
     public record Opened(StateDirectory directory, List<StoredState> stores) {}
 
     private final DiskAccess disk;
@@ -50,27 +55,42 @@ public final class StateDirectory {
     private final RandomGenerator random;
     private final FileTable files;
     private volatile List<String> damaged;
-    private LogWriter log;
+    private RunRecord record;
+    /** Null until a rebuild if the start has failed to write. */
+    private @Nullable LogWriter log;
+
+    private @Nullable StorageException startFailure;
     private long generation;
     private boolean needsSnapshot;
-    private boolean needsLock;
 
     private StateDirectory(
-            DiskAccess disk, String cluster, Origin self, RandomGenerator random, DirectoryLoader.Content content) {
+            DiskAccess disk,
+            String cluster,
+            RunRecord record,
+            RandomGenerator random,
+            DirectoryLoader.Content content) {
         this.disk = disk;
         this.location = disk.locate(DiskAccess.DIRECTORY);
         this.cluster = cluster;
-        this.self = self;
+        this.self = record.run();
+        this.record = record;
         this.random = random;
         this.files = new FileTable(disk, content.files(), content.base());
         this.damaged = content.damaged();
         this.needsSnapshot = content.hasHoles() || hasShrunk(content.stores(), files.snapshotBytes());
         this.generation = files.nextGeneration();
-        this.log = createLog(content.tail());
+        this.startFailure = content.writeFailure();
+        writeRecord(false);
+        try {
+            this.log = startFailure == null ? createLog(content.tail()) : null;
+        } catch (StorageException failure) {
+            this.startFailure = failure;
+        }
     }
 
     /**
-     * Locks and loads a directory, and records this run's epoch on disk.
+     * Locks and loads a directory, and records this run's epoch on disk. A directory that is full is opened too; see
+     * {@link #startFailure}.
      *
      * @param candidate supplies the origin that this run would have without storage
      * @param random used only by this directory
@@ -78,6 +98,7 @@ public final class StateDirectory {
     public static Opened open(
             Disk disk,
             String cluster,
+            SyncPolicy policy,
             Supplier<Origin> candidate,
             LongSupplier nanos,
             RandomGenerator random,
@@ -87,8 +108,14 @@ public final class StateDirectory {
         boolean isOpen = false;
         try {
             DirectoryLoader.Content content = new DirectoryLoader(access, cluster, listener).load();
-            Origin self = successor(candidate.get(), content, nanos.getAsLong());
-            Opened opened = new Opened(new StateDirectory(access, cluster, self, random, content), content.stores());
+            RunRecord previous = RunRecord.decode(access.get("identify", DiskAccess.DIRECTORY, disk::readIdentity));
+            long now = nanos.getAsLong();
+            Origin self = successor(candidate.get(), content, previous, now);
+            // The epoch and the clock keep equally seeded runs apart.
+            RandomGenerator ids = new SplittableRandom(random.nextLong() ^ self.epoch() ^ Long.reverse(now));
+            RunRecord record = new RunRecord(
+                    RunRecord.identify(previous, content, ids), self, policy == SyncPolicy.ALWAYS, content.end());
+            Opened opened = new Opened(new StateDirectory(access, cluster, record, random, content), content.stores());
             isOpen = true;
             return opened;
         } finally {
@@ -103,15 +130,19 @@ public final class StateDirectory {
      * next epoch already. So if the id was used before, the monotonic clock determines the step: it differs between
      * such runs, and on one machine it nearly always orders them.
      */
-    private static Origin successor(Origin candidate, DirectoryLoader.Content content, long nanos) {
+    private static Origin successor(
+            Origin candidate, DirectoryLoader.Content content, @Nullable RunRecord previous, long nanos) {
+        List<Origin> runs = Stream.concat(
+                        content.writers().stream(), Stream.ofNullable(previous).map(RunRecord::run))
+                .toList();
         Stream<Origin> inContexts = content.stores().stream()
                 .flatMap(stored -> DotSet.of(stored.state().context()).named().stream());
-        long own = Stream.concat(content.writers().stream(), inContexts)
+        long own = Stream.concat(runs.stream(), inContexts)
                 .filter(origin -> origin.id().equals(candidate.id()))
                 .mapToLong(Origin::epoch)
                 .max()
                 .orElse(0);
-        long last = content.writers().stream().mapToLong(Origin::epoch).reduce(own, Math::max);
+        long last = runs.stream().mapToLong(Origin::epoch).reduce(own, Math::max);
         if (candidate.epoch() > last) {
             return candidate;
         }
@@ -180,6 +211,9 @@ public final class StateDirectory {
     }
 
     private LogWriter nextLog() {
+        if (log == null) {
+            return createLog(null);
+        }
         BlockWriter last = log.file();
         return createLog(new DirectoryLoader.Tail(last.name(), last.synced(), last.synced()));
     }
@@ -187,6 +221,16 @@ public final class StateDirectory {
     /** Returns the origin of this run. Does not block. */
     public Origin self() {
         return self;
+    }
+
+    /** Returns the identity that the directory has during this run. Does not block. */
+    public DirectoryId id() {
+        return record.id();
+    }
+
+    /** Returns why the start could not begin a log, until a {@link #rebuild} has; otherwise null. Does not block. */
+    public @Nullable StorageException startFailure() {
+        return startFailure;
     }
 
     /** Returns the directory's path. Does not block. */
@@ -207,38 +251,76 @@ public final class StateDirectory {
     /** Returns whether a snapshot would save enough space or loading time. Does not block. */
     public boolean isSnapshotDue() {
         long snapshot = files.snapshotBytes();
-        long garbage = Math.max(files.logBytes(), log.freed());
+        long garbage = Math.max(files.logBytes(), log == null ? 0 : log.freed());
         return needsSnapshot
                 || isWorthASnapshot(garbage, snapshot)
                 || files.logs() > MAX_LOGS
                 || files.fallbackSnapshotBytes() >= Math.max(MIN_LOG_BYTES, 2 * snapshot); // the state has shrunk
     }
 
-    /** Fails if a file has been deleted, which appending to it would not reveal. */
+    /**
+     * Fails unless the next start would load what has been written. Appending to a file does not reveal that it was
+     * deleted or replaced, or that another node has ended the log.
+     */
     public void verify() {
+        FileName current = log().file().name();
+        // First, because a node that held the lock before this check has left its log by now.
+        disk.run("write", current, () -> disk.disk().verify(current.toString()));
         List<FileName> needed = files.needed();
-        needsLock = true; // if the listing fails, the directory is gone with its lock file
-        List<String> present = disk.get("list", DiskAccess.DIRECTORY, disk.disk()::list);
+        List<String> present = listOwnFiles();
         for (FileName name : needed) {
             if (!present.contains(name.toString())) {
                 throw new StorageException("Cannot find " + disk.locate(name) + ": it was deleted while in use", null);
             }
         }
-        needsLock = false;
-        List<String> paths = present.stream().map(disk::locate).toList();
-        damaged = damaged.stream()
-                .filter(path -> !path.endsWith(FileName.DAMAGED) || paths.contains(path))
-                .toList();
+        if (!damaged.isEmpty()) {
+            List<String> paths = present.stream().map(disk::locate).toList();
+            damaged = damaged.stream()
+                    .filter(path -> !path.endsWith(FileName.DAMAGED) || paths.contains(path))
+                    .toList();
+        }
+    }
+
+    /** Fails if another node has written here. A snapshot of this one's state would discard that node's writes. */
+    private List<String> listOwnFiles() {
+        List<String> present = disk.get("list", DiskAccess.DIRECTORY, disk.disk()::list);
+        for (String name : present) {
+            FileName parsed = FileName.parse(name);
+            if (parsed != null && files.isForeign(parsed)) {
+                throw new StorageException(
+                        "Cannot write to " + location + ": another node or a restore has added " + name
+                                + ". Restart this node to load it, and give each node its own directory",
+                        null);
+            }
+        }
+        return present;
+    }
+
+    private LogWriter log() {
+        return Objects.requireNonNull(log, "The directory has not been rebuilt since its start failed");
     }
 
     public void append(List<JournalEntry> entries) {
-        log.append(entries);
-        files.resize(log.file().name(), log.file().length());
+        log().append(entries);
+        files.resize(log().file().name(), log().file().length());
     }
 
     public void sync() {
-        log.sync();
-        files.resize(log.file().name(), log.file().length());
+        log().sync();
+        files.resize(log().file().name(), log().file().length());
+        recordPosition();
+        disk.run("record the identity of", DiskAccess.DIRECTORY, () -> disk.disk()
+                .updateIdentity(record.encode()));
+    }
+
+    private void recordPosition() {
+        record = record.at(
+                new RunRecord.Position(log().file().name(), log().file().synced()));
+    }
+
+    private void writeRecord(boolean isFinal) {
+        disk.run("record the identity of", DiskAccess.DIRECTORY, () -> disk.disk()
+                .writeIdentity(record.encode(), isFinal));
     }
 
     /**
@@ -255,32 +337,50 @@ public final class StateDirectory {
 
     /** Writes a snapshot in place of entries that never reached the log, begins a new log, and returns the snapshot's size. */
     public long rebuild(List<StoredState> stores) {
-        if (needsLock) {
+        try {
+            disk.disk().verify(DiskAccess.DIRECTORY);
+        } catch (IOException lockLost) {
             disk.run("unlock", DiskAccess.DIRECTORY, disk.disk()::unlock);
             disk.run("use the storage directory", DiskAccess.DIRECTORY, disk.disk()::lock);
-            needsLock = false;
         }
-        SnapshotWriter snapshot = nextSnapshot(stores);
-        try {
-            while (!snapshot.writeSlice()) {}
-        } finally {
-            snapshot.abort();
-        }
+        listOwnFiles();
+        long bytes = nextSnapshot(stores).writeAll();
         log = nextLog();
-        return snapshot.length();
+        verify();
+        recordPosition();
+        writeRecord(false); // the directory may be another one
+        startFailure = null;
+        return bytes;
     }
 
     private SnapshotWriter nextSnapshot(List<StoredState> stores) {
-        log.file().close();
+        closeLog();
         generation++;
         needsSnapshot = false;
         FileName name = new FileName(generation, false, random.nextInt(), "");
         return new SnapshotWriter(disk, files, name, new FileHeader(cluster, self, LogEnd.NONE), stores);
     }
 
-    /** Closes the log without syncing it, and releases the lock. */
-    public void close() {
-        log.file().close();
-        disk.run("unlock", DiskAccess.DIRECTORY, disk.disk()::unlock);
+    private void closeLog() {
+        if (log != null) {
+            log.file().close();
+        }
+    }
+
+    /**
+     * Closes the log without syncing it, and releases the lock.
+     *
+     * @param isComplete whether everything that this run has confirmed is synced
+     */
+    public void close(boolean isComplete) {
+        closeLog();
+        try {
+            if (isComplete) {
+                record = record.completed();
+                writeRecord(true);
+            }
+        } finally {
+            disk.run("unlock", DiskAccess.DIRECTORY, disk.disk()::unlock);
+        }
     }
 }

@@ -4,7 +4,9 @@ import dev.grapevine.membership.Address;
 import io.netty.channel.EventLoop;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
+import java.net.NetworkInterface;
 import java.net.UnknownHostException;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Callable;
@@ -34,6 +36,7 @@ final class HostResolver {
     private final EventLoop loop;
     private final String dns;
     private final ThreadPoolExecutor threads;
+    private final FreshLookup fresh = new FreshLookup(host -> List.of(InetAddress.getAllByName(host)));
 
     HostResolver(EventLoop loop, String name) {
         this(loop, name, SYSTEM_DNS);
@@ -65,6 +68,31 @@ final class HostResolver {
             return Mono.fromCallable(() -> List.of(InetAddress.getByAddress(host, literal)));
         }
         return onThreads(host, () -> List.of(InetAddress.getAllByName(host)));
+    }
+
+    /** Like {@link #resolve}, but empty if the JDK may have cached the result for longer than {@code maxAge}. */
+    Mono<List<InetAddress>> resolveFresh(String host, Duration maxAge) {
+        return NetUtil.createByteArrayFromIpAddressString(host) != null
+                ? resolve(host)
+                : onThreads(host, () -> fresh.lookUp(host, maxAge)).filter(found -> !found.isEmpty());
+    }
+
+    /** Tests whether a name leads only to this machine and is its host name, with or without a domain. */
+    Mono<Boolean> isOwnHostName(String name) {
+        return onThreads(name, () -> {
+            // The addresses come first, because the lookup of the local host takes seconds on some systems.
+            for (InetAddress address : InetAddress.getAllByName(name)) {
+                if (!address.isLoopbackAddress() && NetworkInterface.getByInetAddress(address) == null) {
+                    return false;
+                }
+            }
+            return firstLabel(name)
+                    .equalsIgnoreCase(firstLabel(InetAddress.getLocalHost().getHostName()));
+        });
+    }
+
+    private static String firstLabel(String name) {
+        return name.split("\\.", 2)[0];
     }
 
     /**

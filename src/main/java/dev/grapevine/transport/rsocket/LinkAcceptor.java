@@ -86,18 +86,19 @@ final class LinkAcceptor {
         }
 
         private RSocket admit(ConnectionSetupPayload setup) {
-            Hello remote;
+            HelloCodec.Extended received;
             try {
-                remote = HelloCodec.decode(setup.data());
+                received = HelloCodec.decodeExtended(setup.data());
             } catch (MalformedFrameException | IndexOutOfBoundsException e) {
                 throw refuse(RejectReason.MALFORMED_FRAME, DialFailure.NOT_A_PEER, String.valueOf(e.getMessage()));
             }
             if (!endpoint.isReady()) {
                 throw refuse(RejectReason.NOT_READY, DialFailure.NOT_READY, "not accepting links");
             }
-            DialFailure failure = handshake.judge(remote, false);
+            Hello remote = received.hello();
+            DialFailure failure = handshake.judge(remote, received.extension(), false);
             if (failure != null) {
-                throw refuse(DialFailures.counted(failure), failure, DialFailures.describe(failure, remote));
+                throw refuse(DialFailures.counted(failure), failure, describe(failure, remote));
             }
             if (!connection.tls().isAdmitted(remote.member())) {
                 throw refuse(RejectReason.NOT_TRUSTED, DialFailure.NOT_TRUSTED, TlsSession.NOT_ADMITTED);
@@ -106,8 +107,18 @@ final class LinkAcceptor {
                 throw refuse(null, DialFailure.NOT_READY, RSocketEndpoint.AT_CONNECTION_LIMIT);
             }
             connection.admit();
+            handshake.admitted(received.extension());
             link = new RSocketLink(connection, remote, transport.limits(), transport.codec(), transport::nanos);
             return this;
+        }
+
+        private String describe(DialFailure failure, Hello remote) {
+            boolean namesake = failure == DialFailure.FOREIGN_CLUSTER
+                    && remote.cluster().equals(handshake.hello().cluster());
+            return namesake
+                    ? remote.member() + " belongs to another deployment of cluster '" + remote.cluster()
+                            + "', with other seeds"
+                    : DialFailures.describe(failure, remote);
         }
 
         private RejectedSetupException refuse(@Nullable RejectReason counted, DialFailure failure, String detail) {
@@ -120,8 +131,8 @@ final class LinkAcceptor {
         @Override
         public Mono<Payload> requestResponse(Payload request) {
             request.release();
-            return Mono.fromSupplier(
-                    () -> ByteBufPayload.create(HelloCodec.encode(handshake.hello(), connection.alloc())));
+            return Mono.fromSupplier(() -> ByteBufPayload.create(
+                    HelloCodec.encode(handshake.hello(), handshake.extension(null), connection.alloc())));
         }
 
         @Override

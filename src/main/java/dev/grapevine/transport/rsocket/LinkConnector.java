@@ -1,5 +1,6 @@
 package dev.grapevine.transport.rsocket;
 
+import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.Lane;
@@ -203,8 +204,8 @@ final class LinkConnector {
 
     private Mono<Link> exchangeHellos(PeerConnection connection) {
         return RSocketConnector.create()
-                .setupPayload(Mono.fromSupplier(
-                        () -> DefaultPayload.create(HelloCodec.encode(handshake.hello(), connection.alloc()))))
+                .setupPayload(Mono.fromSupplier(() -> DefaultPayload.create(
+                        HelloCodec.encode(handshake.hello(), handshake.extension(address), connection.alloc()))))
                 .dataMimeType(StreamIds.MIME_TYPE)
                 .keepAlive(NO_KEEP_ALIVE, NO_KEEP_ALIVE)
                 .payloadDecoder(PayloadDecoder.ZERO_COPY)
@@ -231,16 +232,17 @@ final class LinkConnector {
     }
 
     private Link open(RSocket rsocket, PeerConnection connection, Payload welcome) {
-        Hello remote;
+        HelloCodec.Extended received;
         try {
-            remote = HelloCodec.decode(welcome.data());
+            received = HelloCodec.decodeExtended(welcome.data());
         } catch (MalformedFrameException e) {
             connection.abort(RejectReason.MALFORMED_FRAME, String.valueOf(e.getMessage()));
             throw refused(DialFailure.NOT_A_PEER, String.valueOf(e.getMessage()));
         } finally {
             welcome.release();
         }
-        DialFailure failure = judge(remote);
+        Hello remote = received.hello();
+        DialFailure failure = judge(remote, received.extension());
         if (failure != null) {
             String detail = DialFailures.describe(failure, remote);
             RejectReason counted = DialFailures.counted(failure);
@@ -254,6 +256,7 @@ final class LinkConnector {
             throw refused(DialFailure.NOT_TRUSTED, TlsSession.NOT_ADMITTED);
         }
         connection.admit();
+        handshake.admitted(received.extension());
         RSocketLink link = new RSocketLink(connection, remote, limits, transport.codec(), transport::nanos);
         connection.lanesOpened();
         for (Lane lane : Lane.values()) {
@@ -264,9 +267,9 @@ final class LinkConnector {
         return link;
     }
 
-    private @Nullable DialFailure judge(Hello remote) {
+    private @Nullable DialFailure judge(Hello remote, Bytes extension) {
         if (linked == null) {
-            return handshake.judge(remote, true);
+            return handshake.judge(remote, extension, true);
         }
         return linked.equals(remote.member().origin()) ? null : DialFailure.SUPERSEDED;
     }

@@ -7,6 +7,8 @@ import dev.grapevine.transport.Handshake;
 import dev.grapevine.transport.LinkLimits;
 import dev.grapevine.transport.Transport;
 import dev.grapevine.transport.rsocket.tls.TlsCredentials;
+import java.net.InetAddress;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -138,11 +140,24 @@ public final class RSocketTransport implements Transport {
 
     @Override
     public Mono<List<Address>> resolve(Address host) {
-        return resolver.resolve(host.host())
-                .map(found -> found.stream()
-                        .map(address -> new Address(address.getHostAddress(), host.port()))
+        return withPort(resolver.resolve(host.host()), host.port());
+    }
+
+    @Override
+    public Mono<List<Address>> resolveFresh(Address host, Duration maxAge) {
+        return withPort(resolver.resolveFresh(host.host(), maxAge), host.port());
+    }
+
+    private Mono<List<Address>> withPort(Mono<List<InetAddress>> lookup, int port) {
+        return lookup.map(found -> found.stream()
+                        .map(address -> new Address(address.getHostAddress(), port))
                         .toList())
                 .publishOn(scheduler);
+    }
+
+    @Override
+    public Mono<Boolean> isOwnHostName(String name) {
+        return resolver.isOwnHostName(name).publishOn(scheduler);
     }
 
     @Override

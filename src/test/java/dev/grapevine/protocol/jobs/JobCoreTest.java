@@ -48,7 +48,7 @@ class JobCoreTest {
     private long millis = 1_000;
     private long writes;
     private final JobCore core =
-            new JobCore(SELF, 0, queue -> true, queue -> true, new SplittableRandom(1), now(), new Effects());
+            new JobCore(SELF, queue -> true, queue -> true, new SplittableRandom(1), now(), new Effects());
 
     @Test
     void version1OfTheStoredFormatIsReadAndWritten() {
@@ -201,7 +201,7 @@ class JobCoreTest {
 
     private long turn(Duration after) {
         millis += after.toMillis();
-        assertThat(core.begin(store, new JobCore.Context(Set.of(SELF), true, false, false), now()))
+        assertThat(core.begin(store, new JobCore.Context(Set.of(SELF), true, false, false, false, false), now()))
                 .isTrue();
         long next = core.advance();
         core.written(store);

@@ -11,6 +11,7 @@ import dev.grapevine.protocol.frame.AntiEntropyFrame;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.Operations;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StateChunk;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreDigest;
+import dev.grapevine.protocol.step.Capability;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.ProtocolEvent;
@@ -49,6 +50,15 @@ final class CoreNetwork {
     /** Receives each member's journal. */
     BiConsumer<Integer, Effect.Journaled> journals = (at, changes) -> {};
 
+    /** Receives each member's effects. */
+    BiConsumer<Integer, Effect> observer = (at, effect) -> {};
+
+    /** How far each member's wall clock is ahead. */
+    final long[] skewMillis;
+
+    /** Whether links announce the latest protocol version, so that members exchange inventories. */
+    boolean negotiates;
+
     double duplication;
     long maxLatencyMillis = 20;
 
@@ -57,6 +67,7 @@ final class CoreNetwork {
     private final OriginPruner.Limits named;
     private final List<Member> members = new ArrayList<>();
     private final boolean[][] linked;
+    private final Map<Origin, PeerCapabilities> capabilities = new TreeMap<>();
     private final PriorityQueue<Arrival> inFlight =
             new PriorityQueue<>(Comparator.comparingLong(Arrival::at).thenComparingLong(Arrival::order));
     private final Map<RejectReason, Integer> rejections = new EnumMap<>(RejectReason.class);
@@ -91,6 +102,7 @@ final class CoreNetwork {
         this.named = named;
         this.random = random;
         this.settings = settings;
+        this.skewMillis = new long[size];
         this.linked = new boolean[size][size];
         for (int i = 0; i < size; i++) {
             Origin origin = new Origin(new MemberId(0, i + 1), time().wallMillis());
@@ -100,11 +112,17 @@ final class CoreNetwork {
     }
 
     private AntiEntropyCore core(Origin origin) {
-        return new AntiEntropyCore(origin, settings, named, random.split(), time(), new PeerCapabilities());
+        capabilities.put(origin, new PeerCapabilities());
+        return new AntiEntropyCore(
+                origin, settings, named, random.split(), time((int) origin.id().low() - 1), capabilities.get(origin));
     }
 
     private Time time() {
         return new Time(millis * MILLI, 1_700_000_000_000L + millis);
+    }
+
+    private Time time(int at) {
+        return new Time(millis * MILLI, time().wallMillis() + skewMillis[at]);
     }
 
     int size() {
@@ -116,6 +134,10 @@ final class CoreNetwork {
             linked[a][b] = true;
             linked[b][a] = true;
             changed(a, b, MemberStatus.ALIVE);
+            if (negotiates) {
+                capabilities.get(members.get(a).origin).negotiate(members.get(b).origin, Capability.LATEST_VERSION);
+                capabilities.get(members.get(b).origin).negotiate(members.get(a).origin, Capability.LATEST_VERSION);
+            }
             step(a, out -> members.get(a).core.linkUp(members.get(b).origin, time(), out::add));
             step(b, out -> members.get(b).core.linkUp(members.get(a).origin, time(), out::add));
         }
@@ -147,12 +169,21 @@ final class CoreNetwork {
 
     /** A member loses all it has and comes back as another origin, linked to nobody. */
     void restart(int at) {
+        restart(at, members.get(at).origin.id());
+    }
+
+    /** Like {@link #restart(int)}, under a new id. */
+    void replace(int at) {
+        restart(at, new MemberId(members.get(at).origin.id().high() + 1, at + 1));
+    }
+
+    private void restart(int at, MemberId id) {
         for (int other = 0; other < size(); other++) {
             cut(at, other);
         }
         Member member = members.get(at);
         members.forEach(other -> other.core.memberChanged(member.origin, MemberStatus.LEFT, time()));
-        member.origin = new Origin(member.origin.id(), epochOfNextStart > 0 ? epochOfNextStart : time().wallMillis());
+        member.origin = new Origin(id, epochOfNextStart > 0 ? epochOfNextStart : time().wallMillis());
         member.core = core(member.origin);
         member.shown.clear();
         step(at, out -> member.core.open(STORE, time(), out::add));
@@ -165,7 +196,7 @@ final class CoreNetwork {
     void write(int at, String store, String key, @Nullable String value) {
         step(at, out -> members.get(at)
                 .core
-                .write(store, Bytes.utf8(key), value == null ? null : Bytes.utf8(value), time(), out::add));
+                .write(store, Bytes.utf8(key), value == null ? null : Bytes.utf8(value), time(at), out::add));
     }
 
     void run(long forMillis) {
@@ -179,7 +210,7 @@ final class CoreNetwork {
                 if ((millis + 7L * i) % TICK == 0) {
                     int at = i;
                     Member member = members.get(i);
-                    step(i, out -> member.core.tick(time(), out::add));
+                    step(i, out -> member.core.tick(time(at), out::add));
                     step(i, out -> member.core.pruneOrigins(present(at), time(), out::add));
                 }
             }
@@ -196,7 +227,7 @@ final class CoreNetwork {
     private void arrive(Arrival arrival) {
         Member to = members.get(arrival.to);
         if (to.origin.equals(arrival.toLife)) {
-            step(arrival.to, out -> to.core.receive(arrival.from, arrival.frame, time(), out::add));
+            step(arrival.to, out -> to.core.receive(arrival.from, arrival.frame, time(arrival.to), out::add));
         }
     }
 
@@ -213,7 +244,7 @@ final class CoreNetwork {
 
     /** Runs any other input as a step of a member. */
     void step(int at, Call call) {
-        step(at, out -> call.run(core(at), time(), out::add));
+        step(at, out -> call.run(core(at), time(at), out::add));
     }
 
     interface Call {
@@ -226,6 +257,7 @@ final class CoreNetwork {
 
     private dev.grapevine.protocol.step.Effects effects(int at) {
         return effect -> {
+            observer.accept(at, effect);
             if (effect instanceof Effect.Send send) {
                 send(at, send);
             } else if (effect instanceof Effect.Journaled changes) {

@@ -10,9 +10,14 @@ import static dev.grapevine.protocol.stores.Fixture.rejections;
 import static dev.grapevine.protocol.stores.Fixture.sent;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.clock.Dot;
+import dev.grapevine.clock.HybridTimestamp;
 import dev.grapevine.clock.VersionVector;
 import dev.grapevine.crdt.CausalContext;
+import dev.grapevine.crdt.DotMap;
 import dev.grapevine.crdt.DotRange;
+import dev.grapevine.crdt.Sibling;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.antientropy.AntiEntropySettings;
 import dev.grapevine.protocol.frame.AntiEntropyFrame;
@@ -22,11 +27,14 @@ import dev.grapevine.protocol.frame.AntiEntropyFrame.StateOffer;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StateRequest;
 import dev.grapevine.protocol.frame.AntiEntropyFrame.StoreDigest;
 import dev.grapevine.protocol.frame.Operation;
+import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.RejectReason;
+import dev.grapevine.protocol.step.StoredState;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
@@ -60,6 +68,25 @@ class OriginLimitTest {
                 .get(0);
         int context = new StateChunk(STORE, 1, null, null, List.of(), chunk.context()).size();
         assertThat(chunk.size()).isBetween(context + (200 << 10), 1 << 20);
+    }
+
+    @Test
+    void aRestoredStoreWithoutRoomForThisRunIsPrunedAtOnce() {
+        DotMap map = new DotMap();
+        for (int i = 0; i < AntiEntropyFrame.MAX_ORIGINS; i++) {
+            Dot dot = new Dot(new Origin(member(100 + i).id(), 1_700_000_000_000L + i), 1);
+            Bytes key = Bytes.utf8("k" + i);
+            map.apply(key, dot, new Sibling(dot, new HybridTimestamp(1, 0), key), List.of());
+        }
+        at.core.restore(
+                new Input.Restore(List.of(new StoredState(STORE, map.snapshot(), 0)), false), at.now, effect -> {});
+        at.write("mine", "v");
+
+        at.core.pruneOrigins(Set.of(SELF), at.now, effect -> {});
+
+        assertThat(at.entries()).hasSize(AntiEntropyFrame.MAX_ORIGINS + 1);
+        assertThat(FrameValidator.problem(at.core.capture().get(0).state().context()))
+                .isNull();
     }
 
     private List<RejectReason> invent(int origins) {

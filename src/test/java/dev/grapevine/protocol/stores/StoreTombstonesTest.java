@@ -43,7 +43,7 @@ class StoreTombstonesTest {
         CoreNetwork network = network(3, 1);
         network.maxLatencyMillis = 1; // links keep the order
         jobs(network, 0, 5000);
-        assertThat(IntStream.range(0, 3).map(network::open)).containsOnly(0);
+        assertThat(IntStream.range(0, 3).map(network::open)).as("the horizons").containsOnly(1);
         assertThat(network.rejected(RejectReason.TOO_MANY_STREAMS)).isZero();
         network.write(1, "job-7", "k", "again");
         network.run(100);
@@ -61,11 +61,12 @@ class StoreTombstonesTest {
         network.write(0, "k", null);
         network.run(15_000);
         jobs(network, 1, meanwhile);
-        assertThat(network.open(0)).isZero();
+        int horizons = meanwhile == 0 ? 0 : 1;
+        assertThat(network.open(0)).isEqualTo(horizons);
         network.linkAll();
         network.run(5000);
         assertThat(IntStream.range(0, 3).mapToObj(network::content)).containsOnly(Map.of());
-        assertThat(IntStream.range(0, 3).map(network::open)).containsOnly(0);
+        assertThat(IntStream.range(0, 3).map(network::open)).containsOnly(horizons);
     }
 
     @Test

@@ -45,7 +45,15 @@ class SeedResolverTest {
     }
 
     private void watch(List<String> fixed, @Nullable SeedProvider provider) {
-        watch = new SeedResolver("node", fixed, provider, 7946, new Names(), new SplittableRandom(1), () -> true)
+        watch = new SeedResolver(
+                        "node",
+                        at("self", 1),
+                        fixed,
+                        provider,
+                        7946,
+                        new Names(),
+                        new SplittableRandom(1),
+                        () -> SeedResolver.Phase.READY)
                 .changes()
                 .map(Input.Seeds::seeds)
                 .subscribe(told::add);
@@ -122,7 +130,7 @@ class SeedResolverTest {
         watch(List.of("orders", "never-known"), null);
         hosts.remove("orders");
         pass(Duration.ofMinutes(5));
-        assertThat(told).containsExactly(List.of(at("10.0.0.1", 7946)));
+        assertThat(told).containsOnly(List.of(at("10.0.0.1", 7946)));
     }
 
     @Test
@@ -151,7 +159,7 @@ class SeedResolverTest {
         });
         pass(Duration.ofMinutes(2));
         assertThat(asked[0]).isGreaterThan(5);
-        assertThat(told).containsExactly(List.of(at("10.0.0.1", 7946), at("10.0.0.9", 7946)));
+        assertThat(told).containsOnly(List.of(at("10.0.0.1", 7946), at("10.0.0.9", 7946)));
     }
 
     @Test

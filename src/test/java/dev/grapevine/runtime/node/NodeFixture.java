@@ -62,6 +62,7 @@ final class NodeFixture {
                 SELF.origin().epoch(),
                 NodeSettings.DEFAULT,
                 1L << 30,
+                1L << 30,
                 Duration.ofSeconds(20),
                 null,
                 SyncPolicy.EVERY_SECOND,

@@ -24,7 +24,7 @@ class SnapshotScheduleTest {
     static MemoryDisk withLogs(int count) {
         MemoryDisk disk = new MemoryDisk();
         for (int i = 0; i < count; i++) {
-            new Start(disk).directory.close();
+            new Start(disk).directory.close(true);
         }
         return disk;
     }

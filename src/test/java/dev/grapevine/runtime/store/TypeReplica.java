@@ -16,6 +16,7 @@ import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.runtime.cluster.QuorumView;
+import dev.grapevine.runtime.ingress.StateBudget;
 import dev.grapevine.runtime.ingress.WriteIngress;
 import dev.grapevine.runtime.support.CommandQueue;
 import java.util.ArrayList;
@@ -55,6 +56,7 @@ final class TypeReplica implements WriteIngress {
                 TypedValue.store("x"),
                 view,
                 this,
+                StateBudget.unlimited(),
                 new ConfirmationTracker(new CommandQueue(), List::of, 0),
                 new QuorumView(0, () -> 0),
                 Schedulers.immediate(),

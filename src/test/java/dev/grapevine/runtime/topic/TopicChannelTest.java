@@ -14,6 +14,7 @@ import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.runtime.cluster.QuorumView;
 import dev.grapevine.runtime.ingress.PublishIngress;
+import dev.grapevine.runtime.ingress.StateBudget;
 import dev.grapevine.runtime.ingress.WriteIngress;
 import dev.grapevine.runtime.store.ConfirmationTracker;
 import dev.grapevine.runtime.store.MapView;
@@ -299,6 +300,7 @@ class TopicChannelTest {
                 "m",
                 new StoreView(),
                 unasked(),
+                StateBudget.unlimited(),
                 new ConfirmationTracker(new CommandQueue(), List::of, 0),
                 new QuorumView(0, () -> 0),
                 Schedulers.immediate(),

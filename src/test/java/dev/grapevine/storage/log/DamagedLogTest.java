@@ -311,12 +311,25 @@ class DamagedLogTest {
     }
 
     @Test
-    void originsBeyondThoseOfADigestAreLeftOut() {
+    void anIntactLogIsReplayedWholeWhateverItsNumberOfOrigins() {
+        for (int member = 1; member <= AntiEntropyFrame.MAX_ORIGINS + 10; member++) {
+            history.write("s", member, "key " + member, "v");
+        }
+        history.appendTo(writer);
+        Start loaded = new Start(disk);
+        assertThat(loaded.reports).isEmpty();
+        assertThat(loaded.content()).isEqualTo(history.content());
+    }
+
+    @Test
+    void afterDamageOriginsBeyondThoseOfADigestAreLeftOut() {
+        history.write("other", 1, "key", "lost").appendTo(writer);
         for (int member = 1; member <= AntiEntropyFrame.MAX_ORIGINS + 10; member++) { // as if a pruning was lost
             history.write("s", member, "key " + member, "v");
         }
         history.write("s", 1, "known origin", "v").appendTo(writer);
-        Start loaded = new Start(disk);
+        writer.directory.sync();
+        Start loaded = loadWithout(0);
         history.assertOnlyHoles(loaded, "at the limit");
         CausalContext context = loaded.content().get("s").context();
         assertThat(context.runs().counters().size()).isEqualTo(AntiEntropyFrame.MAX_ORIGINS);

@@ -3,6 +3,8 @@ package dev.grapevine.storage.log;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.StoredState;
+import dev.grapevine.storage.Disk;
+import dev.grapevine.storage.SyncPolicy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -26,8 +28,18 @@ public final class Start {
 
     /** The seed determines the salts and the monotonic clock. */
     Start(MemoryDisk disk, String cluster, Origin candidate, long seed) {
+        this(disk, cluster, SyncPolicy.ALWAYS, candidate, seed);
+    }
+
+    Start(Disk disk, String cluster, SyncPolicy policy, Origin candidate, long seed) {
         StateDirectory.Opened opened = StateDirectory.open(
-                disk, cluster, () -> candidate, () -> seed * 1_000_000, new SplittableRandom(seed), new Reporter());
+                disk,
+                cluster,
+                policy,
+                () -> candidate,
+                () -> seed * 1_000_000,
+                new SplittableRandom(seed),
+                new Reporter());
         this.directory = opened.directory();
         this.stores = opened.stores();
     }

@@ -114,18 +114,27 @@ class StateDirectoryTest {
     }
 
     @Test
-    void aStartThatFailsAtAnyCallNamesTheFileAndReleasesEverything() {
+    void aStartThatCannotWriteLoadsEverythingNamesTheFileAndRecoversWithASnapshot() {
         history.play(BATCHES, writer);
         MemoryDisk intact = disk.copy();
         new Start(intact);
         for (String failing : intact.calls) {
             MemoryDisk broken = disk.copy();
             broken.fails = failing::equals;
-            assertThatThrownBy(() -> new Start(broken))
-                    .isInstanceOf(StorageException.class)
+            Start started = new Start(broken);
+            assertThat(started.content()).as(failing).isEqualTo(history.content());
+            assertThat(started.directory.startFailure())
                     .hasMessageEndingWith("/data/" + failing.replaceAll("^[a-zA-Z]+ ?", "") + ": Input/output error");
-            assertThat(broken.isReleased()).as(failing).isTrue();
             assertThat(broken.hex()).as(failing).isEqualTo(disk.hex());
+
+            broken.fails = call -> false;
+            started.directory.rebuild(started.stores);
+            assertThat(started.directory.startFailure()).as(failing).isNull();
+            started.directory.close(true);
+            assertThat(broken.isReleased()).as(failing).isTrue();
+            Start next = new Start(broken);
+            assertThat(next.content()).as(failing).isEqualTo(history.content());
+            assertThat(next.reports).as(failing).isEmpty();
         }
     }
 

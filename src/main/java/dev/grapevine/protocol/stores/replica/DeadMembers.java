@@ -37,6 +37,10 @@ public final class DeadMembers {
         }
     }
 
+    public boolean hasLeft(Origin member) {
+        return left.contains(member);
+    }
+
     public Set<Origin> all() {
         return Collections.unmodifiableSet(lost.keySet());
     }

@@ -2,10 +2,13 @@ package dev.grapevine.protocol.stores.replica;
 
 import dev.grapevine.clock.Dot;
 import dev.grapevine.clock.HybridClock;
+import dev.grapevine.clock.HybridTimestamp;
 import dev.grapevine.crdt.CausalContext;
 import dev.grapevine.crdt.DotSet;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Time;
+import java.util.ArrayList;
+import java.util.List;
 
 /** Issues the dots of this member's operations in one store. */
 public final class DotGenerator {
@@ -13,8 +16,13 @@ public final class DotGenerator {
     /** The store's causal context. */
     private final DotSet context;
 
-    /** The origin that this member writes as. It changes when the current one has been pruned. */
+    private final HorizonTable horizons;
+
+    /** The origin that this member writes as. It changes when it was pruned, or the clock is behind its horizon. */
     private Origin writer;
+
+    /** The origins of the dots issued since the store was opened. */
+    private final List<Origin> used = new ArrayList<>(0);
 
     private long counter;
 
@@ -24,7 +32,8 @@ public final class DotGenerator {
     /** The highest counter that any other member had applied when this one lost its last link. */
     private long heard;
 
-    DotGenerator(Origin self, long counter, DotSet context) {
+    DotGenerator(Origin self, long counter, DotSet context, HorizonTable horizons) {
+        this.horizons = horizons;
         this.writer = self;
         this.counter = counter;
         this.context = context;
@@ -44,12 +53,21 @@ public final class DotGenerator {
         return new Dot(writer, heard);
     }
 
-    Dot next(HybridClock clock, Time now) {
-        if (context.hasPruned(writer)) {
+    public List<Origin> used() {
+        return used;
+    }
+
+    /** Issues the dot of an operation with the given timestamp. */
+    Dot next(HybridTimestamp stamp, HybridClock clock, Time now) {
+        // In both cases, other members would take the write for a removed one.
+        while (context.hasPruned(writer) || horizons.reaches(writer, stamp)) {
             writer = context.successor(writer, clock.now(now.wallMillis()).millis());
             counter = 0;
             replicated = 0;
             heard = 0;
+        }
+        if (used.isEmpty() || counter == 0) {
+            used.add(writer);
         }
         return new Dot(writer, ++counter);
     }

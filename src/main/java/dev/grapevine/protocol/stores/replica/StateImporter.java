@@ -116,6 +116,7 @@ final class StateImporter {
         SortedTree<Siblings> before = replica.shown();
         replica.replaced(finish(current.merge));
         reissue(rewrites, now, out);
+        replica.removeRevivedUnseen(now, out);
         out.add(new Effect.StateMerged(replica.name(), before, replica.shown(), current.from));
         out.note(ProtocolEvent.STATE_TRANSFERRED);
         replica.filled();
@@ -130,8 +131,8 @@ final class StateImporter {
             Sibling lost = rewrite.lost();
             HybridTimestamp stamp = lost == null ? clock.now(now.wallMillis()) : lost.stamp();
             Bytes value = lost == null ? null : lost.value();
-            Operation reissued =
-                    new Operation(replica.dots().next(clock, now), stamp, rewrite.key(), value, rewrite.superseded());
+            Operation reissued = new Operation(
+                    replica.dots().next(stamp, clock, now), stamp, rewrite.key(), value, rewrite.superseded());
             replica.applyNow(reissued, change -> {});
         }
         if (!rewrites.isEmpty()) {

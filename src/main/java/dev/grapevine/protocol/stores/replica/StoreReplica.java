@@ -30,6 +30,7 @@ import dev.grapevine.protocol.step.Time;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The local replica of one store: its entries and causal context, the buffered operations and the operation log. */
@@ -60,6 +61,13 @@ public final class StoreReplica {
     private final StateImporter importer;
     private final DotGenerator dots;
     private final StoreSweeper sweeper;
+    private final HorizonTable horizons;
+
+    /** The writes of this step that arrived behind a horizon. Their values were dropped, but others may hold them. */
+    private final List<StoreSweeper.Removal> revived = new ArrayList<>(0);
+
+    /** Removals of this step that have yet to be replicated. */
+    private final List<Operation> unsent = new ArrayList<>(0);
 
     /** False while the store is used for presence, whose entries end with their members. */
     private boolean isPersistent = true;
@@ -87,11 +95,13 @@ public final class StoreReplica {
             AntiEntropySettings settings,
             HybridClock clock,
             OperationLog log,
-            Journal journal) {
+            Journal journal,
+            HorizonTable horizons) {
+        this.horizons = horizons;
         this.name = name;
         this.self = self;
         this.map = new DotMap(applied);
-        this.dots = new DotGenerator(self, applied.runs().get(self), map.context());
+        this.dots = new DotGenerator(self, applied.runs().get(self), map.context(), horizons);
         this.shown = TypedValue.isTyped(name)
                 ? new VisibleEntries(map, writers.self(), writers::isPresent, grace, writers::mayRemove)
                 : null;
@@ -238,7 +248,8 @@ public final class StoreReplica {
 
     private Operation make(Bytes key, @Nullable Bytes value, List<Dot> superseded, Time now, Effects out) {
         wallMillis = now.wallMillis();
-        Operation operation = new Operation(dots.next(clock, now), clock.now(now.wallMillis()), key, value, superseded);
+        HybridTimestamp stamp = clock.now(now.wallMillis());
+        Operation operation = new Operation(dots.next(stamp, clock, now), stamp, key, value, superseded);
         applyNow(operation, out);
         return operation;
     }
@@ -258,6 +269,9 @@ public final class StoreReplica {
             }
         } else {
             observe(operation.stamp(), now);
+            if (shown != null && shown.isExpiryPending(operation.key(), wallMillis)) {
+                unsent.addAll(remove(losers(shown, List.of(operation.key())), now, out));
+            }
             settle(from, operation, out);
         }
     }
@@ -303,6 +317,64 @@ public final class StoreReplica {
             Siblings held = map.get(change.key());
             emitChange(change, held == null ? self : held.winner().dot().origin(), out);
         }
+        unsent.addAll(remove(losers(entries, entries.takeExpiredWinners(STEP_REMOVED)), now, out));
+    }
+
+    private List<StoreSweeper.Removal> losers(VisibleEntries entries, List<Bytes> keys) {
+        List<StoreSweeper.Removal> removals = new ArrayList<>(0);
+        for (Bytes key : keys) {
+            List<Dot> losers = entries.losers(key, wallMillis);
+            if (!losers.isEmpty()) {
+                removals.add(new StoreSweeper.Removal(
+                        key, losers.subList(0, Math.min(losers.size(), AntiEntropyFrame.MAX_DOTS))));
+            }
+        }
+        return removals;
+    }
+
+    /**
+     * Removes the values that this step has found to be outdated: writes behind a horizon, and the losers of keys that
+     * have expired.
+     *
+     * @return the operations to replicate
+     */
+    public List<Operation> removeOutdated(Time now, Effects out) {
+        if (!revived.isEmpty()) {
+            unsent.addAll(remove(revived, now, out));
+            out.add(new Effect.StaleEntriesDropped(name, revived.size()));
+            revived.clear();
+        }
+        if (shown != null) {
+            unsent.addAll(remove(losers(shown, shown.takeExpiredWinners(STEP_REMOVED)), now, out));
+        }
+        List<Operation> made = List.copyOf(unsent);
+        unsent.clear();
+        return made;
+    }
+
+    /**
+     * Removes the entries that the horizons of these writers cover, and returns whether there were any. The operations
+     * are left to anti-entropy, because most peers have never held those entries.
+     */
+    public boolean removeRevived(Set<Origin> writers, Time now, Effects out) {
+        if (!horizons.mayCover(name, map.context(), writers)) {
+            return false;
+        }
+        List<StoreSweeper.Removal> removals =
+                sweeper.matching(held -> horizons.covers(name, held.dot().origin(), held.stamp()));
+        if (!remove(removals, now, out).isEmpty()) {
+            out.add(new Effect.StaleEntriesDropped(name, removals.size()));
+        }
+        return !removals.isEmpty();
+    }
+
+    /** Removes the covered entries of a merged state, before readers see it. */
+    void removeRevivedUnseen(Time now, Effects out) {
+        removeRevived(horizons.writers(), now, effect -> {
+            if (!(effect instanceof Effect.StoreChanged)) {
+                out.add(effect);
+            }
+        });
     }
 
     /**
@@ -316,7 +388,8 @@ public final class StoreReplica {
             return List.of();
         }
         refreshView(shown, now, out);
-        List<Operation> made = remove(sweeper.ofResetCounter(evictUpTo, now), now, out);
+        List<Operation> made = new ArrayList<>(removeOutdated(now, out));
+        made.addAll(remove(sweeper.ofResetCounter(evictUpTo, now), now, out));
         sweeper.nextRenewals(this::shown, (renewed, renewal) -> made.add(renew(renewed, renewal, false, now, out)));
         Bytes key = shown.nextRemoval(wallMillis);
         while (key != null) {
@@ -402,7 +475,7 @@ public final class StoreReplica {
 
     /** Returns whether the replica has no entries, no buffered operations and no merge in progress. */
     public boolean isEmptied() {
-        return map.entries().size() == 0 && waiting() == 0 && !isMerging();
+        return map.entries().size() == 0 && waiting() == 0 && !isMerging() && revived.isEmpty();
     }
 
     /** Joins the context of a peer whose replica is empty, if this one is empty too. */
@@ -497,6 +570,10 @@ public final class StoreReplica {
         Dot dot = operation.dot();
         Bytes value = operation.value();
         Sibling written = value == null ? null : new Sibling(dot, operation.stamp(), value);
+        if (written != null && horizons.covers(name, dot.origin(), written.stamp())) {
+            revived.add(new StoreSweeper.Removal(operation.key(), List.of(dot)));
+            written = null;
+        }
         Siblings before = shown == null ? null : map.get(operation.key());
         if (journal.isEnabled()) {
             journal(operation, value);

@@ -125,7 +125,7 @@ final class StoreSweeper {
                         sibling -> (!added.perSibling() && losesTo(newer, sibling))
                                 || (!renewed
                                         && deadline(sibling, added.timeToLive()) <= cutoff
-                                        && !writers.mayBeUsedByMajority(sibling)));
+                                        && !writers.mayBeUsedByMajority(sibling, added.timeToLive())));
             }
             cursor = entries.hasNext() ? entries.next().getKey() : null;
         }
@@ -170,6 +170,13 @@ final class StoreSweeper {
                 && expiring.all().stream()
                         .anyMatch(other -> !TypedValue.isRenewal(other.value())
                                 && other.stamp().compareTo(plain.stamp()) > 0);
+    }
+
+    /** Finds all matching values, in a single pass. */
+    List<Removal> matching(Predicate<Sibling> isObsolete) {
+        List<Removal> removals = new ArrayList<>(0);
+        map.entries().iterator(null).forEachRemaining(entry -> collect(entry, removals, isObsolete));
+        return removals;
     }
 
     void findRenewals() {

@@ -16,7 +16,7 @@ public final class WriterRegistry {
     /** Covers clock skew at the start of a partition, and the sync after its end. */
     private static final long MARGIN_MILLIS = 60_000;
 
-    private static final long HOUR_MILLIS = 3_600_000;
+    private static final long HOUR_NANOS = 3_600_000_000_000L;
 
     private final Origin self;
     private final DeadMembers absentees;
@@ -28,12 +28,20 @@ public final class WriterRegistry {
     /** The largest recent number of members, less those that left gracefully. */
     private int peak = 1;
 
+    private long peakAt;
     private Time now;
 
-    /** Until when, in nanoseconds since the start, a restored state may lack the renewals of its entries. */
-    private long staleFor;
+    /** Whether the state comes from a directory that does not name the other members. */
+    private boolean isUnaccounted;
 
-    private long peakAt;
+    /** Whether the state comes from this member's own directory, which names all members that may share it. */
+    private boolean isAccounted;
+
+    /** The wall-clock time up to which an absent member may have renewed values, and until when that matters. */
+    private long horizon = Long.MIN_VALUE;
+
+    private long horizonUntil;
+    private boolean isMinority;
     private long minorityFrom;
     private long minorityUntil = Long.MIN_VALUE;
 
@@ -41,6 +49,7 @@ public final class WriterRegistry {
         this.absentees = absentees;
         this.now = now;
         this.startedAt = now.nanos();
+        this.peakAt = startedAt;
         this.self = self;
         present.put(self.id(), self);
     }
@@ -55,24 +64,39 @@ public final class WriterRegistry {
         } else if (present.remove(member.id(), member) && status == MemberStatus.LEFT) {
             peak--;
         }
-        peak = Math.max(peak, present.size());
-        if (present.size() > 1) {
-            staleFor = Math.min(staleFor, now.nanos() - startedAt + MARGIN_MILLIS * 1_000_000);
+        if (present.size() >= peak) {
+            peak = present.size();
+            peakAt = now.nanos();
         }
     }
 
-    /** Records that the state comes from disk, where it may have missed the renewals of its entries. */
-    public void restored() {
-        staleFor = HOUR_MILLIS * 1_000_000;
+    /**
+     * Records that the state comes from disk.
+     *
+     * @param lacksCensus whether the directory was written by a release that kept no census
+     * @param isOwn whether this member continues the run that wrote it
+     */
+    public void restored(boolean lacksCensus, boolean isOwn) {
+        isUnaccounted = lacksCensus;
+        isAccounted = isOwn;
     }
 
     public void expect(int members) {
         expected = members;
     }
 
-    /** Returns the cluster size from which a majority is computed. */
-    public int clusterSize() {
-        return Math.max(expected, present.size());
+    /** Returns the configured size of the cluster, or 0. */
+    public int expected() {
+        return expected;
+    }
+
+    public int present() {
+        return present.size();
+    }
+
+    /** Returns the most members that this one has seen together within an hour, less those that left gracefully. */
+    public int recentPeak() {
+        return now.nanos() - peakAt < HOUR_NANOS ? peak : present.size();
     }
 
     /** Returns the number of present members and of lost ones that have not restarted. */
@@ -83,17 +107,32 @@ public final class WriterRegistry {
                         .count();
     }
 
-    public void tick(Time time) {
+    /**
+     * Updates which hidden values are protected.
+     *
+     * @param renewalHorizon the wall-clock time up to which an absent member may have renewed values, or
+     *     {@link Long#MIN_VALUE}
+     * @param minority whether the absent members may be the majority
+     * @param isSyncing whether the state of a peer, which may be such a member, is still arriving
+     */
+    public void tick(Time time, long renewalHorizon, boolean minority, boolean isSyncing) {
         now = time;
+        isMinority = minority;
         long millis = time.wallMillis();
-        if (2 * present.size() <= Math.max(peak, expected)) {
+        long margin = MARGIN_MILLIS * 1_000_000;
+        isUnaccounted &= present.size() < Math.max(2, expected) && time.nanos() - startedAt <= HOUR_NANOS - margin;
+        long needed = isUnaccounted ? Long.MAX_VALUE - MARGIN_MILLIS : renewalHorizon;
+        if (needed >= horizon || isSyncing) {
+            horizonUntil = time.nanos() + margin;
+        }
+        horizon = time.nanos() - horizonUntil < 0 ? Math.max(horizon, needed) : needed;
+        if (2 * present.size() <= Math.max(peak, isAccounted ? 0 : expected)) {
             minorityFrom = millis > minorityUntil ? millis : minorityFrom;
             minorityUntil = millis + MARGIN_MILLIS;
-            peakAt = millis;
-        } else if (present.size() == peak || millis - peakAt >= HOUR_MILLIS) {
+        } else if (time.nanos() - peakAt >= HOUR_NANOS) {
             peak = present.size();
-            peakAt = millis;
         }
+        peakAt = present.size() == peak ? time.nanos() : peakAt;
     }
 
     /**
@@ -102,7 +141,7 @@ public final class WriterRegistry {
      * case it returns.
      */
     boolean mayRemove(Sibling hidden) {
-        if (mayBeUsedByMajority(hidden)) {
+        if (mayBeUsedByMajority(hidden, TypedValue.timeToLive(hidden.value()))) {
             return false;
         }
         Origin writer = hidden.dot().origin();
@@ -111,15 +150,26 @@ public final class WriterRegistry {
                 || !absentees.wasLostWithinAnHour(writer, startedAt, now);
     }
 
-    boolean mayBeUsedByMajority(Sibling value) {
-        if (now.nanos() - startedAt < staleFor && !isOwn(value.dot().origin())) {
-            return true;
-        }
-        return now.wallMillis() <= minorityUntil && value.stamp().millis() <= minorityFrom + MARGIN_MILLIS;
+    /**
+     * A missing member that has not run since the horizon cannot have extended a value beyond one more time to live. If
+     * it runs behind a partition, its renewals lose to a majority.
+     */
+    boolean mayBeUsedByMajority(Sibling value, long timeToLive) {
+        long written = value.stamp().millis();
+        long latest = horizon + MARGIN_MILLIS;
+        return (written <= latest
+                        && !isOwn(value.dot().origin())
+                        && (isMinority || now.wallMillis() - latest <= timeToLive))
+                || (now.wallMillis() <= minorityUntil && written <= minorityFrom + MARGIN_MILLIS);
     }
 
     public boolean isOwn(Origin writer) {
         return writer.id().equals(self.id()) && writer.epoch() >= self.epoch();
+    }
+
+    /** Returns whether any run of a member is present. */
+    public boolean isRunning(MemberId member) {
+        return present.containsKey(member);
     }
 
     /** Returns whether a writer has left or restarted, rather than being present or possibly partitioned. */
@@ -132,7 +182,7 @@ public final class WriterRegistry {
      * Returns whether an origin is a member, or the successor that a pruned member adopted. Earlier epochs do not
      * count.
      */
-    boolean isPresent(Origin writer) {
+    public boolean isPresent(Origin writer) {
         Origin member = present.get(writer.id());
         return member != null && writer.epoch() >= member.epoch();
     }

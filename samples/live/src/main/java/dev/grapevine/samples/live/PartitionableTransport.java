@@ -9,6 +9,7 @@ import dev.grapevine.transport.Link;
 import dev.grapevine.transport.LinkLimits;
 import dev.grapevine.transport.LinkRefusedException;
 import dev.grapevine.transport.Transport;
+import java.time.Duration;
 import java.util.List;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -59,6 +60,16 @@ final class PartitionableTransport implements Transport {
     @Override
     public Mono<List<Address>> resolve(Address host) {
         return delegate.resolve(host);
+    }
+
+    @Override
+    public Mono<List<Address>> resolveFresh(Address host, Duration maxAge) {
+        return delegate.resolveFresh(host, maxAge);
+    }
+
+    @Override
+    public Mono<Boolean> isOwnHostName(String name) {
+        return delegate.isOwnHostName(name);
     }
 
     @Override

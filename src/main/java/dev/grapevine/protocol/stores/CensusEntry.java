@@ -1,0 +1,139 @@
+package dev.grapevine.protocol.stores;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.membership.MemberId;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.step.DirectoryId;
+import java.nio.ByteBuffer;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One run of a member in the {@link Census}. Its encoding is stored data.
+ *
+ * <p>Only the run itself writes its entry. Others record its absence in a <i>note</i>, a copy under a second key that
+ * applies while the entry exists. A stale member's note therefore cannot undo the entry's removal.
+ *
+ * @param isVoter whether a majority may have included this run, or one that it continues
+ * @param storage its directory; the history is 0 unless its next run may vote without a sync
+ * @param absentSince the wall-clock time after which it has received no write; 0 unless it is lost or missing
+ * @param absentMinutes for how long other members have run without it
+ * @param replacement the member that votes in its place
+ */
+record CensusEntry(
+        Origin member,
+        Status status,
+        boolean isVoter,
+        DirectoryId storage,
+        long absentSince,
+        int absentMinutes,
+        @Nullable Origin replacement) {
+
+    /** After this long, an absent member no longer counts toward the size of the cluster. */
+    static final int COUNTED_MINUTES = 60;
+
+    private static final int VERSION = 1;
+    private static final int KEY_BYTES = 3 * Long.BYTES;
+    private static final int VALUE_BYTES = 3 + 3 * Long.BYTES + Integer.BYTES + KEY_BYTES;
+    private static final List<Status> STATUS_CODES = List.of(Status.RUNNING, Status.LEFT, Status.LOST, Status.MISSING);
+    private static final Origin NOBODY = new Origin(new MemberId(0, 0), 0);
+
+    /** The last that is known of a run. */
+    enum Status {
+        RUNNING,
+        /** It left gracefully, and handed over its state. */
+        LEFT,
+        /** A member saw it fail, and continued without it. */
+        LOST,
+        /** It was running when the others stopped and has not returned, so its directory may be newer than theirs. */
+        MISSING
+    }
+
+    static CensusEntry running(Origin member, boolean isVoter, DirectoryId storage) {
+        return new CensusEntry(member, Status.RUNNING, isVoter, storage, 0, 0, null);
+    }
+
+    CensusEntry with(Status changed, long since) {
+        return new CensusEntry(member, changed, isVoter, storage, since, 0, replacement);
+    }
+
+    CensusEntry aMinuteLater() {
+        return new CensusEntry(member, status, isVoter, storage, absentSince, absentMinutes + 1, replacement);
+    }
+
+    CensusEntry replacedBy(Origin other) {
+        return new CensusEntry(member, status, isVoter, storage, absentSince, absentMinutes, other);
+    }
+
+    /** Returns whether it may hold confirmed writes that it has passed on to no other member. */
+    boolean holdsVote() {
+        return isVoter && status != Status.LEFT && replacement == null;
+    }
+
+    /** Returns whether it counts toward the size of the cluster. */
+    boolean counts() {
+        return holdsVote() && absentMinutes < COUNTED_MINUTES;
+    }
+
+    Bytes key() {
+        return Bytes.wrap(put(ByteBuffer.allocate(KEY_BYTES), member).array());
+    }
+
+    Bytes noteKey() {
+        return Bytes.wrap(put(ByteBuffer.allocate(KEY_BYTES + 1), member).array());
+    }
+
+    static boolean isNote(Bytes key) {
+        return key.length() == KEY_BYTES + 1;
+    }
+
+    /** Applies a note. A leave is final, whatever others have recorded. */
+    CensusEntry with(CensusEntry note) {
+        return status == Status.LEFT
+                ? this
+                : new CensusEntry(
+                        member, note.status, isVoter, storage, note.absentSince, note.absentMinutes, note.replacement);
+    }
+
+    Bytes value() {
+        ByteBuffer out = ByteBuffer.allocate(VALUE_BYTES)
+                .put((byte) VERSION)
+                .put((byte) STATUS_CODES.indexOf(status))
+                .put((byte) ((isVoter ? 1 : 0) | (replacement == null ? 0 : 2)))
+                .putLong(storage.directory())
+                .putLong(storage.history())
+                .putLong(absentSince)
+                .putInt(absentMinutes);
+        return Bytes.wrap(put(out, replacement == null ? NOBODY : replacement).array());
+    }
+
+    /** Returns null for an entry of another version, which is ignored. */
+    static @Nullable CensusEntry decode(Bytes key, Bytes value) {
+        if ((key.length() != KEY_BYTES && !isNote(key)) || value.length() < VALUE_BYTES) {
+            return null;
+        }
+        ByteBuffer in = value.asByteBuffer();
+        int version = in.get();
+        int status = Byte.toUnsignedInt(in.get());
+        int flags = in.get();
+        if (version != VERSION || status >= STATUS_CODES.size()) {
+            return null;
+        }
+        return new CensusEntry(
+                origin(key.asByteBuffer()),
+                STATUS_CODES.get(status),
+                (flags & 1) != 0,
+                new DirectoryId(in.getLong(), in.getLong()),
+                in.getLong(),
+                in.getInt(),
+                (flags & 2) == 0 ? null : origin(in));
+    }
+
+    private static ByteBuffer put(ByteBuffer out, Origin origin) {
+        return out.putLong(origin.id().high()).putLong(origin.id().low()).putLong(origin.epoch());
+    }
+
+    private static Origin origin(ByteBuffer in) {
+        return new Origin(new MemberId(in.getLong(), in.getLong()), in.getLong());
+    }
+}

@@ -1,0 +1,107 @@
+package dev.grapevine.runtime.ingress;
+
+import dev.grapevine.observe.GrapevineObserver;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The heap budget of all stores and enqueued jobs. Every member holds all of them, so without a budget all members would
+ * run out of memory together. Thread-safe, except for {@link #report}.
+ */
+public final class StateBudget {
+
+    private static final Logger log = LoggerFactory.getLogger(StateBudget.class);
+
+    private static final double WARNING_SHARE = 0.8;
+
+    /** Below this share the warnings are armed again, so that a state that hovers at a threshold logs once. */
+    private static final double RECOVERY_SHARE = 0.7;
+
+    private static final String SETTING = "stateBudget, grapevine.state.budget";
+
+    private final long limit;
+    private final LongSupplier stored;
+    private final LongSupplier queued;
+    private final GrapevineObserver observer;
+    private final AtomicLong jobs = new AtomicLong();
+    private volatile boolean hasRefused;
+    private boolean isHighLogged;
+    private boolean isFullLogged;
+    private long reported = -1;
+
+    /**
+     * Creates a budget.
+     *
+     * @param stored supplies the heap of the stores
+     * @param queued supplies the heap of the writes that were accepted, but are not applied yet
+     */
+    public StateBudget(long limit, LongSupplier stored, LongSupplier queued, GrapevineObserver observer) {
+        this.limit = limit;
+        this.stored = stored;
+        this.queued = queued;
+        this.observer = observer;
+    }
+
+    /** Returns a budget that refuses nothing. */
+    public static StateBudget unlimited() {
+        return new StateBudget(Long.MAX_VALUE, () -> 0, () -> 0, new GrapevineObserver() {});
+    }
+
+    public long limit() {
+        return limit;
+    }
+
+    private long used() {
+        return stored.getAsLong() + jobs.get();
+    }
+
+    /** Counts the heap of enqueued jobs, or with a negative number releases it. */
+    public void addJobs(long bytes) {
+        jobs.addAndGet(bytes);
+    }
+
+    /** Returns whether the state may grow by this many bytes. */
+    public boolean fits(long growth) {
+        // In this order, a write that is applied in between is counted twice rather than not at all.
+        return queued.getAsLong() + used() + growth <= limit;
+    }
+
+    /** Records that a write is refused, and returns the reason. */
+    public String refuse() {
+        hasRefused = true;
+        return "the replicated state takes " + (queued.getAsLong() + used()) + " of its " + limit + " bytes (" + SETTING
+                + "). Remove entries, drop a store, or raise the heap or the budget of all members";
+    }
+
+    /** Notifies the observer of a change, and logs the crossing of a threshold. Runs on the event loop. */
+    public void report(Supplier<String> node, Supplier<String> largest) {
+        long used = used();
+        if (used != reported) {
+            reported = used;
+            observer.stateSizeChanged(used, limit);
+        }
+        if (used >= limit * WARNING_SHARE && !isHighLogged) {
+            isHighLogged = true;
+            log.warn(
+                    "{}: the replicated state is nearing its budget: {} of {} bytes ({}). Largest: {}",
+                    node.get(),
+                    used,
+                    limit,
+                    SETTING,
+                    largest.get());
+        }
+        if (hasRefused && !isFullLogged) {
+            isFullLogged = true;
+            log.warn("{}: refusing writes that grow the state: {}", node.get(), refuse());
+        }
+        if (used < limit * RECOVERY_SHARE && isHighLogged) {
+            isHighLogged = false;
+            isFullLogged = false;
+            hasRefused = false;
+            log.info("{}: the replicated state is down to {} of {} bytes", node.get(), used, limit);
+        }
+    }
+}

@@ -1,0 +1,68 @@
+package dev.grapevine.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.process.StateFiller.Shape;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Fills a JVM up to the default budget, and compares the estimated size of the state with the heap in use. */
+@Tag("full")
+class StateBudgetProcessTest {
+
+    @TempDir
+    Path directory;
+
+    @ParameterizedTest
+    @EnumSource(Shape.class)
+    void writesAreRefusedBeforeTheHeapRunsOut(Shape shape) throws Exception {
+        fill(shape, "-XX:+UseG1GC");
+    }
+
+    @Test
+    void theBudgetAlsoHoldsWithTheCollectorOfSmallContainers() throws Exception {
+        fill(Shape.TINY_ENTRIES, "-XX:+UseSerialGC");
+    }
+
+    private void fill(Shape shape, String collector) throws Exception {
+        Path output = directory.resolve("output.txt");
+        Process filler = new ProcessBuilder(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-Xmx128m",
+                        collector,
+                        "-XX:+ExitOnOutOfMemoryError",
+                        "-XX:TieredStopAtLevel=1",
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        StateFiller.class.getName(),
+                        shape.name())
+                .redirectErrorStream(true)
+                .redirectOutput(output.toFile())
+                .start();
+        try {
+            assertThat(filler.waitFor(3, TimeUnit.MINUTES))
+                    .as("the process ends")
+                    .isTrue();
+        } finally {
+            filler.destroyForcibly();
+        }
+        String printed = Files.readString(output);
+        Matcher result = Pattern.compile("RESULT (\\d+) (\\d+) (\\d+)").matcher(printed);
+        assertThat(result.find()).as(printed).isTrue();
+        double estimated = Double.parseDouble(result.group(1));
+        double measured = Double.parseDouble(result.group(2));
+        System.out.printf("%s %s: measured %.2f of the estimate%n", shape, collector, measured / estimated);
+        assertThat(estimated / Double.parseDouble(result.group(3)))
+                .as("estimate / heap")
+                .isBetween(0.7, 0.751);
+        assertThat(measured / estimated).as("measured / estimate").isBetween(0.45, 1.05);
+    }
+}

@@ -1,0 +1,174 @@
+package dev.grapevine.simulation;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.GrapevineBuilder;
+import dev.grapevine.membership.Address;
+import dev.grapevine.runtime.Environment;
+import dev.grapevine.simulation.network.FrameCarrier;
+import dev.grapevine.simulation.network.SimulatedHost;
+import dev.grapevine.simulation.network.SimulatedTransport;
+import dev.grapevine.transport.Endpoint;
+import dev.grapevine.transport.Handshake;
+import dev.grapevine.transport.LinkLimits;
+import dev.grapevine.transport.Transport;
+import java.net.UnknownHostException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Scheduler;
+
+/**
+ * Hosts that any node can occupy, and a DNS. Each process caches answers for 30 s and failures for 10 s, as the JDK
+ * does, and cannot bypass its cache.
+ */
+final class SimulatedSite {
+
+    private final SimulationContext context;
+    private final Map<String, List<Address>> records = new TreeMap<>();
+    private int starts;
+
+    SimulatedSite(long seed, int hosts) {
+        context = new SimulationContext(seed, "run the test again", LinkLimits.DEFAULT, FrameCarrier.encoding());
+        IntStream.range(0, hosts).forEach(i -> context.addHost());
+    }
+
+    /** Makes a name resolve to these hosts. */
+    void list(String name, int... hosts) {
+        records.put(name, IntStream.of(hosts).mapToObj(i -> host(i).address()).toList());
+    }
+
+    Grapevine start(int host, String... seeds) {
+        return start(host, builder -> builder.seeds(seeds));
+    }
+
+    Grapevine start(int index, UnaryOperator<GrapevineBuilder> setup) {
+        SimulatedHost host = host(index);
+        if (host.process().isKilled()) {
+            host.restart(context.scheduler().hostProcess(index));
+        }
+        Scheduler users = host.process().parallel();
+        SimulationScheduler time = context.scheduler();
+        SimulationRandom random = SimulationRandom.derive(context.seed(), "start " + starts++);
+        Grapevine node = setup.apply(Grapevine.builder("orders")
+                        .bind(host.address().toString())
+                        .transport(new CachingTransport(new SimulatedTransport(context.network(), host)))
+                        .environment(new Environment(
+                                users, users, users, time::nanos, () -> 1 + time.nanos() / 1_000_000, random)))
+                .build();
+        node.start().subscribe(started -> {}, context.network()::broken);
+        return node;
+    }
+
+    void crash(int host) {
+        context.network().crash(host(host));
+    }
+
+    /** Drops all traffic between the hosts below an index and the others. */
+    void partition(int boundary) {
+        for (int low = 0; low < boundary; low++) {
+            for (int high = boundary; high < context.network().hosts().size(); high++) {
+                context.network().conditions().block(low, high);
+                context.network().conditions().block(high, low);
+            }
+        }
+        context.network().pathsChanged();
+    }
+
+    void heal() {
+        context.network().conditions().heal();
+        context.network().pathsChanged();
+    }
+
+    void advance(long millis) {
+        context.runUntil(() -> false, Duration.ofMillis(millis));
+    }
+
+    boolean within(long millis, BooleanSupplier condition) {
+        return context.runUntil(condition, Duration.ofMillis(millis));
+    }
+
+    boolean isReadyWithin(long millis, Grapevine node) {
+        return within(millis, () -> node.currentFilling().isReady());
+    }
+
+    private SimulatedHost host(int index) {
+        return context.network().hosts().get(index);
+    }
+
+    private record Answer(List<Address> addresses, long at) {
+        Duration ttl() {
+            return Duration.ofSeconds(addresses.isEmpty() ? 10 : 30);
+        }
+    }
+
+    private final class CachingTransport implements Transport {
+
+        private final Transport delegate;
+        private final Map<String, Answer> cache = new HashMap<>();
+
+        CachingTransport(Transport delegate) {
+            this.delegate = delegate;
+        }
+
+        private Answer answer(String name) {
+            long now = context.scheduler().nanos();
+            return cache.compute(
+                    name,
+                    (key, old) -> old != null && now - old.at() < old.ttl().toNanos()
+                            ? old
+                            : new Answer(records.getOrDefault(name, List.of()), now));
+        }
+
+        @Override
+        public Mono<List<Address>> resolve(Address host) {
+            if (host.host().startsWith("node-")) {
+                return delegate.resolve(host);
+            }
+            List<Address> found = answer(host.host()).addresses();
+            return found.isEmpty() ? Mono.error(new UnknownHostException(host.host())) : Mono.just(found);
+        }
+
+        @Override
+        public Mono<List<Address>> resolveFresh(Address host, Duration maxAge) {
+            boolean recent = host.host().startsWith("node-")
+                    || maxAge.compareTo(answer(host.host()).ttl()) >= 0;
+            return recent ? resolve(host) : Mono.empty();
+        }
+
+        @Override
+        public Mono<List<Address>> resolveService(String service) {
+            return Mono.fromSupplier(() -> records.get(service));
+        }
+
+        @Override
+        public Mono<Boolean> isOwnHostName(String name) {
+            return Mono.just(name.equals("own-host"));
+        }
+
+        @Override
+        public Scheduler scheduler() {
+            return delegate.scheduler();
+        }
+
+        @Override
+        public LinkLimits limits() {
+            return delegate.limits();
+        }
+
+        @Override
+        public Mono<Endpoint> bind(Address address, Handshake handshake) {
+            return delegate.bind(address, handshake);
+        }
+
+        @Override
+        public Mono<Void> dispose() {
+            return delegate.dispose();
+        }
+    }
+}
