@@ -71,8 +71,9 @@ class CallHeaderSimulationTest {
                 .toList();
         cluster.faults().loss(0.05).reordering(0.1);
 
+        // Each loss in this burst costs a retransmission timeout, which can add up to the default limit of a call.
         Flux<String> replies = Flux.fromIterable(sent).flatMap(headers -> service(0)
-                .with(CallOptions.defaults().withHeaders(headers))
+                .with(CallOptions.defaults().withTimeout(PATIENCE).withHeaders(headers))
                 .request("x"));
         cluster.await(replies.then(), PATIENCE);
 
