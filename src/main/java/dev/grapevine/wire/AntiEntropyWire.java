@@ -225,8 +225,9 @@ final class AntiEntropyWire {
             ContextWire.writeForgotten(out, item.context());
             out.close(block);
         }
-        if (page.restarted()) {
-            out.writeBoolean(true);
+        if (page.restarted() || page.census() != 0) {
+            out.writeBoolean(page.restarted());
+            out.writeLong(page.census());
         }
     }
 
@@ -245,7 +246,8 @@ final class AntiEntropyWire {
             in.close(block);
         }
         boolean restarted = in.remaining() > 0 && in.readBoolean("restarted");
-        return new Inventory(store, next, recovering, members, ValueWire.listOf(items), restarted);
+        long census = in.remaining() < Long.BYTES ? 0 : in.readLong("census");
+        return new Inventory(store, next, recovering, members, ValueWire.listOf(items), restarted, census);
     }
 
     static StateOffer readOffer(WireReader in) {

@@ -10,6 +10,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Majorities while more members run than are expected. */
 class LearnedSizeTest {
@@ -100,6 +102,30 @@ class LearnedSizeTest {
 
         assertThat(at.confirms(0)).isFalse();
         assertThat(at.confirms(1)).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {2, 25})
+    void aReplacementThatOnlyOneVoterKnowsGivesNoSecondMajority(int secondsBeforeShift) {
+        CensusCluster at = start(3, 3, 1);
+        at.cluster.partition(Set.of(0), Set.of(1, 2));
+        at.pass(Duration.ofSeconds(30));
+        at.cluster.grow(4);
+        at.cluster.partition(Set.of(3), Set.of(1, 2));
+        at.pass(Duration.ofSeconds(secondsBeforeShift));
+
+        at.cluster.heal();
+        at.cluster.partition(Set.of(0, 1), Set.of(2, 3));
+        at.pass(DETECTED);
+
+        assertThat(at.confirms(0, "new")).isTrue();
+        assertThat(at.catchesUp(2)).isFalse();
+        assertThat(at.confirms(3)).isFalse();
+
+        at.cluster.heal();
+        at.pass(DETECTED);
+        at.crash(0);
+        assertThat(at.confirms(3)).isTrue();
     }
 
     private static void addApartFrom(Set<Integer> others, CensusCluster at) {

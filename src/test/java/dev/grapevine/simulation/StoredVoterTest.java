@@ -1,9 +1,11 @@
 package dev.grapevine.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.TestScale;
 import dev.grapevine.protocol.step.Filling;
+import dev.grapevine.replicated.Replicas;
 import dev.grapevine.storage.SyncPolicy;
 import java.time.Duration;
 import java.util.Map;
@@ -62,7 +64,8 @@ class StoredVoterTest {
         at.stop(0, 1);
         at.start(0, 1);
 
-        assertThat(at.catchesUp(0)).isFalse();
+        assertThatThrownBy(() -> at.await(at.config(0).caughtUp(Replicas.majority(), CensusCluster.LIMIT)))
+                .hasMessageContaining("Members required: 2; answered, with or without a vote: 2");
     }
 
     @Test
@@ -233,6 +236,47 @@ class StoredVoterTest {
         at.await(at.cluster.node(2).ready());
         assertThat(at.cluster.node(2).currentFilling()).isEqualTo(Filling.FILLED);
         assertThat(at.config(2).get("colour")).isEqualTo("red");
+    }
+
+    @Test
+    void emptyMembersDoNotTakeEachOtherForTheMemberThatRanLast() {
+        CensusCluster at = stopAfterAWriteThatOnlyTheFirstHas();
+        at.cluster.grow(5);
+        at.start(2);
+
+        assertWaitsForTheFirst(at, 3);
+    }
+
+    @Test
+    void aRestartDoesNotEndTheWaitOfAnEmptyMember() {
+        CensusCluster at = stopAfterAWriteThatOnlyTheFirstHas();
+        at.cluster.disk(1).wipe();
+        at.cluster.replace(1);
+        at.start(2);
+        at.pass(Duration.ofSeconds(30));
+
+        at.stop(1);
+        at.cluster.replace(1);
+
+        assertWaitsForTheFirst(at, 1);
+    }
+
+    private static CensusCluster stopAfterAWriteThatOnlyTheFirstHas() {
+        CensusCluster at = start(3, SyncPolicy.EVERY_SECOND);
+        at.stop(2, 1);
+        at.await(at.config(0).put("colour", "red"));
+        at.stop(0);
+        return at;
+    }
+
+    private static void assertWaitsForTheFirst(CensusCluster at, int member) {
+        at.pass(Duration.ofMinutes(1));
+        assertThat(at.cluster.node(member).currentFilling().isReady()).isFalse();
+
+        at.cluster.replace(0);
+        at.await(at.cluster.node(member).ready());
+        assertThat(at.cluster.node(member).currentFilling()).isEqualTo(Filling.FILLED);
+        assertThat(at.config(member).get("colour")).isEqualTo("red");
     }
 
     @Test

@@ -381,6 +381,7 @@ public sealed interface AntiEntropyFrame extends Frame {
      * @param knownMembers how many members may hold state, as far as the sender knows
      * @param items at most {@value #MAX_ENTRIES}
      * @param restarted whether the sender continues an earlier run in the same directory
+     * @param census the root hash of the sender's census; 0 if it has none
      */
     record Inventory(
             String store,
@@ -388,11 +389,12 @@ public sealed interface AntiEntropyFrame extends Frame {
             boolean recovering,
             int knownMembers,
             List<Item> items,
-            boolean restarted)
+            boolean restarted,
+            long census)
             implements AntiEntropyFrame {
         /** Creates the page of a new member. */
         public Inventory(String store, @Nullable String next, boolean recovering, int knownMembers, List<Item> items) {
-            this(store, next, recovering, knownMembers, items, false);
+            this(store, next, recovering, knownMembers, items, false, 0);
         }
 
         /**
@@ -409,7 +411,7 @@ public sealed interface AntiEntropyFrame extends Frame {
 
         @Override
         public int size() {
-            return 24
+            return 32
                     + SizeBounds.text(store)
                     + (next == null ? 0 : SizeBounds.text(next))
                     + items.stream().mapToInt(Item::size).sum();

@@ -260,7 +260,8 @@ public final class AntiEntropyCore {
         if (capabilities.supports(peer, Capability.INVENTORY)) {
             inventories.linkUp(peer, now, out);
         } else {
-            recovery.synced(peer, true, false); // an older release offers no more than the initial sync
+            // An older release offers no more than the initial sync.
+            recovery.synced(new RecoveryTracker.Peer(peer, true, false, 0));
         }
     }
 

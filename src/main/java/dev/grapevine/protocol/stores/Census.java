@@ -57,8 +57,10 @@ public final class Census {
     private int voters;
     private long changedAt;
     private DirectoryId storage = DirectoryId.NONE;
-    private boolean startedEmpty;
     private boolean isCopy;
+
+    /** Whether no run has been ready in this member's directory, which may therefore hold any part of the state. */
+    private boolean isUnproven;
 
     /** The latest earlier run in this member's directory, as that was loaded. */
     private @Nullable CensusEntry previousRun;
@@ -82,11 +84,11 @@ public final class Census {
     /** Records the directory whose stores have just been restored. */
     void restored(Input.Restore restore) {
         storage = restore.id();
-        startedEmpty = restore.stores().isEmpty();
         isCurrent = false;
         previousRun = lastRunInDirectory();
-        isCopy = previousRun == null && !entries.isEmpty();
-        writers.restored(!startedEmpty && entries.isEmpty(), previousRun != null);
+        isUnproven = previousRun == null;
+        isCopy = isUnproven && !entries.isEmpty();
+        writers.restored(!restore.stores().isEmpty() && entries.isEmpty(), previousRun != null);
     }
 
     void memberChanged(Origin member, MemberStatus status, Time now) {
@@ -296,12 +298,12 @@ public final class Census {
     }
 
     /**
-     * Returns whether this member has an empty directory, while absent members may have the stored state.
+     * Returns whether this member has a new or restored directory, while absent members may have the stored state.
      *
      * @param hasReadyPeer whether it syncs from a ready peer, which may be of a release without a census
      */
     boolean lacksStoredState(boolean hasReadyPeer) {
-        return startedEmpty && (all().isEmpty() ? !hasReadyPeer : mayBeStale());
+        return isUnproven && (all().isEmpty() ? !hasReadyPeer : mayBeStale());
     }
 
     /**

@@ -145,6 +145,7 @@ final class CensusWriter {
                 .ifPresent(entry -> {
                     replaced = entry.member();
                     put(entry.replacedBy(self));
+                    recovery.replacing();
                 });
     }
 

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * of its stores. It counts as not ready, and its digests count as complete one second after the last one.
  *
  * <p>Without a ready peer, the cluster may be behind an unreached address. The node therefore waits for a grace period,
- * and for as long as it or a linked peer is refused. A member with an empty directory also waits for the expected members
+ * and for as long as it or a linked peer is refused. A member with a new directory also waits for the expected members
  * that may have the stored state.
  */
 final class InitialSyncTracker {

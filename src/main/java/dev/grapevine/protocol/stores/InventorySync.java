@@ -35,6 +35,7 @@ final class InventorySync {
         private @Nullable String cursor = InventoryQuery.FIRST;
         private boolean recovering;
         private boolean restarted;
+        private long census;
         private long retryAt;
         private int retries;
     }
@@ -44,7 +45,10 @@ final class InventorySync {
     private final Map<Origin, Scan> scans = new LinkedHashMap<>();
     private @Nullable Origin asked;
     private long askedAt;
-    private long rescanNanos = RETRY_NANOS;
+    private long rescanNanos;
+
+    /** The census at the latest rescan. A change makes another one worth trying at once. */
+    private long rescannedCensus;
 
     InventorySync(StoreRegistry stores, RecoveryTracker recovery) {
         this.stores = stores;
@@ -88,7 +92,13 @@ final class InventorySync {
         }
         String next = item == null ? null : item.name();
         Inventory page = new Inventory(
-                query.store(), next, !recovery.isRecovered(), recovery.knownMembers(), items, recovery.isRestarted());
+                query.store(),
+                next,
+                !recovery.isRecovered(),
+                recovery.knownMembers(),
+                items,
+                recovery.isRestarted(),
+                recovery.censusHash());
         out.add(new Effect.Send(from, Lane.BULK, page));
     }
 
@@ -104,6 +114,7 @@ final class InventorySync {
                 scan.missing.add(checked);
             }
         }
+        scan.census = page.store().equals(InventoryQuery.FIRST) ? page.census() : scan.census;
         scan.cursor = page.next();
         scan.recovering |= page.recovering();
         scan.restarted = page.restarted();
@@ -117,12 +128,17 @@ final class InventorySync {
     }
 
     void tick(Time now, Effects out) {
+        if (rescannedCensus != recovery.censusHash()) {
+            rescannedCensus = recovery.censusHash();
+            rescanNanos = 0;
+        }
         if (now.nanos() - askedAt >= rescanNanos) {
             List<Origin> peers = recovery.worthRescanning().stream()
                     .filter(peer -> !isPending(peer))
                     .toList();
             peers.forEach(peer -> linkUp(peer, now, out));
-            rescanNanos = peers.isEmpty() ? rescanNanos : Math.min(2 * rescanNanos, MAX_RESCAN_NANOS);
+            rescanNanos =
+                    peers.isEmpty() ? rescanNanos : Math.min(Math.max(RETRY_NANOS, 2 * rescanNanos), MAX_RESCAN_NANOS);
         }
         if (!scans.isEmpty()) {
             new LinkedHashMap<>(scans).forEach((peer, scan) -> advance(peer, scan, now, out));
@@ -136,7 +152,7 @@ final class InventorySync {
         }
         if (scan.missing.isEmpty() && scan.cursor == null) {
             scans.remove(peer);
-            recovery.synced(peer, !scan.recovering, scan.restarted);
+            recovery.synced(new RecoveryTracker.Peer(peer, !scan.recovering, scan.restarted, scan.census));
         } else if (!scan.missing.isEmpty() && now.nanos() - scan.retryAt >= 0) {
             scan.retryAt = now.nanos() + RETRY_NANOS;
             scan.missing.forEach(item -> stores.fetch(peer, item.name(), DotSet.of(item.context()), now, out));

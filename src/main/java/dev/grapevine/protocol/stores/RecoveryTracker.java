@@ -16,11 +16,18 @@ import java.util.function.Predicate;
  * intersect every such majority (Liskov and Cowling, "Viewstamped Replication Revisited", 2012, section 4.3). In a new
  * cluster no peer is recovered; there it syncs with every known member instead. A member that still has all that it
  * confirmed needs no peer, as long as the {@link Census} has a place for it.
+ *
+ * <p>An absent voter may be alive behind a partition. A member that takes its place therefore recovers once more, from
+ * peers that already know of the replacement. Every majority with the old voter then has a member that rejects it.
  */
 final class RecoveryTracker {
 
-    /** A linked peer whose state is applied here. */
-    private record Peer(Origin origin, boolean isRecovered, boolean isRestarted) {}
+    /**
+     * A linked peer whose state is applied here.
+     *
+     * @param censusHash the hash of its census when the sync began; 0 if it has none
+     */
+    record Peer(Origin origin, boolean isRecovered, boolean isRestarted, long censusHash) {}
 
     private final Origin self;
     private final WriterRegistry writers;
@@ -35,11 +42,14 @@ final class RecoveryTracker {
     private boolean recovered;
     private boolean left;
 
-    /** Whether this member has every write that it, or its previous run, has confirmed. */
+    /** Whether this member has every write that its previous run has confirmed, and may take a vacant place. */
     private boolean isIntact;
 
     /** Whether the cluster has continued without this member, which therefore replaces no absent one. */
     private boolean isReturning;
+
+    /** Whether this member has taken an absent voter's place, and has not recovered since. */
+    private boolean isReplacing;
 
     private boolean wasCounted;
 
@@ -74,26 +84,40 @@ final class RecoveryTracker {
         return left;
     }
 
-    void synced(Origin peer, boolean peerRecovered, boolean peerRestarted) {
-        synced.put(peer, new Peer(peer, peerRecovered, peerRestarted));
-        unlinked.remove(peer);
+    void synced(Peer peer) {
+        synced.put(peer.origin, peer);
+        unlinked.remove(peer.origin);
         evaluate();
     }
 
-    void linkDown(Origin peer) {
-        if (synced.remove(peer) != null && !recovered) {
-            unlinked.add(peer);
+    void linkDown(Origin origin) {
+        Peer peer = synced.remove(origin);
+        if (peer != null && !recovered && isInformed(peer)) {
+            unlinked.add(origin);
         }
     }
 
+    /** Records that this member is writing its replacement of an absent voter. */
+    void replacing() {
+        isReplacing = true;
+        isIntact = false;
+        recovered = false;
+        unlinked.clear();
+    }
+
+    private boolean isInformed(Peer peer) {
+        return !isReplacing || peer.censusHash == 0 || peer.censusHash == census.hash();
+    }
+
     /**
-     * Returns the peers to sync with again, because this member recovers if enough of them have recovered meanwhile.
+     * Returns the peers to sync with again, because this member recovers if enough of them have recovered, or learned of
+     * its replacement, meanwhile.
      */
     List<Origin> worthRescanning() {
         return recovered || !ready || synced.size() <= size() - majority()
                 ? List.of()
                 : synced.values().stream()
-                        .filter(peer -> !peer.isRecovered)
+                        .filter(peer -> !peer.isRecovered || !isInformed(peer))
                         .map(Peer::origin)
                         .toList();
     }
@@ -109,13 +133,12 @@ final class RecoveryTracker {
     }
 
     /**
-     * Returns how many members with stored state have yet to be synced with. Each new member, like this one, may stand
-     * for a missing one whose directory is lost.
+     * Returns how many members with stored state have yet to be synced with. Those that only a backup names are not
+     * awaited, because a restored cluster does not have their directories.
      */
     int unaccountedMembers() {
-        int fresh = 1 + count(peer -> !peer.isRestarted && !peer.isRecovered);
-        int missing = count(Peer::isRestarted) == 0 ? 0 : census.missing() - fresh;
-        return Math.max(0, Math.max(missing, writers.expected() - 1 - synced.size()));
+        int missing = count(Peer::isRestarted) == 0 ? 0 : census.missing();
+        return Math.max(missing, writers.expected() - 1 - synced.size());
     }
 
     /** Returns whether the expected members have started from backups or empty, so that no earlier member will return. */
@@ -178,16 +201,19 @@ final class RecoveryTracker {
     boolean hasSyncedWithEnough() {
         int size = size();
         int majority = size / 2 + 1;
-        if (count(peer -> peer.isRecovered && !census.hasLostVote(peer.origin)) > size - majority) {
+        if (count(peer -> peer.isRecovered && isInformed(peer) && !census.hasLostVote(peer.origin)) > size - majority) {
             return true;
         }
-        return count(peer -> true) + 1 >= Math.max(majority, Math.min(size, knownMembers() - unlinked.size()))
+        return count(this::isInformed) + 1 >= Math.max(majority, Math.min(size, knownMembers() - unlinked.size()))
                 && !(isReturning && census.mayAbsentBeMajority());
     }
 
     /** Returns whether a majority has restarted in its own directories, and the others have had their time to return. */
     private boolean hasOutwaitedTheRest() {
-        return census.isRestarted() && census.absentVoters() == 0 && count(Peer::isRestarted) + 1 >= majority();
+        return census.isRestarted()
+                && census.absentVoters() == 0
+                && count(Peer::isRestarted) + 1 >= majority()
+                && count(this::isInformed) + 1 >= writers.present();
     }
 
     /** A peer that has left no longer counts toward the size, although its link may still be open. */
@@ -200,7 +226,7 @@ final class RecoveryTracker {
     void evaluate() {
         if (recovered && !left && wasCounted && !isCounted() && census.isInUse()) {
             recovered = false; // the others replaced this member, or gave it up, during a partition
-            isIntact = true;
+            isIntact = false;
             isReturning = true;
         }
         if (ready && !recovered) {
@@ -211,6 +237,7 @@ final class RecoveryTracker {
         }
         wasCounted = recovered && census.get(self) != null && isCounted();
         if (recovered) {
+            isReplacing = false;
             unlinked.clear();
             reportedMembers = 0;
         }

@@ -177,7 +177,10 @@ public final class ConfirmationTracker {
                     case UNORDERED -> ". Another member wrote the same key, and that write may win";
                     default -> " in time";
                 };
-        String counts = ". Members required: " + result.needed() + "; confirmed: " + (confirmedBy.size() + 1) + " ("
+        String did = result.verdict() == Effect.Confirmed.Verdict.RECOVERING
+                ? "answered, with or without a vote"
+                : "confirmed";
+        String counts = ". Members required: " + result.needed() + "; " + did + ": " + (confirmedBy.size() + 1) + " ("
                 + names + ")";
         if (call.replicas.needsExpected()
                 && result.needed() > call.replicas.of(members.get().size(), expected)) {
