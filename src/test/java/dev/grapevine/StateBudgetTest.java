@@ -181,6 +181,21 @@ class StateBudgetTest {
     }
 
     @Test
+    void aJoinerWarnsWhileItIsStillReceivingTheState() {
+        fill(carts);
+        cluster.advance(Duration.ofSeconds(2));
+        cluster.crash(1);
+
+        List<String> lines = LogLines.of(StateBudget.class.getName(), () -> {
+            cluster.restart(1);
+            await(cluster.node(1).ready());
+            cluster.advance(Duration.ofSeconds(2));
+        });
+
+        assertThat(lines).singleElement().asString().contains("nearing its budget", "raise the heap", "Largest: []");
+    }
+
+    @Test
     void aBudgetBelowTheMinimumIsRejected() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Grapevine.builder("test").stateBudget(1000))

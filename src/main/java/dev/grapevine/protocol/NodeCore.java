@@ -585,6 +585,11 @@ public final class NodeCore {
         return stores.held(store);
     }
 
+    /** Returns the heap of the state that is being received, and is not in a store yet. */
+    public long stagedBytes() {
+        return stores.stagedBytes();
+    }
+
     /** Visits the names of the open stores. */
     public void forEachStore(Consumer<String> visitor) {
         stores.forEachStore(visitor);

@@ -572,6 +572,11 @@ public final class AntiEntropyCore {
         return store == null ? SortedTree.empty() : store.replica().map().entries();
     }
 
+    /** Returns the heap of the state that is being received, and is not in a store yet. */
+    public long stagedBytes() {
+        return stores.stagedBytes();
+    }
+
     /** Visits the names of the open stores. */
     public void forEachStore(Consumer<String> visitor) {
         stores.all().forEach(store -> visitor.accept(store.replica().name()));

@@ -157,6 +157,10 @@ final class IncomingTransfer {
         return now.nanos() - askedAt >= nanos;
     }
 
+    long weight() {
+        return staged.weight();
+    }
+
     /** Returns the transferred state, which is valid once the transfer is complete. */
     DotMap.Snapshot state() {
         return new DotMap.Snapshot(context == null ? CausalContext.EMPTY : context, staged);

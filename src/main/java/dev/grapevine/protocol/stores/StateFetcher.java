@@ -53,6 +53,8 @@ final class StateFetcher {
     /** The transfer's share of the window. A retry keeps it, because the sender detects a loss by an identical request. */
     private int share;
 
+    private long stagedBytes;
+
     StateFetcher(
             String name,
             AntiEntropySettings settings,
@@ -117,11 +119,17 @@ final class StateFetcher {
     private void end() {
         if (transfer != null) {
             window.release(share);
+            setStaged(0);
         }
         lastSession = transfer != null ? transfer.session() : comparison != null ? comparison.session() : lastSession;
         transfer = null;
         comparison = null;
         healing = null;
+    }
+
+    private void setStaged(long bytes) {
+        window.addStaged(bytes - stagedBytes);
+        stagedBytes = bytes;
     }
 
     private void ask(IncomingTransfer transfer, Time now, Effects out) {
@@ -176,6 +184,7 @@ final class StateFetcher {
             case BROKEN -> beginWhole(from, random.nextLong(), now, out);
             case EARLY -> {}
             case MORE -> {
+                setStaged(Math.max(0, current.weight() - map.entries().weight())); // held values are shared
                 window.release(share); // rebalances as other transfers start and end
                 share = window.acquire();
                 ask(current, now, out);

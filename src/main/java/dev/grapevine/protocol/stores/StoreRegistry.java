@@ -159,6 +159,10 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
         return outdatedHorizons;
     }
 
+    long stagedBytes() {
+        return window.stagedBytes();
+    }
+
     Journal journal() {
         return journal;
     }

@@ -14,6 +14,16 @@ final class TransferWindow {
 
     private int transfers;
     private int granted;
+    private long stagedBytes;
+
+    /** Returns the heap that the transfers in progress add to their stores. */
+    long stagedBytes() {
+        return stagedBytes;
+    }
+
+    void addStaged(long bytes) {
+        stagedBytes += bytes;
+    }
 
     /** Starts a transfer and returns its share, which is at least one chunk. */
     int acquire() {

@@ -9,7 +9,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The heap budget of all stores and enqueued jobs. Every member holds all of them, so without a budget all members would
- * run out of memory together. Thread-safe, except for {@link #report}.
+ * run out of memory together. Thread-safe, except for the methods that log.
  */
 public final class StateBudget {
 
@@ -21,6 +21,7 @@ public final class StateBudget {
     private static final double RECOVERY_SHARE = 0.7;
 
     private static final String SETTING = "stateBudget, grapevine.state.budget";
+    private static final String REMEDY = "Remove entries, drop a store, or raise the heap or the budget of all members";
 
     private final long limit;
     private final LongSupplier stored;
@@ -73,31 +74,43 @@ public final class StateBudget {
     public String refuse() {
         hasRefused = true;
         return "the replicated state takes " + (queued.getAsLong() + used()) + " of its " + limit + " bytes (" + SETTING
-                + "). Remove entries, drop a store, or raise the heap or the budget of all members";
+                + "). " + REMEDY;
     }
 
-    /** Notifies the observer of a change, and logs the crossing of a threshold. Runs on the event loop. */
-    public void report(Supplier<String> node, Supplier<String> largest) {
-        long used = used();
-        if (used != reported) {
-            reported = used;
-            observer.stateSizeChanged(used, limit);
-        }
+    /**
+     * Warns once of a state that nears the budget. Runs on the event loop.
+     *
+     * @param staged the heap of the state that is being received
+     */
+    public void warnIfHigh(long staged, Supplier<String> node, Supplier<String> largest) {
+        long used = used() + staged;
         if (used >= limit * WARNING_SHARE && !isHighLogged) {
             isHighLogged = true;
             log.warn(
-                    "{}: the replicated state is nearing its budget: {} of {} bytes ({}). Largest: {}",
+                    "{}: the replicated state is nearing its budget: {} of {} bytes ({}). Other members' writes are applied beyond it,"
+                            + " until the heap runs out. {}. Largest: {}",
                     node.get(),
                     used,
                     limit,
                     SETTING,
+                    REMEDY,
                     largest.get());
+        }
+    }
+
+    /** Notifies the observer of a change, and logs refusals and the recovery. Runs on the event loop. */
+    public void report(long staged, Supplier<String> node) {
+        long used = used();
+        boolean hasShrunk = used < reported; // a received state counts nowhere while it is merged
+        if (used != reported) {
+            reported = used;
+            observer.stateSizeChanged(used, limit);
         }
         if (hasRefused && !isFullLogged) {
             isFullLogged = true;
             log.warn("{}: refusing writes that grow the state: {}", node.get(), refuse());
         }
-        if (used < limit * RECOVERY_SHARE && isHighLogged) {
+        if (hasShrunk && used + staged < limit * RECOVERY_SHARE && isHighLogged) {
             isHighLogged = false;
             isFullLogged = false;
             hasRefused = false;

@@ -56,7 +56,7 @@ final class NodeLoop {
         this.admission = admission;
         this.tickNanos = settings.tickInterval().toNanos();
         this.core = new NodeCore(self, settings, environment.random(), environment.now());
-        this.timers = new NodeTimers(node, links);
+        this.timers = new NodeTimers(node, links, core::stagedBytes);
         this.gossip =
                 new GossipRoundPipeline(settings.tickInterval(), eventLoop, environment.nanos(), this::untilRound);
         this.membership = new MembershipPipeline(self.origin(), node.views(), node.log(), node.observer());
@@ -105,6 +105,7 @@ final class NodeLoop {
 
     private void dispatch(Step step) {
         dispatcher.dispatch(step.effects());
+        timers.checkBudget();
         if (step.input() instanceof Input.Tick) {
             timers.tick(step.time());
         }

@@ -6,6 +6,7 @@ import dev.grapevine.runtime.link.PeerLinks;
 import dev.grapevine.runtime.store.StoreViews;
 import dev.grapevine.runtime.topic.AcknowledgeTimeouts;
 import dev.grapevine.runtime.topic.Backlog;
+import java.util.function.LongSupplier;
 
 /** Runs the periodic work of the runtime at each gossip round, so that a node needs only one timer. */
 final class NodeTimers {
@@ -21,16 +22,18 @@ final class NodeTimers {
     private final PeerLinks links;
     private final StoreViews stores;
     private final StateBudget budget;
+    private final LongSupplier staged;
     private long lastTick;
     private long lastWeighed;
 
-    NodeTimers(NodeComponents node, PeerLinks links) {
+    NodeTimers(NodeComponents node, PeerLinks links, LongSupplier staged) {
         this.acknowledgements = node.acknowledgements();
         this.backlog = node.backlog();
         this.log = node.log();
         this.links = links;
         this.stores = node.views().stores();
         this.budget = node.budget();
+        this.staged = staged;
     }
 
     void tick(Time now) {
@@ -43,7 +46,12 @@ final class NodeTimers {
             lastWeighed = now.nanos();
             stores.weighAll();
         }
-        budget.report(log::node, stores.catalog()::largest);
+        budget.report(staged.getAsLong(), log::node);
+    }
+
+    /** Runs after every step, because a state transfer can fill the heap between two ticks. */
+    void checkBudget() {
+        budget.warnIfHigh(staged.getAsLong(), log::node, stores.catalog()::largest);
     }
 
     /** Returns the nanoseconds until this work needs the next tick; not positive if it is overdue. */

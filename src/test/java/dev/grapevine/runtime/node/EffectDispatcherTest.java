@@ -52,7 +52,7 @@ class EffectDispatcherTest {
     private final PeerLinks links = fixture.links;
     private final EffectDispatcher dispatcher =
             new EffectDispatcher(SELF, fixture.node, loop, links, fixture.admission());
-    private final NodeTimers timers = new NodeTimers(fixture.node, links);
+    private final NodeTimers timers = new NodeTimers(fixture.node, links, () -> 0);
 
     /** As the transport does, writes at once and flushes at the end of the turn. */
     private final Link peer = new Link() {
