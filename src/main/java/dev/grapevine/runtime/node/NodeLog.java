@@ -254,7 +254,10 @@ final class NodeLog {
         if (seekingSince != null && nanos.getAsLong() - seekingSince >= SEED_WARNING_DELAY.toNanos()) {
             seekingSince = null;
             if (!refused && !refusals.wasRefused()) {
-                log.warn("{}: no seed is reachable yet, retrying: {}", node, seeds);
+                log.warn(
+                        "{}: no seed is reachable yet, retrying: {}",
+                        node,
+                        seeds.isEmpty() ? "the lookup has found no address" : seeds);
             }
         }
     }

@@ -66,6 +66,15 @@ class NodeLogTest {
     }
 
     @Test
+    void theSeedWarningSaysThatNoAddressWasFound() {
+        log.seedsChanged(List.of());
+        log.joinChanged(new Effect.JoinChanged(JoinState.SEEKING));
+        nanos += NodeLog.SEED_WARNING_DELAY.toNanos();
+        log.tick();
+        assertThat(lines()).singleElement().asString().endsWith("retrying: the lookup has found no address");
+    }
+
+    @Test
     void whoFindsItsClusterWithinTwoSecondsWarnsOfNothing() {
         log.joinChanged(new Effect.JoinChanged(JoinState.SEEKING));
         log.joinChanged(new Effect.JoinChanged(JoinState.JOINED));
