@@ -6,6 +6,7 @@ import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.crdt.TypedValue;
 import dev.grapevine.protocol.step.StoredState;
+import dev.grapevine.runtime.store.StoreCatalog;
 import dev.grapevine.runtime.store.StoreType;
 import dev.grapevine.runtime.support.LogSanitizer;
 import dev.grapevine.storage.StorageException;
@@ -49,9 +50,12 @@ public final class StorageInspector {
                     bytes += sibling.value().length();
                 }
             }
-            String type = StoreType.labelOf(
-                    store.store(), entries.at(0).getValue().winner().value());
-            return new Row(TypedValue.name(store.store()), type, entries.size(), bytes);
+            String name = TypedValue.name(store.store());
+            String type = StoreCatalog.isInternal(name)
+                    ? "internal"
+                    : StoreType.labelOf(
+                            store.store(), entries.at(0).getValue().winner().value());
+            return new Row(name, type, entries.size(), bytes);
         }
 
         Row plus(Row other) {

@@ -22,6 +22,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class StorageInspectorTest {
@@ -101,6 +103,7 @@ class StorageInspectorTest {
         assertThat(command.waitFor()).as(printed).isZero();
         assertThat(printed.lines().map(line -> line.replaceAll(" +", " ")))
                 .containsSubsequence("TYPE ENTRIES BYTES STORE", "map 2 15 carts", "set 1 4 größen")
+                .anyMatch(line -> line.matches("internal .* grapevine.replicas"))
                 .endsWith("intact");
         assertThat(printed).contains("cluster shop, ");
         node.map("carts", Codecs.utf8()).put("eve", "milk").block(PATIENCE);
@@ -140,6 +143,24 @@ class StorageInspectorTest {
 
         assertThat(inspect(directory)).isEqualTo(1);
         assertThat(output.toString()).contains("0000000001-*.log is missing");
+    }
+
+    @Test
+    @DisabledOnOs(OS.WINDOWS)
+    void aDirectoryWhoseLogsWereAllDeletedExitsWithOne() throws IOException {
+        stop();
+        Path log = firstFile();
+        Files.delete(log);
+
+        assertThat(inspect(directory)).isEqualTo(1);
+        assertThat(output.toString()).contains(log + " is missing");
+    }
+
+    @Test
+    void aPathThatIsNoDirectoryIsExplained() throws IOException {
+        assertThat(List.of(inspect(root.resolve("absent")), inspect(firstFile())))
+                .containsOnly(2);
+        assertThat(output.toString()).contains("absent: No such file or directory", ".log: Not a directory");
     }
 
     @Test

@@ -110,7 +110,7 @@ final class StorageScenario {
 
     private void disturbDisk(int member) {
         if (!workload.isBound(member)) {
-            return; // a failure would fail the start
+            return; // the faults are for a running member; crashLoop interrupts starts
         }
         workload.diskFault(member);
         SimulatedDisk disk = cluster.disk(member);

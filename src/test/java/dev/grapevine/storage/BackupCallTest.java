@@ -125,6 +125,18 @@ class BackupCallTest extends StoredNodes {
     }
 
     @Test
+    void aPathInsideABackupIsRefused() throws IOException {
+        Grapevine node = start(inMemory());
+        backUp(node, "backup");
+
+        assertThatThrownBy(() -> backUp(node, "backup/inner"))
+                .isInstanceOf(StorageException.class)
+                .hasMessageContaining("inside the storage directory");
+
+        assertThat(files("backup")).hasSize(1);
+    }
+
+    @Test
     void aFailedBackupLeavesNothingAndTheNextOneSucceeds() throws IOException {
         Grapevine node = start(inMemory());
         Files.writeString(root.resolve("file"), "text");

@@ -58,9 +58,17 @@ class DirectoryTest extends StoredNodes {
     void aFileInPlaceOfTheDirectoryIsRefusedAndLeftUnchanged(String path) throws IOException {
         Path file = Files.writeString(root.resolve("file"), "notes");
 
-        assertRefused(stored(path), file.toString(), "directory");
+        assertRefused(stored(path), file.toString(), "Not a directory");
 
         assertThat(file).hasContent("notes");
+    }
+
+    @Test
+    @DisabledOnOs(OS.WINDOWS)
+    void aLinkToAnAbsentDirectoryIsRefused() throws IOException {
+        Path link = Files.createSymbolicLink(root.resolve("link"), root.resolve("unmounted"));
+
+        assertRefused(stored("link"), link.toString(), "symbolic link does not exist");
     }
 
     @Test

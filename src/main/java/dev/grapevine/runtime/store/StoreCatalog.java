@@ -42,7 +42,7 @@ public final class StoreCatalog {
     private final Map<String, Stats> stores = new ConcurrentHashMap<>();
     private final AtomicLong bytes = new AtomicLong();
 
-    static boolean isInternal(String name) {
+    public static boolean isInternal(String name) {
         return INTERNAL.contains(name);
     }
 

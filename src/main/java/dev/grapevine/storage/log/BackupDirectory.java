@@ -33,8 +33,8 @@ public final class BackupDirectory {
             disk.createDirectory(partial);
             FileName name = new FileName(1, false, salt, "");
             try {
-                long bytes =
-                        writeSnapshot(new DiskAccess(disk), name, new FileHeader(cluster, self, LogEnd.NONE), stores);
+                long bytes = writeSnapshot(
+                        new DiskAccess(disk), name, new FileHeader(cluster, self, LogEnd.NO_BACKUP), stores);
                 Files.move(partial, absolute);
                 new FileDisk(Objects.requireNonNull(absolute.getParent())).syncDirectory();
                 return bytes;
@@ -56,10 +56,17 @@ public final class BackupDirectory {
         for (Path parent = existing == null ? null : existing.toRealPath();
                 parent != null;
                 parent = parent.getParent()) {
-            if (Files.exists(parent.resolve(DirectoryLock.NAME))) {
+            if (Files.exists(parent.resolve(DirectoryLock.NAME)) || isBackup(parent)) {
                 throw new IOException("it is inside the storage directory " + parent + ". Name one outside it");
             }
         }
+    }
+
+    private static boolean isBackup(Path directory) throws IOException {
+        return Files.isDirectory(directory)
+                && Files.isReadable(directory)
+                && new FileDisk(directory)
+                        .list().stream().map(FileName::parse).anyMatch(name -> name != null && name.isBackup());
     }
 
     private static long writeSnapshot(DiskAccess disk, FileName name, FileHeader header, List<StoredState> stores) {

@@ -13,6 +13,8 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,12 +46,23 @@ final class DirectoryLoader {
             boolean hasHoles,
             @Nullable StorageException writeFailure) {
 
+        /** Returns the end of the valid blocks of the newest file. */
         RunRecord.Position end() {
+            return position(Tail::to);
+        }
+
+        /** Returns the part of those that a power cut cannot take. */
+        RunRecord.Position synced() {
+            return position(last -> Math.min(last.from, last.to));
+        }
+
+        private RunRecord.Position position(ToLongFunction<Tail> offset) {
             if (files.isEmpty()) {
                 return RunRecord.Position.EMPTY;
             }
             Map.Entry<FileName, Long> newest = files.lastEntry();
-            long length = tail != null && tail.log.equals(newest.getKey()) ? tail.to : newest.getValue();
+            long length =
+                    tail != null && tail.log.equals(newest.getKey()) ? offset.applyAsLong(tail) : newest.getValue();
             return new RunRecord.Position(newest.getKey().withSuffix(""), length);
         }
     }
@@ -58,6 +71,7 @@ final class DirectoryLoader {
     record Tail(FileName log, long from, long to) {}
 
     private final DiskAccess disk;
+    private final RunRecord.Position reached;
     private final LoadListener listener;
     private final RecordReader records = new RecordReader();
     private final TreeMap<FileName, Long> files = new TreeMap<>();
@@ -75,8 +89,14 @@ final class DirectoryLoader {
     private long read;
     private long total;
 
-    /** Without a cluster, it is that of the first file. */
-    DirectoryLoader(DiskAccess disk, @Nullable String cluster, LoadListener listener) {
+    /**
+     * Creates a loader.
+     *
+     * @param cluster null for that of the first file
+     * @param reached what the last run has synced, which no file can tell about the newest one
+     */
+    DirectoryLoader(DiskAccess disk, @Nullable String cluster, RunRecord.Position reached, LoadListener listener) {
+        this.reached = reached;
         this.disk = disk;
         this.cluster = cluster;
         this.listener = listener;
@@ -97,12 +117,11 @@ final class DirectoryLoader {
             replay.recordsLost();
         }
         later.forEach(this::replayFile);
-        List<String> damaged = new ArrayList<>();
-        String missing = damage.isEmpty() ? gap : null;
-        if (missing != null) {
-            listener.missing(missing);
-            damaged.add(missing);
-        }
+        List<String> missing = Stream.of(damage.isEmpty() ? gap : null, missingNewestFile())
+                .filter(Objects::nonNull)
+                .toList();
+        missing.forEach(listener::missing);
+        List<String> damaged = new ArrayList<>(missing);
         names.stream().filter(DirectoryLoader::isTemporary).forEach(name -> tryToWrite(() -> disk.delete(name)));
         damage.forEach(this::keepDamaged);
         files.keySet().stream().filter(FileName::isDamaged).map(disk::locate).forEach(damaged::add);
@@ -110,7 +129,7 @@ final class DirectoryLoader {
         if (replay.skipped() > 0) {
             listener.skipped(replay.skipped());
         }
-        boolean hasHoles = missing != null || !damage.isEmpty() || replay.skipped() > 0;
+        boolean hasHoles = !missing.isEmpty() || !damage.isEmpty() || replay.skipped() > 0;
         return new Content(replay.result(), files, base, writers, lastWriter, tail, damaged, hasHoles, writeFailure);
     }
 
@@ -136,9 +155,11 @@ final class DirectoryLoader {
         try (BlockReader blocks = new BlockReader(disk, name, null)) {
             files.put(name, blocks.size());
             ByteBuffer first = blocks.read();
+            Origin previousWriter = lastWriter;
             lastWriter = null;
             if (first != null) {
                 FileHeader header = checkedHeader(name, first);
+                checkContinuesBackup(name, header, previousWriter);
                 writers.add(header.writer());
                 lastWriter = header.writer();
                 LogEnd end = header.previous();
@@ -148,6 +169,20 @@ final class DirectoryLoader {
                         .filter(previous -> !end.equals(LogEnd.NONE) && previous.salt() == end.salt())
                         .ifPresent(previous -> syncedLengths.put(previous, end.length()));
             }
+        }
+    }
+
+    /** Release 0.3.0 does not mark its files, but every run takes an epoch above those that it has loaded. */
+    private void checkContinuesBackup(FileName name, FileHeader header, @Nullable Origin previousWriter) {
+        FileName previous = files.lowerKey(name);
+        if (previous != null
+                && previous.isBackup()
+                && (header.previous().equals(LogEnd.NO_BACKUP)
+                        || (previousWriter != null && header.writer().epoch() <= previousWriter.epoch()))) {
+            throw refusal(
+                    previous,
+                    "it is a backup, and " + name + " holds other state. To restore a backup, empty the directory and"
+                            + " copy it again. To keep the earlier state, delete the file that was copied in");
         }
     }
 
@@ -207,6 +242,9 @@ final class DirectoryLoader {
             tryToWrite(blocks::sync); // later writes will depend on its content
             if (name.isLog()) {
                 tail = new Tail(name, blocks.synced(), blocks.offset());
+                if (length == null && name.equals(reached.file()) && blocks.offset() < reached.length()) {
+                    blocks.markDamaged();
+                }
             } else if (!isEnded || replay.skipped() > skipped) {
                 blocks.markDamaged();
             }
@@ -248,6 +286,13 @@ final class DirectoryLoader {
             expected = name.generation() + 1;
         }
         return null;
+    }
+
+    /** A later file, or one of the same generation by a release that keeps no record, has taken its place. */
+    private @Nullable String missingNewestFile() {
+        FileName file = reached.file();
+        FileName lowest = new FileName(file.generation(), file.isLog(), Integer.MIN_VALUE, "");
+        return file.generation() > 0 && files.ceilingKey(lowest) == null ? disk.locate(file) : null;
     }
 
     private void keepDamaged(FileName name, long offset) {

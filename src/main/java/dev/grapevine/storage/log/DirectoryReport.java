@@ -31,12 +31,14 @@ public record DirectoryReport(
 
     private static DirectoryReport read(DiskAccess disk) {
         List<String> present = disk.get("list", DiskAccess.DIRECTORY, disk.disk()::list);
-        if (present.isEmpty()) {
+        RunRecord last = RunRecord.decode(disk.get("identify", DiskAccess.DIRECTORY, disk.disk()::readIdentity));
+        RunRecord.Position reached = RunRecord.reachedBy(last);
+        if (present.isEmpty() && reached.equals(RunRecord.Position.EMPTY)) {
             throw new StorageException(
                     "Cannot read " + disk.locate(DiskAccess.DIRECTORY) + ": it has no logs or snapshots", null);
         }
         Problems problems = new Problems(present.stream().map(disk::locate).toList(), new ArrayList<>());
-        DirectoryLoader loader = new DirectoryLoader(disk, null, problems);
+        DirectoryLoader loader = new DirectoryLoader(disk, null, reached, problems);
         DirectoryLoader.Content content = loader.load();
         FileName base = content.base();
         long bytes = 0;

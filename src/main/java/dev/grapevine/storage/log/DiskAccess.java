@@ -5,6 +5,9 @@ import dev.grapevine.storage.StorageException;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
+import java.util.Map;
 import java.util.Objects;
 
 /** Calls a disk, and turns its errors into exceptions that name the file. */
@@ -20,6 +23,12 @@ record DiskAccess(Disk disk) {
 
     /** Stands for the directory itself in place of a file's name. */
     static final String DIRECTORY = "";
+
+    /** These exceptions carry only a path. */
+    private static final Map<Class<?>, String> REASONS = Map.of(
+            AccessDeniedException.class, "Permission denied",
+            NoSuchFileException.class, "No such file or directory",
+            NotDirectoryException.class, "Not a directory");
 
     <T> T get(String verb, Object file, Query<T> query) {
         try {
@@ -40,7 +49,7 @@ record DiskAccess(Disk disk) {
     private static String reason(IOException failure, String path) {
         String type = failure.getClass().getSimpleName();
         if (failure instanceof FileSystemException refusal) {
-            String reason = refusal instanceof AccessDeniedException ? "Permission denied" : refusal.getReason();
+            String reason = REASONS.getOrDefault(refusal.getClass(), refusal.getReason());
             String file = refusal.getFile();
             return (reason == null ? type : reason) + (file == null || file.equals(path) ? "" : " (" + file + ")");
         }

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
@@ -71,7 +72,10 @@ public final class FileDisk implements Disk {
             FileModes.createDirectory(path);
         } catch (FileAlreadyExistsException existing) {
             if (!Files.isDirectory(path)) { // otherwise another node has just created a common parent
-                throw new NotDirectoryException(path.toString());
+                throw Files.exists(path)
+                        ? new NotDirectoryException(path.toString())
+                        : new FileSystemException(
+                                path.toString(), null, "The target of the symbolic link does not exist");
             }
         }
         sync(parent);

@@ -47,6 +47,11 @@ record FileName(long generation, boolean isLog, int salt, String suffix) impleme
         return new FileName(generation, isLog, salt, other);
     }
 
+    /** A node's own snapshots begin with generation 2. */
+    boolean isBackup() {
+        return generation == 1 && !isLog && suffix.isEmpty();
+    }
+
     boolean isDamaged() {
         return suffix.equals(DAMAGED);
     }

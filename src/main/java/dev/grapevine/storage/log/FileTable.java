@@ -41,6 +41,11 @@ final class FileTable {
         return bytes(name -> true);
     }
 
+    boolean isBasedOnBackup() {
+        FileName newest = base;
+        return newest != null && newest.isBackup();
+    }
+
     long snapshotBytes() {
         FileName newest = base;
         return newest == null ? 0 : sizes.getOrDefault(newest, 0L);

@@ -24,6 +24,7 @@ final class FrozenDisk implements Disk {
 
     private final Path directory;
     private final Map<String, DiskFile> files = new TreeMap<>();
+    private byte[] identity = new byte[0];
 
     FrozenDisk(Path directory) {
         this.directory = directory.toAbsolutePath();
@@ -32,6 +33,7 @@ final class FrozenDisk implements Disk {
     /** Opens the files. */
     @Override
     public void lock() throws IOException {
+        identity = new IdentityFiles(directory).read(); // first, because a running node advances it
         for (int attempt = 1; ; attempt++) {
             try {
                 openAll();
@@ -74,6 +76,11 @@ final class FrozenDisk implements Disk {
     @Override
     public List<String> list() {
         return List.copyOf(files.keySet());
+    }
+
+    @Override
+    public byte[] readIdentity() {
+        return identity.clone();
     }
 
     @Override

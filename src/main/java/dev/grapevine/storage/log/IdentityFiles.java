@@ -12,7 +12,6 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -20,8 +19,6 @@ import org.slf4j.LoggerFactory;
  * which never changes. It is overwritten in place, which needs no free space. Used by one thread at a time.
  */
 final class IdentityFiles {
-
-    private static final Logger log = LoggerFactory.getLogger(IdentityFiles.class);
 
     private static final String ANCHOR = "grapevine.id";
     private static final String RECORD = "grapevine.run";
@@ -83,10 +80,8 @@ final class IdentityFiles {
         this.directory = directory;
     }
 
+    /** Uses no other library, because the offline command calls it. */
     byte[] read() {
-        if (!FileModes.isUnix(directory)) {
-            return new byte[0];
-        }
         try {
             Path file = directory.resolve(RECORD);
             ByteBuffer in = ByteBuffer.wrap(Files.size(file) == FILE_BYTES ? Files.readAllBytes(file) : new byte[0]);
@@ -96,10 +91,10 @@ final class IdentityFiles {
                 int length = in.getShort();
                 return Arrays.copyOfRange(in.array(), in.position(), in.position() + length);
             }
-        } catch (IOException failure) {
-            log.debug("{} has no identity", directory, failure);
+            return new byte[0];
+        } catch (IOException | UnsupportedOperationException absentOrNotUnix) {
+            return new byte[0];
         }
-        return new byte[0];
     }
 
     private static int checksum(byte[] content) {
@@ -122,10 +117,11 @@ final class IdentityFiles {
         } catch (IOException failure) {
             close();
             Files.deleteIfExists(directory.resolve(ANCHOR));
-            log.warn(
-                    "Cannot record the identity of {}; the next start treats it as restored. {}",
-                    directory,
-                    failure.toString());
+            LoggerFactory.getLogger(IdentityFiles.class)
+                    .warn(
+                            "Cannot record the identity of {}; the next start treats it as restored. {}",
+                            directory,
+                            failure.toString());
         }
     }
 

@@ -9,7 +9,7 @@ public interface LoadListener {
     /** Reports a file that is damaged from an offset on, under the name that it is kept by. */
     void damaged(String file, long offset);
 
-    /** Reports a log that should exist. */
+    /** Reports a file that should exist. */
     void missing(String file);
 
     /** Reports the number of changes that were left out because they depend on lost ones. */

@@ -18,9 +18,14 @@ record RunRecord(DirectoryId id, Origin run, boolean isComplete, Position reache
     private static final byte VERSION = 1;
     private static final int BYTES = 63;
 
-    /** The end of the valid blocks of the newest file. */
+    /** An offset in the newest file. */
     record Position(FileName file, long length) {
         static final Position EMPTY = new Position(new FileName(0, false, 0, ""), 0);
+    }
+
+    /** Returns how far the files must reach, given the record that was found with them. */
+    static Position reachedBy(@Nullable RunRecord previous) {
+        return previous == null ? Position.EMPTY : previous.reached;
     }
 
     /** Returns the identity of loaded files, given the record that was found with them. */

@@ -82,7 +82,10 @@ public final class StateDirectory {
         this.startFailure = content.writeFailure();
         writeRecord(false);
         try {
-            this.log = startFailure == null ? createLog(content.tail()) : null;
+            if (startFailure == null) {
+                this.log = createLog(content.tail());
+                recordPosition();
+            }
         } catch (StorageException failure) {
             this.startFailure = failure;
         }
@@ -107,14 +110,15 @@ public final class StateDirectory {
         access.run("use the storage directory", DiskAccess.DIRECTORY, disk::lock);
         boolean isOpen = false;
         try {
-            DirectoryLoader.Content content = new DirectoryLoader(access, cluster, listener).load();
             RunRecord previous = RunRecord.decode(access.get("identify", DiskAccess.DIRECTORY, disk::readIdentity));
+            DirectoryLoader.Content content =
+                    new DirectoryLoader(access, cluster, RunRecord.reachedBy(previous), listener).load();
             long now = nanos.getAsLong();
             Origin self = successor(candidate.get(), content, previous, now);
             // The epoch and the clock keep equally seeded runs apart.
             RandomGenerator ids = new SplittableRandom(random.nextLong() ^ self.epoch() ^ Long.reverse(now));
             RunRecord record = new RunRecord(
-                    RunRecord.identify(previous, content, ids), self, policy == SyncPolicy.ALWAYS, content.end());
+                    RunRecord.identify(previous, content, ids), self, policy == SyncPolicy.ALWAYS, content.synced());
             Opened opened = new Opened(new StateDirectory(access, cluster, record, random, content), content.stores());
             isOpen = true;
             return opened;
@@ -180,7 +184,9 @@ public final class StateDirectory {
             created.begin(new FileHeader(
                     cluster,
                     self,
-                    previous == null ? LogEnd.NONE : new LogEnd(previous.log().salt(), previous.from())));
+                    previous == null
+                            ? withoutPreviousLog()
+                            : new LogEnd(previous.log().salt(), previous.from())));
             if (previous != null && previous.to() > previous.from()) {
                 copy(previous, created.file());
             }
@@ -192,6 +198,10 @@ public final class StateDirectory {
             throw failure;
         }
         return created;
+    }
+
+    private LogEnd withoutPreviousLog() {
+        return files.isBasedOnBackup() ? LogEnd.NONE : LogEnd.NO_BACKUP;
     }
 
     private void copy(DirectoryLoader.Tail tail, BlockWriter target) {
@@ -309,13 +319,16 @@ public final class StateDirectory {
         log().sync();
         files.resize(log().file().name(), log().file().length());
         recordPosition();
-        disk.run("record the identity of", DiskAccess.DIRECTORY, () -> disk.disk()
-                .updateIdentity(record.encode()));
+    }
+
+    private RunRecord.Position position() {
+        return new RunRecord.Position(log().file().name(), log().file().synced());
     }
 
     private void recordPosition() {
-        record = record.at(
-                new RunRecord.Position(log().file().name(), log().file().synced()));
+        record = record.at(position());
+        disk.run("record the identity of", DiskAccess.DIRECTORY, () -> disk.disk()
+                .updateIdentity(record.encode()));
     }
 
     private void writeRecord(boolean isFinal) {
@@ -332,6 +345,7 @@ public final class StateDirectory {
     public SnapshotWriter rotate(List<StoredState> stores) {
         SnapshotWriter snapshot = nextSnapshot(stores);
         log = nextLog();
+        recordPosition();
         return snapshot;
     }
 
@@ -347,7 +361,7 @@ public final class StateDirectory {
         long bytes = nextSnapshot(stores).writeAll();
         log = nextLog();
         verify();
-        recordPosition();
+        record = record.at(position());
         writeRecord(false); // the directory may be another one
         startFailure = null;
         return bytes;
@@ -358,7 +372,7 @@ public final class StateDirectory {
         generation++;
         needsSnapshot = false;
         FileName name = new FileName(generation, false, random.nextInt(), "");
-        return new SnapshotWriter(disk, files, name, new FileHeader(cluster, self, LogEnd.NONE), stores);
+        return new SnapshotWriter(disk, files, name, new FileHeader(cluster, self, withoutPreviousLog()), stores);
     }
 
     private void closeLog() {

@@ -114,6 +114,108 @@ class DirectoryIdentityTest {
     }
 
     @ParameterizedTest
+    @CsvSource({
+        "rm a/0000000002-*.log, true",
+        "rm a/0000000002-*.log, false",
+        "rm a/*.log, true",
+        "truncate -s 200 a/0000000002-*.log, true",
+        "truncate -s 200 a/0000000002-*.log, false",
+        "truncate -s 0 a/0000000002-*.log, true"
+    })
+    void theLossOfTheNewestLogIsReportedOnceAndEndsTheIdentity(String loss, boolean stops) throws Exception {
+        nextId();
+        DirectoryId id = run(SyncPolicy.ALWAYS, stops);
+        shell(loss);
+        String log = root.resolve("a/0000000002-").toString();
+        assertThat(DirectoryReport.read(root.resolve("a")).problems())
+                .singleElement()
+                .asString()
+                .startsWith(log);
+
+        Start next = start(SyncPolicy.ALWAYS);
+        assertThat(next.reports).singleElement().asString().contains(log);
+        assertThat(next.directory.damagedFiles()).singleElement().asString().startsWith(log);
+        assertThat(next.directory.id().history()).isNotEqualTo(id.history());
+        next.snapshot(next.stores);
+        next.directory.close(true);
+
+        shell("rm -f a/*.damaged");
+        assertNothingIsReported();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aDeletedLogIsReportedAlthoughNoWriteToItWasSynced(boolean followsSnapshot) throws Exception {
+        Start run = start(SyncPolicy.NEVER);
+        if (followsSnapshot) {
+            run.snapshot(history.state());
+        }
+        history.write("s", 1, "a", "1").appendTo(run);
+        run.directory.close(false);
+        shell("rm $(ls a/*.log | tail -1)");
+
+        assertThat(DirectoryReport.read(root.resolve("a")).problems())
+                .singleElement()
+                .asString()
+                .endsWith(".log is missing");
+    }
+
+    @Test
+    void theLossOfAnUnsyncedTailIsNotReportedEvenAfterAStartThatCouldNotMoveIt() throws Exception {
+        Start run = start(SyncPolicy.EVERY_SECOND);
+        history.play(BATCHES, run);
+        history.write("s", 1, "unsynced", "1").appendTo(run);
+        run.directory.close(false);
+        start(fullDisk(), SyncPolicy.EVERY_SECOND).directory.close(false);
+        shell("truncate -s -1 a/*.log");
+
+        assertNothingIsReported();
+    }
+
+    @Test
+    void aCompactionByAReleaseWithoutIdentitiesIsNotReported() throws Exception {
+        run(SyncPolicy.ALWAYS, true);
+        MemoryDisk older = copyToMemory();
+        Start rollback = start(older, SyncPolicy.ALWAYS);
+        rollback.snapshot(rollback.stores);
+        rollback.snapshot(rollback.stores);
+        shell("rm a/*.log");
+        for (String name : older.list()) {
+            Files.write(root.resolve("a").resolve(name), older.get(name));
+        }
+
+        assertNothingIsReported();
+    }
+
+    private void assertNothingIsReported() {
+        assertThat(DirectoryReport.read(root.resolve("a")).problems()).isEmpty();
+        Start next = start(SyncPolicy.ALWAYS);
+        next.directory.close(true);
+        assertThat(next.reports).isEmpty();
+        assertThat(next.directory.damagedFiles()).isEmpty();
+    }
+
+    private MemoryDisk copyToMemory() throws IOException {
+        MemoryDisk copy = new MemoryDisk();
+        for (String name : new FileDisk(root.resolve("a")).list()) {
+            if (FileName.parse(name) != null) {
+                copy.put(name, Files.readAllBytes(root.resolve("a").resolve(name)));
+            }
+        }
+        return copy;
+    }
+
+    private Disk fullDisk() {
+        InterceptedDisk full = new InterceptedDisk(root.resolve("a"));
+        full.intercept((operation, file) -> {
+            if (operation == InterceptedDisk.Operation.APPEND) {
+                throw new IOException("No space left on device");
+            }
+        });
+        return full;
+    }
+
+    @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aMoveAndAnFsGroupKeepTheIdentity(boolean stops) throws Exception {
         shell("mkdir a; chmod 2770 a");
@@ -164,11 +266,7 @@ class DirectoryIdentityTest {
     @Test
     void aDirectoryThatAReleaseWithoutIdentitiesHasUsedIsNew() throws IOException {
         DirectoryId id = run(SyncPolicy.ALWAYS, true);
-        MemoryDisk older = new MemoryDisk();
-        FileDisk disk = new FileDisk(root.resolve("a"));
-        for (String name : disk.list()) {
-            older.put(name, Files.readAllBytes(root.resolve("a").resolve(name)));
-        }
+        MemoryDisk older = copyToMemory();
         start(older, SyncPolicy.ALWAYS);
         String log = older.named(".log").get(1);
         Files.write(root.resolve("a").resolve(log), older.get(log));
@@ -178,12 +276,7 @@ class DirectoryIdentityTest {
     @Test
     void aRunOnAFullDiskKeepsTheDirectoryAndItsEpochIsNotTakenAgain() {
         DirectoryId id = run(SyncPolicy.ALWAYS, true);
-        InterceptedDisk full = new InterceptedDisk(root.resolve("a"));
-        full.intercept((operation, file) -> {
-            if (operation == InterceptedDisk.Operation.APPEND) {
-                throw new IOException("No space left on device");
-            }
-        });
+        Disk full = fullDisk();
         long epoch = 0;
         for (int i = 0; i < 2; i++) { // with equal clocks, and no log that could tell the runs apart
             StateDirectory run = new Start(full, Start.CLUSTER, SyncPolicy.EVERY_SECOND, Start.SELF, 1).directory;
