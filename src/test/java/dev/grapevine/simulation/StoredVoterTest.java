@@ -64,8 +64,10 @@ class StoredVoterTest {
         at.stop(0, 1);
         at.start(0, 1);
 
-        assertThatThrownBy(() -> at.await(at.config(0).caughtUp(Replicas.majority(), CensusCluster.LIMIT)))
-                .hasMessageContaining("Members required: 2; answered, with or without a vote: 2");
+        assertThat(at.catchesUp(0)).isFalse();
+        assertThatThrownBy(() -> at.await(at.config(0).put("key", "value", Replicas.majority(), CensusCluster.LIMIT)))
+                .hasMessageEndingWith(
+                        "Members required: 2; confirmed: 2 (this member, node-1), not all of which count");
     }
 
     @Test

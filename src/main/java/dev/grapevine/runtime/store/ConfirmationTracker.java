@@ -177,11 +177,11 @@ public final class ConfirmationTracker {
                     case UNORDERED -> ". Another member wrote the same key, and that write may win";
                     default -> " in time";
                 };
-        String did = result.verdict() == Effect.Confirmed.Verdict.RECOVERING
-                ? "answered, with or without a vote"
-                : "confirmed";
-        String counts = ". Members required: " + result.needed() + "; " + did + ": " + (confirmedBy.size() + 1) + " ("
+        String counts = ". Members required: " + result.needed() + "; confirmed: " + (confirmedBy.size() + 1) + " ("
                 + names + ")";
+        if (result.verdict() == Effect.Confirmed.Verdict.RECOVERING && confirmedBy.size() + 1 >= result.needed()) {
+            counts += ", not all of which count";
+        }
         if (call.replicas.needsExpected()
                 && result.needed() > call.replicas.of(members.get().size(), expected)) {
             counts += ". Members that did not leave gracefully count until they are replaced, or for an hour";
