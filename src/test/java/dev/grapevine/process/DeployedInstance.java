@@ -27,6 +27,9 @@ final class DeployedInstance {
     /** The last thing that the deployment did to it. */
     volatile Disruption disruption = Disruption.NONE;
 
+    /** Outlasts a later disruption, because every audit checks the earlier operations again. */
+    volatile boolean wasPaused;
+
     private final HttpClient client;
     private final String url;
 

@@ -124,6 +124,7 @@ final class Deployment implements AutoCloseable {
     }
 
     void pause(DeployedInstance instance) throws InterruptedException {
+        instance.wasPaused = true;
         disrupt(instance, Disruption.PAUSED, "STOP");
     }
 

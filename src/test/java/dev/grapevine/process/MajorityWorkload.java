@@ -1,6 +1,5 @@
 package dev.grapevine.process;
 
-import dev.grapevine.process.DeployedInstance.Disruption;
 import dev.grapevine.process.DeploymentLedger.Impact;
 import dev.grapevine.process.DeploymentLedger.Operation;
 import dev.grapevine.process.DeploymentLedger.Outcome;
@@ -79,7 +78,7 @@ final class MajorityWorkload implements DeploymentWorkload {
     public boolean mayFail(Operation call) {
         Map.Entry<Long, Long> suspension = suspensions.floorEntry(call.endedAt());
         boolean wasSuspended = suspension != null && suspension.getValue() >= call.offeredAt();
-        boolean wasPaused = call.instance().disruption == Disruption.PAUSED && ledger.overlaps(Impact.FAULT, call);
+        boolean wasPaused = call.instance().wasPaused && ledger.overlaps(Impact.FAULT, call);
         return (wasSuspended || wasPaused) && call.response().startsWith(NotConfirmedException.class.getName());
     }
 
