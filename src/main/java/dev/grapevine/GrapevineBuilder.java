@@ -184,7 +184,7 @@ public final class GrapevineBuilder {
     /**
      * Sets the expected cluster size, so that the smaller side of a network partition never counts as a
      * {@linkplain dev.grapevine.replicated.Replicas#majority majority}. If more members run, the cluster learns their
-     * number. With storage, a member whose directory is empty waits for this many members before it is ready. By default
+     * number. With storage, a member with a new directory waits for this many members before it is ready. By default
      * it is not set, and operations that need a majority fail.
      *
      * @param members at least 1, and the same on all members

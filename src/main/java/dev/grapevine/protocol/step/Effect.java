@@ -91,7 +91,7 @@ public sealed interface Effect {
      *
      * @param voters how many of them the present members must outnumber to be a majority
      * @param mayBeStale whether one of them may have stored newer state than the present members
-     * @param awaited how many of them this member's readiness waits for, because its directory is empty
+     * @param awaited how many of them this member's readiness waits for, because its directory is new
      */
     record AbsenceChanged(int voters, boolean mayBeStale, int awaited) implements OfMembership {
         /** No member is known to be absent. */

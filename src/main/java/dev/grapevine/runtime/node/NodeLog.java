@@ -169,7 +169,7 @@ final class NodeLog {
         if (changed.awaited() > 0 && !awaitsMembers) {
             awaitsMembers = true;
             log.info(
-                    "{}: the storage directory is empty; waiting up to readyTimeout for {} more of the expected"
+                    "{}: the storage directory is new or restored; waiting up to readyTimeout for {} more of the expected"
                             + " members, which may have the stored state",
                     node,
                     changed.awaited());
