@@ -199,6 +199,30 @@ class LearnedSizeTest {
     }
 
     @Test
+    void eachOldMemberOfARolloutCanBeKilledAsSoonAsTheNewOneIsReady() {
+        CensusCluster at = start(2, 2, 1);
+        for (int old = 0; old < 4; old++) {
+            at.cluster.grow(old + 3);
+            at.await(at.cluster.node(old + 2).ready());
+            at.cluster.crash(old);
+        }
+
+        assertThat(at.confirms(5)).isTrue();
+    }
+
+    @Test
+    void theNextMemberCanStopAsSoonAsAReplacementIsReady() {
+        CensusCluster at = start(3, 3, 1);
+        at.cluster.faults().latency(Duration.ofMillis(20), Duration.ZERO);
+        at.crash(2);
+        at.start(2);
+
+        at.stop(1);
+
+        assertThat(at.confirms(0)).isTrue();
+    }
+
+    @Test
     void oneOfTwoCanBeReplaced() {
         CensusCluster at = start(2, 2, 1);
         for (int round = 0; round < 4; round++) {

@@ -281,6 +281,19 @@ class StoredVoterTest {
         assertThat(at.config(member).get("colour")).isEqualTo("red");
     }
 
+    @ParameterizedTest
+    @EnumSource(names = {"ALWAYS", "EVERY_SECOND"})
+    void aNewVolumeDoesNotWaitBesideAMajorityThatRestartedAfterAPowerCut(SyncPolicy sync) {
+        CensusCluster at = start(3, sync);
+        at.cluster.faults().cutAllPower();
+        at.cluster.disk(1).wipe();
+
+        at.start(0, 1, 2);
+
+        assertThat(at.cluster.node(1).currentFilling()).isEqualTo(Filling.FILLED);
+        assertThat(at.confirms(1)).isTrue();
+    }
+
     @Test
     void anEmptyMemberDoesNotWaitBesideTheLastMemberThatRan() {
         CensusCluster at = start(3, SyncPolicy.EVERY_SECOND);

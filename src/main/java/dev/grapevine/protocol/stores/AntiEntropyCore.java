@@ -436,17 +436,20 @@ public final class AntiEntropyCore {
     public void advanceInitialSync(PeerSearch search, Predicate<Origin> knowsMembers, Time now, Effects out) {
         boolean wasRefused = readiness.isRefused();
         boolean lacksState = !search.standalone() && census.lacksStoredState(readiness.hasReadyPeer());
-        readiness.awaitMembers(lacksState && writers.expected() > 0 ? recovery.unaccountedMembers() : 0);
-        if (readiness.evaluate(
+        if (writers.expected() > 0) {
+            readiness.await(lacksState ? recovery.unaccountedMembers() : 0, !links.isEmpty() && !recovery.votes());
+        }
+        boolean changed = readiness.evaluate(
                 search,
                 knowsMembers.and(peer -> !inventories.isPending(peer)),
                 now,
-                (peer, name) -> stores.open(name, now).sync().requestDigest(peer, out))) {
+                (peer, name) -> stores.open(name, now).sync().requestDigest(peer, out));
+        if (readiness.hasData() && !recovery.isReady()) {
+            recovery.ready();
+        }
+        if (changed) {
             Filling filling = readiness.filling();
             out.add(new Effect.FillingChanged(filling));
-            if (filling.isReady()) {
-                recovery.ready();
-            }
             if (filling.isReady() || readiness.isRefused() != wasRefused) {
                 StoreList list = storeList();
                 links.forEach(peer -> out.add(new Effect.Send(peer, Lane.DATA, list)));

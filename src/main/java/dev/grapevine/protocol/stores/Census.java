@@ -207,6 +207,12 @@ public final class Census {
         return dead.hasLeft(member) || (entry != null && entry.status() == Status.LEFT);
     }
 
+    /** Returns whether a member has an entry that gives it a vote. */
+    boolean counts(Origin member) {
+        CensusEntry entry = get(member);
+        return entry != null && entry.counts();
+    }
+
     /** Returns whether a member's entry denies it the vote that it may have had. */
     boolean hasLostVote(Origin member) {
         CensusEntry entry = get(member);

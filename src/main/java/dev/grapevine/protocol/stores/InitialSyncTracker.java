@@ -29,10 +29,13 @@ import org.jspecify.annotations.Nullable;
  * <p>Without a ready peer, the cluster may be behind an unreached address. The node therefore waits for a grace period,
  * and for as long as it or a linked peer is refused. A member with a new directory also waits for the expected members
  * that may have the stored state.
+ *
+ * <p>Readiness lets a deploy stop the next member, so a member that has the data briefly waits for its vote.
  */
 final class InitialSyncTracker {
 
     private static final long QUIET_NANOS = 1_000_000_000L;
+    private static final Duration VOTE_WAIT = Duration.ofSeconds(2);
 
     /** The local state of the stores. */
     interface LocalState {
@@ -58,6 +61,9 @@ final class InitialSyncTracker {
     private boolean ownDialsRefused;
     private boolean sawRefusal;
     private int awaited;
+    private boolean lacksVote;
+    private boolean hasData;
+    private long hasDataFrom;
 
     /** The data that a linked peer held when its link opened. */
     private static final class Peer {
@@ -106,14 +112,20 @@ final class InitialSyncTracker {
         return reference != null;
     }
 
-    /** Sets the number of further members to sync with. */
-    void awaitMembers(int members) {
+    /** Sets the number of further members to sync with, and whether this member has yet to gain its vote. */
+    void await(int members, boolean vote) {
         awaited = members;
+        lacksVote = vote;
+    }
+
+    /** Returns whether this member is ready, or only waits for its vote. */
+    boolean hasData() {
+        return hasData || filling.isReady();
     }
 
     /** Returns for how many members this one is still waiting after the grace period. */
     int awaitedMembers() {
-        return isInProgress() && !inGracePeriod ? awaited : 0;
+        return joined && !hasData() && !inGracePeriod ? awaited : 0;
     }
 
     void join(Time now) {
@@ -174,6 +186,22 @@ final class InitialSyncTracker {
             return false;
         }
         Filling before = filling;
+        if (!hasData) {
+            filling = evaluateData(search, knowsAllOf, now, ask);
+            hasData = filling.equals(Filling.FILLED);
+            hasDataFrom = now.nanos();
+        }
+        if (hasData) {
+            filling = lacksVote && !hasPassed(VOTE_WAIT, hasDataFrom, now) ? before : Filling.FILLED;
+        }
+        if (filling.isReady()) {
+            peers.clear();
+        }
+        return !filling.equals(before);
+    }
+
+    private Filling evaluateData(
+            PeerSearch search, Predicate<Origin> knowsAllOf, Time now, BiConsumer<Origin, String> ask) {
         List<String> refusals = reference == null && !settings.readyWhenRefused() ? refusals(search) : List.of();
         boolean refused = !refusals.isEmpty();
         ownDialsRefused = refused && !search.refusals().isEmpty();
@@ -188,14 +216,9 @@ final class InitialSyncTracker {
                 && (awaitsRetry || !hasPassed(settings.readyGracePeriod(), graceFrom, now));
         if (refused) {
             timeoutFrom = now.nanos(); // once accepted, the node still needs time to sync
-            filling = new Filling(Stage.SEEKING, refusals, 0, 0);
-        } else {
-            filling = progress(inGracePeriod || (reference == null && search.pending()), knowsAllOf, now, ask);
+            return new Filling(Stage.SEEKING, refusals, 0, 0);
         }
-        if (filling.isReady()) {
-            peers.clear();
-        }
-        return !filling.equals(before);
+        return progress(inGracePeriod || (reference == null && search.pending()), knowsAllOf, now, ask);
     }
 
     /** Returns this node's own refusals or, if there are none, the peers that report one. */

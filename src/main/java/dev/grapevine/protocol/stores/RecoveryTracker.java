@@ -134,9 +134,13 @@ final class RecoveryTracker {
 
     /**
      * Returns how many members with stored state have yet to be synced with. Those that only a backup names are not
-     * awaited, because a restored cluster does not have their directories.
+     * awaited, because a restored cluster does not have their directories. A majority has every confirmed write, and
+     * continues without the rest.
      */
     int unaccountedMembers() {
+        if (2 * count(peer -> census.counts(peer.origin)) > Math.max(writers.expected(), census.voters())) {
+            return 0;
+        }
         int missing = count(Peer::isRestarted) == 0 ? 0 : census.missing();
         return Math.max(missing, writers.expected() - 1 - synced.size());
     }
@@ -193,8 +197,7 @@ final class RecoveryTracker {
     }
 
     private boolean isCounted() {
-        CensusEntry own = census.get(self);
-        return own == null ? !census.isInUse() : own.counts();
+        return census.counts(self) || !census.isInUse();
     }
 
     /** Returns whether the synced peers have every write that a member which this one may replace has confirmed. */
