@@ -115,7 +115,8 @@ final class RandomFrames {
                         random.nextBoolean(),
                         random.nextInt(99),
                         listOf(() -> new AntiEntropyFrame.Inventory.Item(name(), context(), number())),
-                        true),
+                        true,
+                        random.nextLong()),
                 () -> new AntiEntropyFrame.StateOffer(name()),
                 () -> new AntiEntropyFrame.RangeQuery(
                         name(), random.nextLong(), random.nextInt(99), random.nextBoolean(), listOf(this::span)),
