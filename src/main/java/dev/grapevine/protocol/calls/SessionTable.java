@@ -169,6 +169,9 @@ final class SessionTable {
         incapable.remove(peer);
         Session session = sessions.get(peer);
         if (session != null) {
+            if (session.isConfirmed) {
+                requestedLinks.remove(peer); // the next call dials at once, unless the link never worked
+            }
             session.isLinked = false;
             session.isConfirmed = false;
             session.isIntroduced = false;
