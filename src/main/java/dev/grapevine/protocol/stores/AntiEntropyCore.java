@@ -151,9 +151,8 @@ public final class AntiEntropyCore {
         stores.restore(restore, now, out);
         if (restore.stores().stream()
                 .anyMatch(stored -> DotSet.of(stored.state().context()).origins() >= AntiEntropyFrame.MAX_ORIGINS)) {
-            prunedAt -=
-                    PRUNE_INTERVAL_NANOS; // the earlier runs were too short to prune, and no digest has room for this
-            // one
+            // Earlier runs were too short to prune, and a digest has no room for this run's origin.
+            prunedAt -= PRUNE_INTERVAL_NANOS;
         }
         horizons.apply(now, out);
         census.restored(restore);

@@ -158,7 +158,6 @@ final class NodeLog {
         }
     }
 
-    /** Logs refusals and timeouts of the initial sync, and their end. */
     void absenceChanged(Effect.AbsenceChanged changed) {
         if (changed.mayBeStale() && !reportedStale) {
             reportedStale = true;
@@ -176,6 +175,7 @@ final class NodeLog {
         }
     }
 
+    /** Logs refusals and timeouts of the initial sync, and their end. */
     void fillingChanged(Filling changed) {
         refusalsChanged(changed.refusals());
         if (changed.stage() == filling) {
