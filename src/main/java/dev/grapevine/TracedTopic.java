@@ -158,6 +158,11 @@ record TracedTopic<T>(Topic<T> topic, GrapevineTracing tracing, Function<T, Enve
     }
 
     @Override
+    public Flux<Delivery<T>> replay(Consumer<? super ReplayStart> onStart, Runnable onCaughtUp) {
+        return topic.replay(onStart, onCaughtUp);
+    }
+
+    @Override
     public Codec<T> codec() {
         return topic.codec();
     }

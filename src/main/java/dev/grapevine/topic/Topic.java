@@ -269,6 +269,21 @@ public interface Topic<T> {
     }
 
     /**
+     * Streams like {@link #replay(Consumer)}, and reports the end of the history.
+     *
+     * @param onStart as for {@link #replay(Consumer)}
+     * @param onCaughtUp called once, like the subscriber, when the history of every publisher that was a member at the
+     *     time of subscription has been delivered or reported as a gap. A member that does not answer delays it by a
+     *     few seconds at most, and is reported as a gap. Messages that are published after the call are live
+     * @return a stream as for {@link #deliveries()}
+     * @throws IllegalArgumentException if this is a causal topic
+     * @throws UnsupportedOperationException if this is a third-party implementation that does not override this method
+     */
+    default Flux<Delivery<T>> replay(Consumer<? super ReplayStart> onStart, Runnable onCaughtUp) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support replay");
+    }
+
+    /**
      * Returns the codec of the values.
      *
      * @return the codec with which this topic was opened, or one that wraps it for {@link #envelopes()}

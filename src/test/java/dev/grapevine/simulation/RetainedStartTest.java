@@ -201,6 +201,21 @@ class RetainedStartTest {
     }
 
     @Test
+    void theEndOfTheHistoryIsReportedOnceBetweenRetainedAndLiveMessages() {
+        SimulatedCluster cluster = cluster(2, NodeSettings.DEFAULT);
+        publish(cluster, 0, 1, 2);
+        List<Object> seen = new ArrayList<>();
+
+        news(cluster, 1)
+                .replay(start -> {}, () -> seen.add("caught up"))
+                .subscribe(delivery -> seen.add(((Message<String>) delivery).sequence()));
+        cluster.advance(SOON);
+        publish(cluster, 0, 3, 3);
+
+        assertThat(seen).containsExactly(1L, 2L, "caught up", 3L);
+    }
+
+    @Test
     @Tag("full")
     void aNodeHasSoManyOfThemAndAnEndedOneMakesRoom() {
         SimulatedCluster cluster = cluster(2, NodeSettings.DEFAULT);

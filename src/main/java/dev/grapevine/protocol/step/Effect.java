@@ -271,6 +271,9 @@ public sealed interface Effect {
     /** A stream's replay starts at {@code first}; a live subscription would have started at {@code live}. */
     record ReplayStarted(long subscription, String topic, Origin origin, long first, long live) implements OfTopic {}
 
+    /** A replaying subscription has received the history of every member, or gaps in its place. Occurs once. */
+    record ReplayCaughtUp(long subscription) implements OfTopic {}
+
     /**
      * More retained messages are available. Answered by {@link Input.ReplayDemand} when the subscription has demand.
      *

@@ -116,6 +116,7 @@ final class EffectDispatcher {
         } else if (effect instanceof Effect.Replayed
                 || effect instanceof Effect.ReplayGap
                 || effect instanceof Effect.ReplayStarted
+                || effect instanceof Effect.ReplayCaughtUp
                 || effect instanceof Effect.ReplayAvailable) {
             replays.apply(effect);
         } else {

@@ -70,7 +70,14 @@ public interface BaseTopic<T> extends Topic<T> {
 
     @Override
     default Flux<Delivery<T>> replay(Consumer<? super ReplayStart> onStart) {
-        return channel().replay(codec(), options(), Objects.requireNonNull(onStart, "onStart"));
+        return replay(onStart, () -> {});
+    }
+
+    @Override
+    default Flux<Delivery<T>> replay(Consumer<? super ReplayStart> onStart, Runnable onCaughtUp) {
+        Objects.requireNonNull(onStart, "onStart");
+        Objects.requireNonNull(onCaughtUp, "onCaughtUp");
+        return channel().replay(codec(), options(), onStart, onCaughtUp);
     }
 
     @Override

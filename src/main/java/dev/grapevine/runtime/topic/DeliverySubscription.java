@@ -17,11 +17,8 @@ import dev.grapevine.topic.Start;
 import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.SubscriberOverflowException;
 import dev.grapevine.topic.UndecodableHandler;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,8 +49,7 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
     private final DeliveryQueue critical;
     private final Codec<T> codec;
     private final LargeMessageQuota quota;
-    private final @Nullable Consumer<? super ReplayStart> onReplayStart;
-    private final Queue<ReplayStart> replayStarts = new ConcurrentLinkedQueue<>();
+    private final @Nullable ReplayReporter reporter;
     private final AtomicBoolean replayPending = new AtomicBoolean();
     private volatile long replayId;
 
@@ -70,7 +66,7 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
             SubscriberOptions options,
             boolean showGaps,
             LargeMessageQuota quota,
-            @Nullable Consumer<? super ReplayStart> onReplayStart) {
+            @Nullable ReplayReporter reporter) {
         super(actual, channel.delivery(options));
         this.channel = channel;
         this.buffer = options.acknowledge().buffer();
@@ -79,7 +75,7 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
         this.undecodable = custom != null ? custom : (message, error) -> channel.logUndecodable(codec, message, error);
         this.codec = codec;
         this.quota = quota;
-        this.onReplayStart = onReplayStart;
+        this.reporter = reporter;
         this.options = options;
         // Last, because the event loop sees a cursor as soon as it is open.
         this.normal = openQueue(Priority.NORMAL);
@@ -122,18 +118,18 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
 
     /** Queues the start of a stream's replay, which precedes its batches. */
     void offer(Effect.ReplayStarted start) {
-        if (onReplayStart != null) {
-            replayStarts.add(
+        if (reporter != null) {
+            reporter.started(
                     new ReplayStart(start.origin(), TopicChannel.priority(start.topic()), start.first(), start.live()));
             wake();
         }
     }
 
-    private void reportReplayStarts() {
-        if (onReplayStart != null) {
-            for (ReplayStart start = replayStarts.poll(); start != null; start = replayStarts.poll()) {
-                onReplayStart.accept(start);
-            }
+    /** Queues the end of the history, which follows its batches. */
+    void historyEnded() {
+        if (reporter != null) {
+            reporter.historyEnded();
+            wake();
         }
     }
 
@@ -151,6 +147,9 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
                 channel.warnOfHiddenGap(batch);
             }
             return;
+        }
+        if (reporter != null) {
+            reporter.queued(priority, batch);
         }
         missed((priority == Priority.CRITICAL ? critical : normal).offer(batch), DeliveryWarnings.Cause.BUFFER);
     }
@@ -204,12 +203,21 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
                 priority = Priority.NORMAL;
                 batch = normal.poll(slice, quota.remaining());
             }
-            reportReplayStarts(); // after the poll, so that no batch overtakes its start
+            if (reporter != null) {
+                reporter.reportStarts(); // after the poll, so that no batch overtakes its start
+                if (batch == null) {
+                    reporter.reportEnd(this::isEmpty);
+                }
+            }
             if (batch == null) {
                 return 0;
             }
             grantReplayCredit();
             long emitted = batch.gap() != null ? emitGap(priority, batch, batch.gap()) : emitMessages(priority, batch);
+            if (reporter != null && !isCancelled()) {
+                reporter.delivered(priority, batch);
+                reporter.reportEnd(this::isEmpty);
+            }
             if (emitted > 0 || isCancelled()) {
                 return emitted;
             }

@@ -99,6 +99,11 @@ public final class ReplayRegistry {
             if (subscription != null) {
                 subscription.offer(start);
             }
+        } else if (effect instanceof Effect.ReplayCaughtUp end) {
+            DeliverySubscription<?> subscription = subscriptions.get(end.subscription());
+            if (subscription != null) {
+                subscription.historyEnded();
+            }
         } else if (effect instanceof Effect.ReplayAvailable waits) {
             DeliverySubscription<?> subscription = subscriptions.get(waits.subscription());
             if (subscription != null) {

@@ -237,10 +237,12 @@ public final class TopicChannel<T> implements BaseTopic<T> {
         return open(format, options, true, LargeMessageQuota.UNLIMITED);
     }
 
-    <V> Flux<Delivery<V>> replay(Codec<V> format, SubscriberOptions options, Consumer<? super ReplayStart> onStart) {
+    <V> Flux<Delivery<V>> replay(
+            Codec<V> format, SubscriberOptions options, Consumer<? super ReplayStart> onStart, Runnable onCaughtUp) {
         SubscriberOptions retained = options.withStart(Start.RETAINED);
         Topic<V> unused = view(format, retained); // rejects a causal topic
-        return open(format, retained, true, LargeMessageQuota.UNLIMITED, onStart);
+        return Flux.defer(() ->
+                open(format, retained, true, LargeMessageQuota.UNLIMITED, new ReplayReporter(onStart, onCaughtUp)));
     }
 
     private <V> Flux<Delivery<V>> open(
@@ -253,7 +255,7 @@ public final class TopicChannel<T> implements BaseTopic<T> {
             SubscriberOptions options,
             boolean showGaps,
             LargeMessageQuota quota,
-            @Nullable Consumer<? super ReplayStart> onStart) {
+            @Nullable ReplayReporter reporter) {
         return new Flux<>() {
             @Override
             public void subscribe(CoreSubscriber<? super Delivery<V>> actual) {
@@ -265,7 +267,7 @@ public final class TopicChannel<T> implements BaseTopic<T> {
                     return;
                 }
                 DeliverySubscription<V> subscription = new DeliverySubscription<>(
-                        TopicChannel.this, format, actual, options, showGaps, quota, onStart);
+                        TopicChannel.this, format, actual, options, showGaps, quota, reporter);
                 // Registers before onSubscribe, in which the subscriber may already cancel.
                 register(subscription, options.start());
                 if (options.start() == Start.RETAINED && !replays.begin(subscription)) {

@@ -121,6 +121,11 @@ record RestartableTopic<T>(NodeScoped<Topic<T>> topic) implements Topic<T> {
     }
 
     @Override
+    public Flux<Delivery<T>> replay(Consumer<? super ReplayStart> onStart, Runnable onCaughtUp) {
+        return topic.stream(now -> now.replay(onStart, onCaughtUp));
+    }
+
+    @Override
     public Codec<T> codec() {
         return topic.get().codec();
     }

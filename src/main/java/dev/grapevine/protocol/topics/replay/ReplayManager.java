@@ -48,6 +48,7 @@ public final class ReplayManager {
         replays.put(subscription, replay);
         byTopic.computeIfAbsent(topic, key -> new ArrayList<>()).add(replay);
         patterns.add(topic);
+        sources.ready(replay);
         if (!StreamName.isPattern(topic)) {
             sources.reportIdle(replay, out);
         }

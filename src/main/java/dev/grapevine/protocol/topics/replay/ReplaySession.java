@@ -44,6 +44,7 @@ final class ReplaySession {
 
     private int demand;
     private boolean awaitsDemand;
+    private boolean hasEndedHistory;
 
     ReplaySession(long subscription, String topic, ReplaySources sources) {
         this.subscription = subscription;
@@ -199,6 +200,10 @@ final class ReplaySession {
             } // else its publisher is gone, and is asked if it returns
             cursor.reportUnheard(out);
             cursor = first();
+        }
+        if (cursor == null && !hasEndedHistory) {
+            hasEndedHistory = true;
+            out.add(new Effect.ReplayCaughtUp(subscription));
         }
     }
 
