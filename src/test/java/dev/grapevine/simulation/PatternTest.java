@@ -336,6 +336,23 @@ class PatternTest {
         assertThat(patternEntries()).isZero();
     }
 
+    @Test
+    void theWarningCountsADeadPublisherOnceHoweverManyTopicsAndPatternsItServed() {
+        await(Flux.range(0, 100).flatMap(i -> topic(0, i + ".b").publish("x")));
+        IntStream.range(0, 50).forEach(i -> values(pattern(i + ".*")));
+        values(pattern("*.b"));
+        cluster.advance(Duration.ofSeconds(1));
+
+        List<String> lines = LogLines.of("dev.grapevine.runtime.topic.DeliveryWarnings", () -> {
+            cluster.crash(0);
+            cluster.advance(Duration.ofMinutes(1));
+        });
+
+        assertThat(lines).allMatch(line -> line.contains(" of 1 publisher(s) "));
+        assertThat(lines).filteredOn(line -> line.contains("topic '*.b'")).hasSize(1);
+        assertThat(lines).filteredOn(line -> line.contains("further topics")).hasSize(1);
+    }
+
     private long patternEntries() {
         return ObjectGraph.sizes(cluster.node(1)).entrySet().stream()
                 .filter(size -> size.getKey().matches(".*(Node.children|Subscriptions.since|TopicViews.subscribed)"))

@@ -32,7 +32,7 @@ public final class PatternSyntax {
         return null;
     }
 
-    /** Returns whether a valid pattern matches a topic. Allocates nothing, since a new pattern is tried on all streams. */
+    /** Returns whether a valid pattern matches a topic. */
     public static boolean matches(String pattern, String topic) {
         int at = 0;
         for (int i = 0; i < pattern.length(); i++) {

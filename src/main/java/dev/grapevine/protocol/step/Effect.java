@@ -11,11 +11,11 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.frame.StreamName;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -220,27 +220,39 @@ public sealed interface Effect {
      */
     record TailLoss(Origin publisher, Map<String, Long> next, boolean wasAway) implements OfTopic {
 
-        /**
-         * Returns the first sequence number of a stream that may be missing, or null if none is. After a partition,
-         * every unknown stream that is not critical is assumed to have been started.
-         */
-        public @Nullable Long nextOf(String stream) {
-            long unknown = wasAway && !StreamName.isCritical(stream) ? 1 : 0;
-            long first = next.getOrDefault(stream, unknown);
-            return first == 0 ? null : Long.valueOf(first);
+        /** Receives the loss of one stream for the subscribers of one topic or pattern. */
+        @FunctionalInterface
+        public interface Recipient {
+            /**
+             * Handles a loss.
+             *
+             * @param subscribed the normal-priority stream name of the topic or pattern, which may have no subscribers
+             * @param stream the affected stream; a pattern itself stands for the unknown streams that it matches
+             * @param first the first sequence number that may be missing
+             */
+            void accept(String subscribed, String stream, long first);
         }
 
-        /** Returns the affected streams of a topic or pattern, with their first sequences that may be missing. A pattern itself stands for the unknown streams. */
-        public Map<String, Long> select(String name) {
-            Map<String, Long> selected = new LinkedHashMap<>();
-            List<String> streams = new ArrayList<>(StreamName.priorities(name));
-            if (StreamName.isPattern(name)) {
-                next.keySet().stream()
-                        .filter(stream -> StreamName.matches(name, stream))
-                        .forEach(streams::add);
+        /**
+         * Reports each affected stream to its topic and to the patterns that match it. After a partition, every unknown
+         * stream that is not critical is assumed to have been started.
+         *
+         * @param subscribed the stream names of all topics and patterns with subscribers; read only after a partition
+         * @param patterns returns the subscribed patterns that match a topic
+         */
+        public void route(Collection<String> subscribed, Function<String, List<String>> patterns, Recipient recipient) {
+            if (wasAway) {
+                subscribed.stream()
+                        .filter(name -> !next.containsKey(name))
+                        .forEach(name -> recipient.accept(name, name, 1));
             }
-            streams.forEach(stream -> selected.computeIfAbsent(stream, this::nextOf));
-            return selected;
+            next.forEach((stream, first) -> {
+                if (first > 0) {
+                    recipient.accept(StreamName.priorities(stream).get(0), stream, first);
+                    patterns.apply(StreamName.topic(stream))
+                            .forEach(pattern -> recipient.accept(pattern, stream, first));
+                }
+            });
         }
     }
 

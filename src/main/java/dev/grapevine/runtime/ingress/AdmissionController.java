@@ -1,6 +1,7 @@
 package dev.grapevine.runtime.ingress;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.protocol.frame.StreamIndex;
 import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.PublishFlow;
@@ -8,7 +9,6 @@ import dev.grapevine.runtime.support.CommandQueue;
 import dev.grapevine.runtime.support.StoppedErrors;
 import dev.grapevine.topic.Priority;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -101,7 +101,7 @@ public final class AdmissionController {
     private final List<WaitQueue> active = new ArrayList<>();
 
     /** The throttled queues that have no credit now, by stream. */
-    private final Map<String, List<WaitQueue>> parked = new LinkedHashMap<>();
+    private final StreamIndex<List<WaitQueue>> parked = new StreamIndex<>();
 
     private final Set<Source> sources = new LinkedHashSet<>();
 
@@ -254,10 +254,7 @@ public final class AdmissionController {
     /** Reactivates the parked flows of a stream or pattern. They try again after the current step. */
     public void creditAvailable(String stream) {
         if (StreamName.isPattern(stream)) {
-            parked.keySet().stream()
-                    .filter(name -> StreamName.matches(stream, name))
-                    .toList()
-                    .forEach(this::creditAvailable);
+            parked.matching(stream).forEach(this::creditAvailable);
         }
         List<WaitQueue> queues = parked.remove(stream);
         if (queues != null) {
@@ -336,8 +333,7 @@ public final class AdmissionController {
             if (queue.owner != null
                     && !queue.isEmpty()
                     && room.credit(queue.first().flow()) <= 0) {
-                parked.computeIfAbsent(queue.owner.stream(), stream -> new ArrayList<>())
-                        .add(queue);
+                parked.computeIfAbsent(queue.owner.stream(), ArrayList::new).add(queue);
             } else {
                 active.add(queue);
             }
@@ -452,8 +448,10 @@ public final class AdmissionController {
     private void dropIfEmpty(WaitQueue queue) {
         PublishFlow flow = queue.owner;
         if (flow != null && queue.isEmpty() && throttled.remove(flow, queue) && !active.remove(queue)) {
-            parked.computeIfPresent(
-                    flow.stream(), (stream, queues) -> queues.remove(queue) && queues.isEmpty() ? null : queues);
+            List<WaitQueue> queues = parked.get(flow.stream());
+            if (queues != null && queues.remove(queue) && queues.isEmpty()) {
+                parked.remove(flow.stream());
+            }
         }
     }
 

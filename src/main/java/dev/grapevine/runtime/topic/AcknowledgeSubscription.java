@@ -16,7 +16,6 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -53,7 +52,7 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
     private final LongSupplier nanos;
     private final LongConsumer onGivenUp;
     private final BooleanSupplier ending;
-    private final Consumer<AcknowledgeSubscription<T>> onTerminate;
+    private final AcknowledgeTimeouts timeouts;
     private final @Nullable TopicChannel<?> pacedTopic;
     private final Upstream upstream = new Upstream();
 
@@ -70,6 +69,7 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
     private final Set<Attempt> inFlight = new LinkedHashSet<>();
     private final Queue<Attempt> rejected = new PriorityQueue<>(Attempt::compareTo);
 
+    private boolean isWatched;
     private long rejections;
     private long outstanding;
     private long largeBytes;
@@ -80,18 +80,18 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
      *
      * @param onGivenUp receives the number of messages that are given up
      * @param ending whether the topic is completing, which the upstream subscription may not have signalled yet
-     * @param onTerminate called when the subscription terminates or is cancelled
      */
     AcknowledgeSubscription(
             CoreSubscriber<? super Acknowledgeable<T>> actual,
             SubscriberOptions subscriberOptions,
             @Nullable TopicChannel<?> pacedTopic,
             Scheduler delivery,
-            LongSupplier nanos,
+            AcknowledgeTimeouts timeouts,
             LongConsumer onGivenUp,
-            BooleanSupplier ending,
-            Consumer<AcknowledgeSubscription<T>> onTerminate) {
+            BooleanSupplier ending) {
         super(actual, delivery);
+        this.timeouts = timeouts;
+        this.nanos = timeouts.nanos();
         this.options = subscriberOptions.acknowledge();
         this.timeout = nanos(options.timeout());
         // Capped at half the range of a long, so that the time differences computed from them cannot overflow.
@@ -100,10 +100,8 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
                 Math.min(nanos(subscriberOptions.maxRedeliveryDelay()), Long.MAX_VALUE / 2),
                 nanos.getAsLong());
         this.retention = nanos(options.retention());
-        this.nanos = nanos;
         this.onGivenUp = onGivenUp;
         this.ending = ending;
-        this.onTerminate = onTerminate;
         this.pacedTopic = pacedTopic;
     }
 
@@ -136,10 +134,23 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
             giveUpIfEnding();
             Attempt first = rejected.peek();
             due = (first != null && first.isDue(now)) || !lost.isEmpty() || !arrived.isEmpty();
+            watch(held() > 0);
         }
         if (due) {
             wake();
         }
+    }
+
+    /** Starts or stops the ticks. Requires the lock. */
+    private void watch(boolean isNeeded) {
+        if (isNeeded != isWatched) {
+            isWatched = isNeeded;
+            timeouts.watch(this, isNeeded);
+        }
+    }
+
+    private int held() {
+        return arrived.size() + lost.size() + inFlight.size() + rejected.size();
     }
 
     /** Fails the subscription once the queued deliveries are emitted. */
@@ -251,8 +262,7 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
     private void replenish() {
         long more;
         synchronized (lock) {
-            int held = arrived.size() + lost.size() + inFlight.size() + rejected.size();
-            more = options.maxUnacknowledged() - outstanding - held;
+            more = options.maxUnacknowledged() - outstanding - held();
             outstanding += Math.max(0, more);
         }
         if (more > 0) {
@@ -280,6 +290,7 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
             inFlight.clear();
             rejected.clear();
             largeBytes = 0;
+            watch(false);
         }
     }
 
@@ -287,7 +298,7 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
     protected void onCancel() {
         upstream.cancel();
         clear();
-        onTerminate.accept(this);
+        timeouts.remove(this);
     }
 
     @Override
@@ -330,6 +341,7 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
                 arrived.add(new Arrived<>(delivery, nextLargeBytes));
                 largeBytes += nextLargeBytes;
                 nextLargeBytes = 0;
+                watch(true);
             }
             wakeHere();
         }

@@ -1,7 +1,5 @@
 package dev.grapevine.runtime.topic;
 
-import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -15,7 +13,10 @@ public final class AcknowledgeTimeouts {
 
     private final LongSupplier nanos;
     private final AtomicInteger handlers = new AtomicInteger();
-    private final List<AcknowledgeSubscription<?>> subscriptions = new CopyOnWriteArrayList<>();
+    private final SnapshotSet<AcknowledgeSubscription<?>> subscriptions = new SnapshotSet<>();
+
+    /** The subscriptions that hold deliveries. The others have no deadline, and cost nothing per tick. */
+    private final SnapshotSet<AcknowledgeSubscription<?>> watched = new SnapshotSet<>();
 
     /**
      * Creates an instance without subscriptions.
@@ -39,6 +40,14 @@ public final class AcknowledgeTimeouts {
         subscriptions.remove(subscription);
     }
 
+    void watch(AcknowledgeSubscription<?> subscription, boolean holdsDeliveries) {
+        if (holdsDeliveries) {
+            watched.add(subscription);
+        } else {
+            watched.remove(subscription);
+        }
+    }
+
     /** Counts a {@code handle} stream until it ends, which is after its last handler call. */
     <T> Flux<T> track(Flux<T> handling) {
         return handling.doFirst(handlers::incrementAndGet).doFinally(signal -> handlers.decrementAndGet());
@@ -53,9 +62,9 @@ public final class AcknowledgeTimeouts {
         return !subscriptions.isEmpty();
     }
 
-    /** Checks the deadlines of all subscriptions. Called on the event loop. */
+    /** Checks the deadlines. Called on the event loop. */
     public void tick() {
-        subscriptions.forEach(AcknowledgeTimeouts::tick);
+        watched.snapshot().forEach(AcknowledgeTimeouts::tick);
     }
 
     /** An error fails only the subscription that threw it, not the node or other subscriptions. */

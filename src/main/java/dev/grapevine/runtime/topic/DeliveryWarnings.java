@@ -1,9 +1,13 @@
 package dev.grapevine.runtime.topic;
 
+import dev.grapevine.membership.Origin;
 import dev.grapevine.runtime.support.LogSanitizer;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,6 +51,9 @@ public final class DeliveryWarnings {
     private static final class Counter {
         private long loggedAt;
         private long count;
+
+        /** The publishers counted in this interval. One may be reported for many streams and subscribers. */
+        private final Set<Origin> publishers = new HashSet<>();
     }
 
     private final LongSupplier nanos;
@@ -71,14 +78,22 @@ public final class DeliveryWarnings {
         add(topic, Cause.STALL, 1);
     }
 
+    void publisherGone(String topic, Origin publisher) {
+        count(topic, Cause.PUBLISHER_GONE, counter -> counter.publishers.add(publisher) ? 1 : 0);
+    }
+
     void add(String topic, Cause cause, long count) {
+        count(topic, cause, counter -> count);
+    }
+
+    private void count(String topic, Cause cause, ToLongFunction<Counter> increment) {
         Key key = new Key(topic, cause);
         if (recent.size() >= MAX_NAMED && !recent.containsKey(key)) {
             key = new Key(null, cause);
         }
         boolean isFirst = !recent.containsKey(key);
         Counter counter = recent.computeIfAbsent(key, absent -> new Counter());
-        counter.count += count;
+        counter.count += increment.applyAsLong(counter);
         if (isFirst) {
             write(key, counter);
         }
@@ -89,6 +104,7 @@ public final class DeliveryWarnings {
         recent.forEach((key, counter) -> {
             if (isDue(counter)) {
                 write(key, counter);
+                counter.publishers.clear();
             }
         });
     }

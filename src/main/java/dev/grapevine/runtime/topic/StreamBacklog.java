@@ -5,8 +5,9 @@ import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.topic.Start;
 import dev.grapevine.topic.SubscriberOptions;
-import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +31,7 @@ final class StreamBacklog {
     /**
      * The logs that have cursors: the two shared ones, and one for each subscriber that started with retained messages.
      */
-    private final List<BacklogLog> logs = new ArrayList<>(0);
+    private final Set<BacklogLog> logs = new LinkedHashSet<>(2);
 
     private @Nullable BacklogLog allMessages;
     private @Nullable BacklogLog remoteMessages;

@@ -21,7 +21,6 @@ import dev.grapevine.topic.Start;
 import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
 import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
@@ -58,8 +57,8 @@ public final class TopicChannel<T> implements BaseTopic<T> {
     private final Scheduler delivery;
     private final GrapevineObserver observer;
     private final AcknowledgeTimeouts acknowledgeTimeouts;
-    private final List<DeliverySubscription<?>> subscribers = new CopyOnWriteArrayList<>();
-    private final List<DeliverySubscription<?>> replaySubscribers = new CopyOnWriteArrayList<>();
+    private final SnapshotSet<DeliverySubscription<?>> subscribers = new SnapshotSet<>();
+    private final SnapshotSet<DeliverySubscription<?>> replaySubscribers = new SnapshotSet<>();
     private final BiConsumer<TopicChannel<?>, Boolean> onSubscribers;
     private final boolean isPattern;
     private final Backlog backlog;
@@ -300,10 +299,9 @@ public final class TopicChannel<T> implements BaseTopic<T> {
                 options,
                 options.stallTimeout() != null ? this : null,
                 delivery(options),
-                acknowledgeTimeouts.nanos(),
+                acknowledgeTimeouts,
                 count -> observer.subscriberMissed(name, count),
-                () -> completed,
-                acknowledgeTimeouts::remove);
+                () -> completed);
         acknowledgeTimeouts.add(subscription);
         subscription.begin(open(format, options, true, subscription.largeQuota()));
     }
@@ -345,11 +343,12 @@ public final class TopicChannel<T> implements BaseTopic<T> {
      * event loop.
      */
     void offer(Priority priority, MessageBatch batch, Consumer<? super DrainSubscription<?>> toWake) {
-        if (subscribers.isEmpty()) {
+        if (subscribers.snapshot().isEmpty()) {
             return;
         }
         backlog(priority).append(batch);
-        for (DeliverySubscription<?> subscriber : subscribers) {
+        List<DeliverySubscription<?>> live = subscribers.snapshot(); // after the append, which a new cursor may see
+        for (DeliverySubscription<?> subscriber : live) {
             if (!subscriber.usesBacklog()) {
                 subscriber.offer(priority, batch);
                 toWake.accept(subscriber);
@@ -357,14 +356,14 @@ public final class TopicChannel<T> implements BaseTopic<T> {
                 toWake.accept(subscriber);
             }
         }
-        if (batch.isGap() && !subscribers.stream().allMatch(DeliverySubscription::showsGaps)) {
+        if (batch.isGap() && !live.stream().allMatch(DeliverySubscription::showsGaps)) {
             warnOfHiddenGap(batch);
         }
     }
 
     void warnOfHiddenGap(MessageBatch gap) {
         if (gap.isOpenEnded()) {
-            warnings().add(name, DeliveryWarnings.Cause.PUBLISHER_GONE, 1);
+            warnings().publisherGone(name, gap.origin());
         } else {
             warnings().add(name, DeliveryWarnings.Cause.NETWORK, gap.last() - gap.first() + 1);
         }
@@ -396,15 +395,6 @@ public final class TopicChannel<T> implements BaseTopic<T> {
         }
     }
 
-    /**
-     * Notifies the live subscribers that a publisher's last messages may be missing. Called on the event loop. The core
-     * notifies replaying subscribers itself, because they may still have earlier messages to receive.
-     */
-    void offer(Effect.TailLoss unheard, Consumer<? super DrainSubscription<?>> toWake) {
-        unheard.select(stream)
-                .forEach((source, next) -> offer(source, MessageBatch.openEndedGap(unheard.publisher(), next), toWake));
-    }
-
     /** Records the time first, so that the subscriber receives nothing that a resume takes to predate it. */
     private synchronized void register(DeliverySubscription<?> subscription, Start start) {
         normal.subscribed(true);
@@ -431,8 +421,8 @@ public final class TopicChannel<T> implements BaseTopic<T> {
 
     void complete() {
         completed = true;
-        subscribers.forEach(DrainSubscription::complete);
-        replaySubscribers.forEach(DrainSubscription::complete);
+        subscribers.snapshot().forEach(DrainSubscription::complete);
+        replaySubscribers.snapshot().forEach(DrainSubscription::complete);
     }
 
     /** Returns the priority of a stream's messages. */

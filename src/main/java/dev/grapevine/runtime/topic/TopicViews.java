@@ -5,10 +5,9 @@ import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.runtime.support.DrainSubscription;
 import dev.grapevine.runtime.support.WeakValueCache;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Set;
-import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -19,9 +18,8 @@ public final class TopicViews {
     /** By topic name, or by the stream name of a pattern. */
     private final WeakValueCache<TopicChannel<?>> topics = new WeakValueCache<>();
 
-    /** Strong references to the channels that have subscribers, one per name. */
-    private final Set<TopicChannel<?>> subscribed =
-            new ConcurrentSkipListSet<>(Comparator.comparing(TopicChannel::stream));
+    /** Strong references to the channels that have subscribers, by stream name. */
+    private final Map<String, TopicChannel<?>> subscribed = new ConcurrentSkipListMap<>();
 
     /** The patterns that have subscribers. Guarded by itself. */
     private final PatternIndex patterns = new PatternIndex();
@@ -46,9 +44,9 @@ public final class TopicViews {
 
     private void subscribersChanged(TopicChannel<?> topic, boolean hasAny) {
         if (hasAny) {
-            subscribed.add(topic);
+            subscribed.put(topic.stream(), topic);
         } else {
-            subscribed.remove(topic);
+            subscribed.remove(topic.stream());
         }
         if (topic.isPattern()) {
             synchronized (patterns) {
@@ -67,11 +65,13 @@ public final class TopicViews {
         String name = StreamName.topic(stream);
         offer(name, stream, batch, toWake);
         if (hasPatterns) {
-            List<String> matching;
-            synchronized (patterns) {
-                matching = patterns.matching(name);
-            }
-            matching.forEach(pattern -> offer(pattern, stream, batch, toWake));
+            matching(name).forEach(pattern -> offer(pattern, stream, batch, toWake));
+        }
+    }
+
+    private List<String> matching(String topic) {
+        synchronized (patterns) {
+            return patterns.matching(topic);
         }
     }
 
@@ -82,9 +82,17 @@ public final class TopicViews {
         }
     }
 
-    /** Notifies all subscribers that a publisher's last messages may be missing. Called on the event loop. */
+    /**
+     * Notifies the live subscribers that a publisher's last messages may be missing. Called on the event loop. The core
+     * notifies replaying subscribers itself, because they may still have earlier messages to receive.
+     */
     public void offer(Effect.TailLoss unheard, Consumer<? super DrainSubscription<?>> toWake) {
-        subscribed.forEach(topic -> topic.offer(unheard, toWake));
+        unheard.route(subscribed.keySet(), this::matching, (name, stream, next) -> {
+            TopicChannel<?> topic = subscribed.get(name);
+            if (topic != null) {
+                topic.offer(stream, MessageBatch.openEndedGap(unheard.publisher(), next), toWake);
+            }
+        });
     }
 
     public void bypassed(Effect.BackpressureBypassed bypass) {

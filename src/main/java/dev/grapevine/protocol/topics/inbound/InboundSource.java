@@ -1,15 +1,12 @@
 package dev.grapevine.protocol.topics.inbound;
 
 import dev.grapevine.membership.Origin;
-import dev.grapevine.protocol.frame.StreamName;
+import dev.grapevine.protocol.frame.StreamIndex;
 import dev.grapevine.protocol.topics.stream.IdleStreams;
 import dev.grapevine.protocol.topics.stream.Limits;
 import dev.grapevine.protocol.topics.stream.TreeEdges;
 import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** A remote publisher: its streams by name, with a one-entry cache of the last lookup. */
@@ -17,7 +14,7 @@ public final class InboundSource {
 
     private final Origin origin;
     private final TreeEdges edges = new TreeEdges();
-    private final Map<String, InboundStream> streams = new LinkedHashMap<>();
+    private final StreamIndex<InboundStream> streams = new StreamIndex<>();
     /** The positions of the streams evicted as idle; null until the first eviction. */
     private @Nullable IdleStreams idle;
 
@@ -55,20 +52,18 @@ public final class InboundSource {
         latestTopic = topic;
     }
 
+    void remove(InboundStream stream) {
+        streams.remove(stream.topic());
+        latest = null;
+    }
+
     Collection<InboundStream> streams() {
         return streams.values();
     }
 
     /** Returns the streams of both priorities for the topic of a stream, or for the topics that match a pattern. */
     public List<InboundStream> select(String name) {
-        return StreamName.isPattern(name)
-                ? streams.values().stream()
-                        .filter(stream -> StreamName.matches(name, stream.topic()))
-                        .toList()
-                : StreamName.priorities(StreamName.topic(name)).stream()
-                        .map(streams::get)
-                        .filter(Objects::nonNull)
-                        .toList();
+        return streams.select(name);
     }
 
     /** Returns the last sequence of a stream evicted as idle, or 0. */
@@ -113,9 +108,5 @@ public final class InboundSource {
 
     void returned() {
         isGone = false;
-    }
-
-    void forgetLatest() {
-        latest = null;
     }
 }

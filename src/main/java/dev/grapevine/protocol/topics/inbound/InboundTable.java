@@ -18,6 +18,7 @@ import java.util.Collection;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -206,14 +207,12 @@ public final class InboundTable {
 
     /** Ends all streams of a publisher, and evicts those with no state worth keeping. */
     void end(InboundSource source, long now, Effects out) {
-        source.streams().removeIf(stream -> {
-            boolean isOver = !stream.end(now, out);
-            if (isOver) {
+        for (InboundStream stream : List.copyOf(source.streams())) {
+            if (!stream.end(now, out)) {
+                source.remove(stream);
                 forget(stream);
             }
-            return isOver;
-        });
-        source.forgetLatest();
+        }
     }
 
     /** Ends the streams of all departed publishers. */

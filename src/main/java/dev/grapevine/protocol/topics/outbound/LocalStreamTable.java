@@ -1,6 +1,7 @@
 package dev.grapevine.protocol.topics.outbound;
 
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.StreamIndex;
 import dev.grapevine.protocol.topics.stream.IdleStreams;
 import dev.grapevine.protocol.topics.stream.Limits;
 import dev.grapevine.protocol.topics.stream.RetainedWindow;
@@ -8,9 +9,7 @@ import dev.grapevine.protocol.topics.stream.StreamId;
 import dev.grapevine.protocol.topics.stream.TreeEdges;
 import java.util.BitSet;
 import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -24,7 +23,7 @@ final class LocalStreamTable {
     private final int max;
     private final RetainedWindow window;
     private final TreeEdges edges = new TreeEdges();
-    private final Map<String, LocalStream> active = new LinkedHashMap<>();
+    private final StreamIndex<LocalStream> active = new StreamIndex<>();
     private final IdleStreams idle = new IdleStreams(Limits.IDLE_STREAMS);
     private final BitSet indexes = new BitSet();
     private long begun;
@@ -53,6 +52,10 @@ final class LocalStreamTable {
     /** Returns the active streams. */
     Collection<LocalStream> all() {
         return active.values();
+    }
+
+    List<LocalStream> select(String name) {
+        return active.select(name);
     }
 
     @Nullable LocalStream find(String topic) {

@@ -91,6 +91,11 @@ public final class LocalStreams {
         return streams.all();
     }
 
+    /** Returns the streams of both priorities for a topic, or for the topics that match a pattern. */
+    public List<LocalStream> select(String name) {
+        return streams.select(name);
+    }
+
     /** Returns this member's links in its own broadcast tree. */
     public TreeEdges edges() {
         return streams.edges();

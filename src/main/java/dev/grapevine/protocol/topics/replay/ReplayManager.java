@@ -15,6 +15,7 @@ import dev.grapevine.protocol.topics.stream.KnownStream;
 import dev.grapevine.protocol.topics.stream.Limits;
 import dev.grapevine.protocol.topics.stream.Neighbour;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -33,11 +34,14 @@ public final class ReplayManager {
 
     private final ReplaySources sources;
     private final Map<Long, ReplaySession> replays = new LinkedHashMap<>();
-    private final Map<String, List<ReplaySession>> byTopic = new LinkedHashMap<>();
+    private final Map<String, Set<ReplaySession>> byTopic = new LinkedHashMap<>();
     private final PatternIndex patterns = new PatternIndex();
 
     /** The sessions that have not caught up, so that the others cost nothing per step. */
     private final Set<ReplaySession> behind = new LinkedHashSet<>();
+
+    /** Those of them that wait for a response, rather than for their subscriber. */
+    private final Set<ReplaySession> waiting = new LinkedHashSet<>();
 
     public ReplayManager(ReplaySources sources) {
         this.sources = sources;
@@ -46,7 +50,7 @@ public final class ReplayManager {
     public void begin(long subscription, String topic, Effects out) {
         ReplaySession replay = new ReplaySession(subscription, topic, sources);
         replays.put(subscription, replay);
-        byTopic.computeIfAbsent(topic, key -> new ArrayList<>()).add(replay);
+        byTopic.computeIfAbsent(topic, key -> new LinkedHashSet<>(2)).add(replay);
         patterns.add(topic);
         sources.ready(replay);
         if (!StreamName.isPattern(topic)) {
@@ -74,7 +78,8 @@ public final class ReplayManager {
         if (replay != null) {
             replay.end();
             behind.remove(replay);
-            List<ReplaySession> others = sessions(replay.topic());
+            waiting.remove(replay);
+            Set<ReplaySession> others = sessions(replay.topic());
             others.remove(replay);
             if (others.isEmpty()) {
                 byTopic.remove(replay.topic());
@@ -83,12 +88,12 @@ public final class ReplayManager {
         }
     }
 
-    private List<ReplaySession> sessions(String name) {
-        return byTopic.getOrDefault(name, List.of());
+    private Set<ReplaySession> sessions(String name) {
+        return byTopic.getOrDefault(name, Set.of());
     }
 
     /** Returns the sessions of a topic, and of the patterns that match it. */
-    private List<ReplaySession> of(String topic) {
+    private Collection<ReplaySession> of(String topic) {
         if (patterns.isEmpty()) {
             return sessions(topic);
         }
@@ -173,10 +178,8 @@ public final class ReplayManager {
 
     /** Passes a publisher's possible tail loss to the sessions. */
     private void unheard(Effect.TailLoss unheard, Effects out) {
-        for (ReplaySession replay : replays.values()) {
-            unheard.select(replay.topic())
-                    .forEach((name, next) -> replay.unheard(unheard.publisher(), name, next, out));
-        }
+        unheard.route(byTopic.keySet(), patterns::matching, (name, stream, next) -> sessions(name)
+                .forEach(replay -> replay.unheard(unheard.publisher(), stream, next, out)));
     }
 
     /** Handles a departure, which may have evicted the streams of members that departed earlier. */
@@ -189,7 +192,7 @@ public final class ReplayManager {
 
     /** Returns whether no session is waiting for a response. */
     public boolean isIdle() {
-        return behind.isEmpty() || behind.stream().noneMatch(ReplaySession::isWaiting);
+        return waiting.isEmpty();
     }
 
     public void tick() {
@@ -204,6 +207,11 @@ public final class ReplayManager {
                 behind.remove(next);
             } else {
                 behind.add(next);
+            }
+            if (next.isWaiting()) {
+                waiting.add(next);
+            } else {
+                waiting.remove(next);
             }
         }
     }

@@ -19,7 +19,6 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -81,17 +80,7 @@ public final class ReplaySources {
 
     /** Returns the replayable streams of a topic or pattern that have published or delivered anything, critical ones first. */
     List<KnownStream> begun(String name) {
-        List<KnownStream> begun = new ArrayList<>();
-        if (StreamName.isPattern(name)) {
-            local.streams().stream()
-                    .filter(own -> StreamName.matches(name, own.topic()))
-                    .forEach(begun::add);
-        } else {
-            StreamName.priorities(name).stream()
-                    .map(local::find)
-                    .filter(Objects::nonNull)
-                    .forEach(begun::add);
-        }
+        List<KnownStream> begun = new ArrayList<>(local.select(name));
         for (InboundSource source : inbound.table().sources()) {
             source.select(name).stream()
                     .filter(stream -> stream.last() > 0 && !stream.isMuted())

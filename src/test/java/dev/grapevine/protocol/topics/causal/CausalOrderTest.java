@@ -173,7 +173,6 @@ class CausalOrderTest {
 
         Effect.TailLoss later = new Effect.TailLoss(ANN, Map.of(CHAT, 0L), true);
         assertThat(node.unheard(ANN, true)).containsExactly(later);
-        assertThat(later.nextOf(CHAT)).isNull();
         assertThat(receive(BEN, 1, sealed("m1"))).containsExactly(deliver(BEN, 1, 1), deliver(ANN, 2, 3));
         assertThat(receive(BEN, 2, sealed("m2")))
                 .containsExactly(
