@@ -101,7 +101,7 @@ public final class BrowserStream<T> {
     /**
      * Returns a stream whose new clients first receive the latest messages that are still buffered. It has no effect on a client that resumes, or on a map.
      *
-     * @param messages the maximum number of messages, counted before any filter. The client that makes an instance start to buffer the topic receives up to this many of each publisher
+     * @param messages the maximum number of messages, counted after the keys and filters. Filters and mappers run twice for these
      * @return the stream
      * @throws IllegalArgumentException if the number is negative
      */
@@ -157,6 +157,19 @@ public final class BrowserStream<T> {
                                 1, shared, Flux.from(others).takeUntilOther(shared.then())),
                         1)
                 .takeUntil(EventFormatter::isRefusal);
+    }
+
+    /**
+     * Returns the position at which a new client would start, for a page that is rendered on the server. Load the page's state <em>after</em> this has completed, and let the page connect with the cursor: it then receives every message that the state may lack.
+     *
+     * @return a URL-safe cursor that any instance accepts. It is empty text for a map, which starts with a snapshot anyway. If this instance is leaving or full, it is one that causes a reset
+     */
+    public Mono<String> cursor() {
+        return resume(null)
+                .next()
+                .map(first -> Objects.requireNonNullElse(first.cursor(), ""))
+                .onErrorComplete(RejectedExecutionException.class)
+                .defaultIfEmpty(Cursor.OVERFLOW);
     }
 
     /**

@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -42,12 +43,14 @@ import reactor.core.scheduler.Scheduler;
  */
 public final class BrowserStreams {
 
+    private static final int MAX_KEY_FUNCTIONS = 8;
+
     private final Grapevine grapevine;
     private final GrapevineStreamsProperties settings;
     private final Scheduler scheduler;
     private final StreamCounts counts;
     private final EventFormatter formatter;
-    private final Map<FeedRegistry.Key, Topic<?>> declared = new LinkedHashMap<>();
+    private final Map<FeedRegistry.Key, FeedRegistry.Source<?>> declared = new LinkedHashMap<>();
     private boolean hasStarted;
     private Disposable running = Disposables.disposed();
     /** Emits the feeds once the node is ready; empty once it has left. */
@@ -83,19 +86,63 @@ public final class BrowserStreams {
      * @return the stream, which any number of clients can share
      */
     public <T> BrowserStream<T> of(Topic<T> topic) {
-        declare(topic);
+        FeedRegistry.Source<T> source = new FeedRegistry.Source<>(topic, null);
+        synchronized (this) {
+            if (!hasStarted) {
+                declare(source);
+            }
+        }
+        return stream(source, null);
+    }
+
+    /**
+     * Returns the stream of a topic whose messages are each meant for one user, room or other key. A message costs work only for the clients of its key.
+     *
+     * <p>Call this once, while the application starts, and {@link KeyedBrowserStream#select} per request. The instance buffers the topic from then on, even while it has no clients.
+     *
+     * @param topic the topic; its subscriber options are ignored
+     * @param keyOf returns the key of a value, or null if it is meant for no client. It must not block. If it throws, all clients get a reset
+     * @param <T> the value type
+     * @return the stream, from which each client selects its keys
+     * @throws IllegalStateException if the topic already has eight other key functions, as it does if this is called per request
+     */
+    public synchronized <T> KeyedBrowserStream<T> keyed(Topic<T> topic, Function<? super T, @Nullable String> keyOf) {
+        FeedRegistry.Source<T> source = new FeedRegistry.Source<>(topic, Objects.requireNonNull(keyOf, "keyOf"));
+        declare(source);
+        return new KeyedBrowserStream<>(keys -> stream(source, keys));
+    }
+
+    private void declare(FeedRegistry.Source<?> source) {
+        if (Mocks.isMock(grapevine) || Objects.isNull(source.topic().codec())) { // a mocked topic has no codec
+            return;
+        }
+        FeedRegistry.Key key = source.key();
+        if (key.keyOf() != null && !declared.containsKey(key) && keyFunctionsOf(key.topic()) >= MAX_KEY_FUNCTIONS) {
+            throw new IllegalStateException(
+                    "Topic '" + key.topic() + "' already has " + MAX_KEY_FUNCTIONS
+                            + " key functions, each with its own buffer. Call keyed() once at startup, and select() per request");
+        }
+        if (declared.putIfAbsent(key, source) == null && hasStarted) {
+            feeds.asMono().subscribe(registry -> registry.declare(source));
+        }
+    }
+
+    private long keyFunctionsOf(String topic) {
+        return declared.keySet().stream()
+                .filter(key -> key.keyOf() != null && key.topic().equals(topic))
+                .count();
+    }
+
+    private <T> BrowserStream<T> stream(FeedRegistry.Source<T> source, @Nullable Set<String> keys) {
         return new BrowserStream<>(
                 new BrowserStream.Source<>() {
                     @Override
                     public <R> Flux<StreamEvent<R>> open(
                             @Nullable String cursor, int recent, Function<T, @Nullable R> select) {
+                        TopicClient.Query<T, R> query = new TopicClient.Query<>(keys, cursor, recent, select);
                         return admit(registry -> Flux.create(
-                                sink -> {
-                                    TopicFeed<T> feed = registry.feed(topic);
-                                    new TopicClient<>(
-                                                    feed, feed.reader(cursor, recent), select, sink, scheduler, counts)
-                                            .start(settings.heartbeat());
-                                },
+                                sink -> new TopicClient<>(registry.feed(source), query, sink, scheduler, counts)
+                                        .start(settings.heartbeat()),
                                 FluxSink.OverflowStrategy.ERROR));
                     }
                 },
@@ -103,13 +150,6 @@ public final class BrowserStreams {
                 scheduler,
                 null,
                 0);
-    }
-
-    private synchronized void declare(Topic<?> topic) {
-        if (!hasStarted && !Mocks.isMock(grapevine) && Objects.nonNull(topic.codec())) { // a mocked topic has no codec
-
-            declared.put(FeedRegistry.Key.of(topic), topic);
-        }
     }
 
     /**
@@ -192,12 +232,13 @@ public final class BrowserStreams {
         }
         hasStarted = true;
         Sinks.One<FeedRegistry> opened = feeds;
-        FeedRegistry registry = new FeedRegistry(grapevine, settings, scheduler, counts.bufferedBytes);
+        FeedRegistry registry = new FeedRegistry(grapevine, settings, scheduler, counts);
+        List<FeedRegistry.Source<?>> sources = List.copyOf(declared.values());
         registry.followMembers();
         running = grapevine
                 .ready()
                 .doOnSuccess(ready -> {
-                    registry.open(declared);
+                    registry.open(sources);
                     Sinks.EmitResult unused = opened.tryEmitValue(registry);
                 })
                 .onErrorResume(IllegalStateException.class, stopped -> Mono.empty())

@@ -4,13 +4,17 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.topic.Topic;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import reactor.core.Disposable;
 import reactor.core.Disposables;
 import reactor.core.publisher.Mono;
@@ -26,15 +30,23 @@ final class FeedRegistry {
     private static final long UNREAD_MILLIS = 1_000;
 
     /** Identifies a feed. A topic and its envelope view have the same name and codec name. */
-    record Key(String topic, String codec, Class<?> codecType) {
-        static Key of(Topic<?> topic) {
-            return new Key(topic.name(), topic.codec().name(), topic.codec().getClass());
+    record Key(
+            String topic,
+            String codec,
+            Class<?> codecType,
+            @Nullable Object keyOf) {}
+
+    /** A topic, with its key function if it is keyed. */
+    record Source<T>(Topic<T> topic, @Nullable Function<? super T, @Nullable String> keyOf) {
+        Key key() {
+            return new Key(topic.name(), topic.codec().name(), topic.codec().getClass(), keyOf);
         }
     }
 
     private final Grapevine grapevine;
     private final GrapevineStreamsProperties settings;
     private final Scheduler scheduler;
+    private final StreamCounts counts;
     private final AtomicLong bytes;
     private final Map<Key, TopicFeed<?>> feeds = new ConcurrentHashMap<>();
     private final Set<Key> permanent = new HashSet<>();
@@ -46,11 +58,12 @@ final class FeedRegistry {
 
     private long lastDeparture;
 
-    FeedRegistry(Grapevine grapevine, GrapevineStreamsProperties settings, Scheduler scheduler, AtomicLong bytes) {
+    FeedRegistry(Grapevine grapevine, GrapevineStreamsProperties settings, Scheduler scheduler, StreamCounts counts) {
         this.grapevine = grapevine;
         this.settings = settings;
         this.scheduler = scheduler;
-        this.bytes = bytes;
+        this.counts = counts;
+        this.bytes = counts.bufferedBytes;
     }
 
     private long now() {
@@ -63,11 +76,10 @@ final class FeedRegistry {
     }
 
     /** Opens the feeds that stay open without clients. */
-    synchronized void open(Map<Key, Topic<?>> declared) {
+    synchronized void open(Collection<Source<?>> declared) {
         members = members.next(grapevine.members(), now());
         openedAt = now();
-        permanent.addAll(declared.keySet());
-        declared.values().forEach(this::feed);
+        declared.forEach(this::declare);
         long interval = SWEEP_INTERVAL.toMillis();
         tasks.add(scheduler.schedulePeriodically(this::sweep, interval, interval, TimeUnit.MILLISECONDS));
     }
@@ -97,32 +109,44 @@ final class FeedRegistry {
         });
     }
 
+    /** Opens a feed that stays open without clients. */
+    synchronized void declare(Source<?> source) {
+        if (permanent.add(source.key())) {
+            feed(source);
+        }
+    }
+
     /** Returns the feed of a topic, which is opened if necessary. */
     @SuppressWarnings("unchecked") // codecs of the same name are interchangeable
-    synchronized <T> TopicFeed<T> feed(Topic<T> topic) {
-        Key key = Key.of(topic);
+    synchronized <T> TopicFeed<T> feed(Source<T> source) {
+        Key key = source.key();
         TopicFeed<T> feed = (TopicFeed<T>) feeds.get(key);
         if (feed == null || feed.isClosed()) {
             if (feeds.size() >= settings.maxClients()) {
                 closeIdle(now());
             }
-            long retention = settings.retention().toMillis();
+            int self = Cursor.fingerprint(grapevine.self().origin());
             ReplayBuffer<T> buffer = new ReplayBuffer<>(
-                    retention,
-                    new ReplayBuffer.Owner(grapevine.self().origin(), openedAt),
-                    horizon(topic, key),
-                    members);
+                    settings.retention().toMillis(), new ReplayBuffer.Lineage(List.of(self), openedAt), members);
             feed = new TopicFeed<>(
-                    topic, Cursor.scope(grapevine.cluster(), topic.name()), buffer, this::now, this::resized);
+                    source.topic(),
+                    source.keyOf(),
+                    buffer,
+                    new TopicFeed.Host(grapevine.cluster(), this::now, this::resized, counts));
             if (tasks.isDisposed()) {
                 feed.close();
             } else {
                 feeds.put(key, feed);
-                feed.subscribe();
+                start(feed, source);
             }
         }
         feed.touch();
         return feed;
+    }
+
+    private <T> void start(TopicFeed<T> feed, Source<T> source) {
+        long horizon = horizon(source.topic(), source.key());
+        feed.subscribe().doOnSuccess(caughtUp -> feed.open(horizon)).subscribe();
     }
 
     /** A new feed can replay only what the present members retain. */

@@ -32,40 +32,49 @@ final class ReplayBuffer<T> {
      * A message, or a gap if there is no value.
      *
      * @param sequence the last sequence number that the entry covers
-     * @param previous the index of the stream's preceding entry, or -1
+     * @param key where the entry is indexed; null for a message without a key
      */
-    record Entry<T>(Stream stream, long sequence, @Nullable T value, long previous, long arrival, int weight) {}
+    record Entry<T>(
+            Stream stream, long sequence, @Nullable T value, KeyIndex.@Nullable Key key, long arrival, int weight) {}
 
-    /** The instance that holds a buffer, and the time since which it serves clients. */
-    record Owner(Origin member, long since) {}
+    /**
+     * The instances that have followed the topic for this buffer, one after another without a break.
+     *
+     * @param members their fingerprints, ending with this instance
+     * @param since when the first began
+     */
+    record Lineage(List<Integer> members, long since) {}
 
     /** The messages of one publisher and priority. */
     static final class Stream {
         final Origin publisher;
+        final Priority priority;
         final long key;
         /** The last sequence number that was received or given up. */
         long head;
         /** The last sequence number of those that precede the buffered ones. */
         long evicted;
-        /** The last sequence number that was published before this instance followed the stream. */
-        long history;
-        /** When the publisher of that history became a member. */
-        long memberSince;
+        /** The last sequence number of those that were never in this buffer, so that their keys are unknown. */
+        long unseen;
+        /** For a causal topic, when the publisher of the unseen messages became a member. */
+        long memberSince = Long.MAX_VALUE;
 
         long departedAt;
         long lostAt;
-        long lastIndex = -1;
+        final IndexQueue entries = new IndexQueue();
 
-        Stream(Origin publisher, long key) {
+        Stream(Origin publisher, Priority priority) {
             this.publisher = publisher;
-            this.key = key;
+            this.priority = priority;
+            this.key = Cursor.key(publisher, priority);
         }
     }
 
     private final long retention;
     private final Map<Long, Stream> streams = new LinkedHashMap<>();
     private final List<@Nullable Entry<T>> entries = new ArrayList<>();
-    private final Owner owner;
+    private final KeyIndex keys = new KeyIndex();
+    private Lineage lineage;
     /** Lost streams whose retention has ended, in case their publisher was only partitioned. */
     private final Map<Long, Stream> forgotten = new LinkedHashMap<>();
     /** Volatile, because clients read it without the lock. */
@@ -80,21 +89,18 @@ final class ReplayBuffer<T> {
     /** When a lost publisher last returned, which shows that it was partitioned and had not crashed. */
     private long healedAt;
 
-    /**
-     * Creates an empty buffer.
-     *
-     * @param horizon see {@link #horizon()}
-     *
-     */
-    ReplayBuffer(long retention, Owner owner, long horizon, MemberHistory members) {
-        this.owner = owner;
+    ReplayBuffer(long retention, Lineage lineage, MemberHistory members) {
+        this.lineage = lineage;
         this.retention = retention;
-        this.horizon = horizon;
         this.members = members;
     }
 
-    Owner owner() {
-        return owner;
+    Lineage lineage() {
+        return lineage;
+    }
+
+    KeyIndex keys() {
+        return keys;
     }
 
     MemberHistory members() {
@@ -110,13 +116,17 @@ final class ReplayBuffer<T> {
         return horizon;
     }
 
-    /** Returns a number that changes with the state of any stream, apart from appends and evictions. */
+    void raiseHorizon(long time) {
+        horizon = Math.max(horizon, time);
+    }
+
+    /** Returns a number that changes with all that concerns every reader: gaps, and the state of any stream. */
     long version() {
         return version;
     }
 
     long bytes() {
-        return bytes;
+        return bytes + keys.bytes();
     }
 
     long first() {
@@ -139,25 +149,34 @@ final class ReplayBuffer<T> {
         return streams.containsKey(key);
     }
 
-    void start(ReplayStart start, long now) {
-        Stream stream = stream(start.publisher(), start.priority(), now);
-        stream.history = Math.max(stream.history, start.live() - 1);
-        stream.memberSince = members.joinedAt(start.publisher(), now);
-        if (stream.head == 0) {
-            stream.head = start.first() - 1;
-            stream.evicted = stream.head;
-        }
-        version++;
+    /** Returns the index of a stream's first entry after a sequence number, or the end. */
+    long indexAfter(Stream stream, long sequence) {
+        return Math.min(end(), stream.entries.first(index -> get(index).sequence() > sequence));
     }
 
-    void add(Message<T> message, int size, long now) {
+    void start(ReplayStart start, long now) {
+        begin(stream(start.publisher(), start.priority(), now), start.first() - 1, now);
+    }
+
+    private void begin(Stream stream, long unseen, long now) {
+        if (stream.head == 0 && unseen > 0) {
+            stream.head = unseen;
+            stream.evicted = unseen;
+            stream.unseen = unseen;
+            version++;
+        }
+        appendGap(stream, unseen, now);
+    }
+
+    /** Adds a message. Its key is null unless the topic is keyed. */
+    void add(Message<T> message, @Nullable String key, int size, long now) {
         Stream stream = stream(message.publisher(), message.priority(), now);
         long sequence = message.sequence();
         if (stream.head == 0 && sequence > 1) { // a causal topic, which has no replay
-            start(new ReplayStart(message.publisher(), message.priority(), sequence, sequence), now);
+            stream.memberSince = members.joinedAt(message.publisher(), now);
         }
-        append(stream, sequence - 1, null, 0, now);
-        append(stream, sequence, message.value(), size, now);
+        begin(stream, sequence - 1, now);
+        append(stream, sequence, message.value(), key, size, now);
         if (stream.departedAt != 0) { // a member publishes until it stops, which is after it has left
             returned(stream, now);
             stream.departedAt = members.contains(stream.publisher) ? 0 : now;
@@ -169,7 +188,7 @@ final class ReplayBuffer<T> {
         if (gap.isOpenEnded()) {
             lose(stream, now);
         } else {
-            append(stream, gap.to(), null, 0, now);
+            appendGap(stream, gap.to(), now);
         }
     }
 
@@ -180,20 +199,28 @@ final class ReplayBuffer<T> {
             restore(returned);
         }
         return streams.computeIfAbsent(key, absent -> {
-            Stream stream = new Stream(publisher, key);
+            Stream stream = new Stream(publisher, priority);
             stream.departedAt = members.contains(publisher) ? 0 : now;
             version++;
             return stream;
         });
     }
 
-    private void append(Stream stream, long sequence, @Nullable T value, int size, long now) {
-        if (sequence > stream.head) {
-            Entry<T> entry = new Entry<>(stream, sequence, value, stream.lastIndex, now, size + ENTRY_OVERHEAD);
-            stream.head = sequence;
-            stream.lastIndex = end();
-            entries.add(entry);
-            bytes += entry.weight();
+    private void appendGap(Stream stream, long sequence, long now) {
+        append(stream, sequence, null, null, 0, now);
+    }
+
+    private void append(Stream stream, long sequence, @Nullable T value, @Nullable String key, int size, long now) {
+        if (sequence <= stream.head) {
+            return;
+        }
+        KeyIndex.Key indexed = value == null || key != null ? keys.add(value == null ? null : key, end()) : null;
+        stream.head = sequence;
+        stream.entries.add(end());
+        entries.add(new Entry<>(stream, sequence, value, indexed, now, size + ENTRY_OVERHEAD));
+        bytes += size + ENTRY_OVERHEAD;
+        if (value == null) {
+            version++;
         }
     }
 
@@ -218,7 +245,7 @@ final class ReplayBuffer<T> {
             } else if (!isMember && stream.departedAt == 0) {
                 stream.departedAt = now;
                 version++;
-            } else if (!isMember && stream.departedAt <= now - retention && stream.lastIndex < first) {
+            } else if (!isMember && stream.departedAt <= now - retention && stream.entries.isEmpty()) {
                 horizon = Math.max(horizon, stream.departedAt + retention / 2);
                 all.remove();
                 remember(stream);
@@ -262,7 +289,7 @@ final class ReplayBuffer<T> {
 
     /** Evicts the oldest entries that arrived before a time, until at most the given size remains. */
     void trim(long maxBytes, long before) {
-        while (bytes > maxBytes && get(first).arrival() < before) {
+        while (bytes() > maxBytes && get(first).arrival() < before) {
             evict();
         }
     }
@@ -270,6 +297,10 @@ final class ReplayBuffer<T> {
     private void evict() {
         Entry<T> oldest = get(first);
         oldest.stream().evicted = oldest.sequence();
+        oldest.stream().entries.remove();
+        if (oldest.key() != null) {
+            keys.evict(oldest.key());
+        }
         bytes -= oldest.weight();
         entries.set((int) (first++ - offset), null);
         if (first - offset > entries.size() / 2) {

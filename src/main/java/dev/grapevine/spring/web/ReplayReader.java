@@ -3,8 +3,10 @@ package dev.grapevine.spring.web;
 import dev.grapevine.spring.web.Cursor.Position;
 import dev.grapevine.spring.web.ReplayBuffer.Entry;
 import dev.grapevine.spring.web.ReplayBuffer.Stream;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.Map;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,55 +27,56 @@ final class ReplayReader<T> {
     private static final long NEVER = Long.MAX_VALUE;
 
     private final ReplayBuffer<T> buffer;
+    /** Null if the client reads all keys. */
+    private final KeyIndex.@Nullable Selection keys;
+
     private final Cursor cursor;
     private long index;
     private long version = -1;
     /** When the client started from the present, after which it is owed no history; -1 if it resumed. */
     private long startedAt = -1;
 
-    /** How much history a new client wants. */
-    private int recent;
+    /** The entry that {@link #previous} returned last. */
+    private long scanned;
 
     private long discoveryDeadline = NEVER;
     private boolean wasReset;
-    private boolean hasSkippedHistory;
     private @Nullable ResetReason reset;
 
-    private ReplayReader(ReplayBuffer<T> buffer, Cursor cursor) {
+    private ReplayReader(ReplayBuffer<T> buffer, KeyIndex.@Nullable Selection keys, Cursor cursor) {
         this.buffer = buffer;
+        this.keys = keys;
         this.cursor = cursor;
     }
 
-    /** Starts before the given number of recent messages. */
-    static <T> ReplayReader<T> fromNow(ReplayBuffer<T> buffer, int recent, long now) {
-        ReplayReader<T> reader = new ReplayReader<>(buffer, new Cursor(now));
-        reader.recent = recent;
+    /** Starts after the newest message. */
+    static <T> ReplayReader<T> fromNow(ReplayBuffer<T> buffer, KeyIndex.@Nullable Selection keys, long now) {
+        ReplayReader<T> reader = new ReplayReader<>(buffer, keys, new Cursor(now));
         reader.skipToEnd(now);
-        reader.rewind();
+        reader.scanned = reader.index;
         return reader;
     }
 
-    /** Stops at a gap, so that a new client does not start with a reset. */
-    private void rewind() {
-        long oldest = Math.max(buffer.first(), index - recent);
-        while (index > oldest && buffer.get(index - 1).value() != null) {
-            Entry<T> entry = buffer.get(--index);
-            cursor.at(entry.stream().key).sequence = entry.sequence() - 1;
-        }
+    /** Looks one entry further back from where a new reader started. Returns null at the oldest. */
+    @Nullable Entry<T> previous() {
+        scanned = keys == null ? scanned - 1 : keys.previous(scanned);
+        return scanned < buffer.first() ? null : buffer.get(scanned);
     }
 
-    /** Returns the last sequence number of a stream's history that a new client skips. */
-    private long unwanted(Stream stream) {
-        return Math.max(stream.history - recent, Math.min(stream.history, stream.evicted));
+    /** Moves before the entry that {@link #previous} returned. */
+    void rewind(Entry<T> entry) {
+        index = scanned;
+        cursor.at(entry.stream().key).sequence = entry.sequence() - 1;
     }
 
     /** Starts after the messages that a cursor covers. */
-    static <T> ReplayReader<T> resume(ReplayBuffer<T> buffer, Cursor cursor, long now) {
-        ReplayReader<T> reader = new ReplayReader<>(buffer, cursor);
+    static <T> ReplayReader<T> resume(
+            ReplayBuffer<T> buffer, KeyIndex.@Nullable Selection keys, Cursor cursor, long now) {
+        ReplayReader<T> reader = new ReplayReader<>(buffer, keys, cursor);
         reader.discoveryDeadline = now + DISCOVERY_MILLIS;
-        ReplayBuffer.Owner owner = buffer.owner();
-        if (cursor.time < owner.since() + buffer.retention() / 2
-                && !cursor.witnessed.contains(Cursor.fingerprint(owner.member()))) {
+        ReplayBuffer.Lineage lineage = buffer.lineage();
+        if (cursor.time < lineage.since() + buffer.retention() / 2
+                && Collections.disjoint(cursor.witnessed, lineage.members())) {
             reader.reset(ResetReason.UNKNOWN_HISTORY);
         }
         buffer.streams().forEach(reader::skipIfForgotten);
@@ -91,17 +94,12 @@ final class ReplayReader<T> {
         }
     }
 
-    /** Finds the oldest entry that the client lacks, in time proportional to the number that it lacks. */
+    /** Finds the oldest entry that the client lacks. */
     private void seek(long now) {
         index = buffer.end();
         reconcile(now);
         for (Stream stream : buffer.streams()) {
-            long given = cursor.at(stream.key).sequence;
-            for (long at = stream.lastIndex;
-                    at >= buffer.first() && buffer.get(at).sequence() > given;
-                    at = buffer.get(at).previous()) {
-                index = Math.min(index, at);
-            }
+            index = Math.min(index, buffer.indexAfter(stream, cursor.at(stream.key).sequence));
         }
     }
 
@@ -114,7 +112,7 @@ final class ReplayReader<T> {
 
     private void skip(Stream stream) {
         Position position = cursor.at(stream.key);
-        position.sequence = Math.max(position.sequence, Math.max(stream.head, unwanted(stream)));
+        position.sequence = Math.max(position.sequence, stream.head);
         position.lostAt = stream.lostAt;
     }
 
@@ -124,9 +122,8 @@ final class ReplayReader<T> {
         boolean isEvicted = false;
         for (Stream stream : buffer.streams()) {
             Position position = cursor.at(stream.key);
-            if (stream.memberSince <= startedAt && position.sequence < unwanted(stream)) {
-                position.sequence = unwanted(stream);
-                hasSkippedHistory = true;
+            if (stream.memberSince <= startedAt) {
+                position.sequence = Math.max(position.sequence, stream.unseen);
             }
             if (stream.lostAt != 0 && position.lostAt != stream.lostAt && !wasReported(position, stream)) {
                 reset(ResetReason.PUBLISHER_LOST);
@@ -137,7 +134,6 @@ final class ReplayReader<T> {
         }
         if (isEvicted) {
             reset(ResetReason.EVICTED);
-            recent = 0;
             skipToEnd(now);
         } else if (cursor.time < buffer.horizon()) {
             reset(ResetReason.UNKNOWN_HISTORY);
@@ -155,10 +151,13 @@ final class ReplayReader<T> {
     /** Returns the next message without consuming it, or null if there is none. A reset that is due precedes it. */
     @Nullable Entry<T> peek(long now) {
         if (version != buffer.version() || index < buffer.first()) {
+            if (keys != null && !keys.wasEvictedFrom(index)) {
+                passOtherKeys(stream -> stream.evicted);
+            }
             reconcile(now);
             index = Math.max(index, buffer.first());
         }
-        while (index < buffer.end()) {
+        while (seekOwn()) {
             Entry<T> entry = buffer.get(index);
             if (entry.sequence() > cursor.at(entry.stream().key).sequence) {
                 if (entry.value() != null) {
@@ -168,9 +167,30 @@ final class ReplayReader<T> {
             }
             advance(entry);
         }
+        if (keys != null) {
+            passOtherKeys(stream -> stream.head);
+        }
         cursor.time = Math.max(cursor.time, now);
         expireUnknownStreams(now);
         return null;
+    }
+
+    /** Moves to the next entry of the client's keys, and returns whether there is one. */
+    private boolean seekOwn() {
+        if (keys != null) {
+            index = Math.min(keys.next(index), buffer.end());
+        }
+        return index < buffer.end();
+    }
+
+    /** Moves the cursor past messages that are known to have other keys. */
+    private void passOtherKeys(ToLongFunction<Stream> last) {
+        for (Stream stream : buffer.streams()) {
+            Position position = cursor.at(stream.key);
+            if (position.sequence >= stream.unseen) {
+                position.sequence = Math.max(position.sequence, last.applyAsLong(stream));
+            }
+        }
     }
 
     /** Consumes the entry that {@link #peek} returned. */
@@ -220,13 +240,6 @@ final class ReplayReader<T> {
         ResetReason due = reset;
         reset = null;
         return due;
-    }
-
-    /** Returns whether the cursor has moved past history since the last call, which the client should learn at once. */
-    boolean takeSkippedHistory() {
-        boolean hasSkipped = hasSkippedHistory;
-        hasSkippedHistory = false;
-        return hasSkipped;
     }
 
     Cursor cursor() {

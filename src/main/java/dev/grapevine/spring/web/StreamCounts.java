@@ -49,9 +49,22 @@ final class StreamCounts {
     }
 
     void failed(RuntimeException error) {
-        if (isDue(nextFailureWarnings.computeIfAbsent(error.getClass().getName(), name -> new AtomicLong()))) {
+        if (isDue(error.getClass().getName())) {
             log.warn("The filter or mapper of a browser stream failed, so its client misses a value", error);
         }
+    }
+
+    void keyFailed(String topic, RuntimeException error) {
+        if (isDue("key " + error.getClass().getName())) {
+            log.warn(
+                    "The key function of topic '{}' failed, so all clients of its browser stream are reset",
+                    topic,
+                    error);
+        }
+    }
+
+    private boolean isDue(String kind) {
+        return isDue(nextFailureWarnings.computeIfAbsent(kind, name -> new AtomicLong()));
     }
 
     private boolean isDue(AtomicLong next) {

@@ -3,6 +3,7 @@ package dev.grapevine.spring.web;
 import dev.grapevine.spring.web.StreamEvent.Kind;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -20,31 +21,54 @@ final class TopicClient<T, R> {
     /** The messages that a client handles before it lets others use the thread. */
     private static final int SLICE = 256;
 
+    /**
+     * What a client asks for.
+     *
+     * @param keys null for all messages
+     * @param cursor null or empty for a new client
+     * @param recent how many of the latest messages a new client receives first
+     * @param select converts a value, or drops it by returning null
+     */
+    record Query<T, R>(
+            @Nullable Set<String> keys, @Nullable String cursor, int recent, Function<T, @Nullable R> select) {
+
+        boolean isNew() {
+            return cursor == null || cursor.isEmpty();
+        }
+    }
+
     private final TopicFeed<T> feed;
-    private final ReplayReader<T> reader;
-    private final Function<T, @Nullable R> select;
+    private final Query<T, R> query;
     private final FluxSink<StreamEvent<R>> sink;
     private final Scheduler scheduler;
     private final Scheduler.Worker worker;
     private final StreamCounts counts;
     private final AtomicBoolean isScheduled = new AtomicBoolean();
+    /** Null until the feed has its history, before which "now" has no position. */
+    private @Nullable ReplayReader<T> reader;
+    /** The recent messages that have yet to be found. */
+    private int recent;
+
     private boolean isHeartbeatDue = true;
     private boolean hasEmitted;
 
     TopicClient(
             TopicFeed<T> feed,
-            ReplayReader<T> reader,
-            Function<T, @Nullable R> select,
+            Query<T, R> query,
             FluxSink<StreamEvent<R>> sink,
             Scheduler scheduler,
             StreamCounts counts) {
         this.feed = feed;
-        this.reader = reader;
-        this.select = select;
+        this.query = query;
+        this.recent = query.isNew() ? query.recent() : 0;
         this.sink = sink;
         this.scheduler = scheduler;
         this.worker = scheduler.createWorker();
         this.counts = counts;
+    }
+
+    Query<T, R> query() {
+        return query;
     }
 
     void start(Duration heartbeat) {
@@ -57,8 +81,6 @@ final class TopicClient<T, R> {
                 heartbeat.toMillis(),
                 heartbeat.toMillis(),
                 TimeUnit.MILLISECONDS);
-        // A little later, since the worker's timer and the wall clock may disagree.
-        worker.schedule(this::wake, ReplayReader.DISCOVERY_MILLIS + 10, TimeUnit.MILLISECONDS);
         sink.onDispose(() -> {
             feed.detach(this);
             worker.dispose();
@@ -81,72 +103,107 @@ final class TopicClient<T, R> {
 
     private void drain() {
         isScheduled.set(false);
+        ReplayReader<T> reader = feed.isClosed() ? this.reader : open();
         long now = scheduler.now(TimeUnit.MILLISECONDS);
         if (feed.isClosed()) {
-            finish(now);
-            return;
+            finish(reader, now);
+        } else if (reader != null) {
+            for (int i = 0; i < SLICE; i++) {
+                if (sink.requestedFromDownstream() == 0 || sink.isCancelled() || !step(reader, now)) {
+                    return;
+                }
+            }
+            wake();
         }
-        for (int i = 0; i < SLICE; i++) {
-            if (sink.requestedFromDownstream() == 0 || sink.isCancelled() || !step(now)) {
-                return;
+    }
+
+    private @Nullable ReplayReader<T> open() {
+        if (reader == null) {
+            reader = feed.reader(this);
+            if (reader != null && !query.isNew()) {
+                try { // a little later, since the worker's timer and the wall clock may disagree
+                    worker.schedule(this::wake, ReplayReader.DISCOVERY_MILLIS + 10, TimeUnit.MILLISECONDS);
+                } catch (RejectedExecutionException disposed) {
+                    sink.complete();
+                }
             }
         }
-        wake();
+        return reader;
     }
 
     /** Emits at most one event, and returns whether there may be more. */
-    private boolean step(long now) {
+    private boolean step(ReplayReader<T> reader, long now) {
+        if (recent > 0) {
+            findRecent(reader);
+            return true;
+        }
         ReplayBuffer.Entry<T> entry = feed.peek(reader, now);
         ResetReason reset = reader.takeReset();
-        isHeartbeatDue |= reader.takeSkippedHistory();
         if (reset != null) { // first, because the cursor has already passed its cause
             counts.reset(reset);
-            emit(Kind.RESET, null);
+            emit(reader, Kind.RESET, null);
         } else if (isHeartbeatDue) {
             isHeartbeatDue = false;
-            emit(Kind.HEARTBEAT, null);
+            emit(reader, Kind.HEARTBEAT, null);
         } else if (entry != null) {
             reader.advance(entry);
-            deliver(Objects.requireNonNull(entry.value()));
+            deliver(reader, Objects.requireNonNull(entry.value()));
         } else {
             return false;
         }
         return true;
     }
 
+    /** Looks one entry further back. It stops at a gap or a failure, so that a new client does not start with a reset. */
+    private void findRecent(ReplayReader<T> reader) {
+        ReplayBuffer.Entry<T> entry = feed.previous(reader);
+        T value = entry == null ? null : entry.value();
+        try {
+            if (entry == null || value == null) {
+                recent = 0;
+            } else if (query.select().apply(value) != null) {
+                reader.rewind(entry);
+                recent--;
+            }
+        } catch (RuntimeException error) {
+            counts.failed(error);
+            recent = 0;
+        }
+    }
+
     /** A failure must not end the stream, because the client would resume at the same message. */
-    private void deliver(T value) {
+    private void deliver(ReplayReader<T> reader, T value) {
         R selected;
         try {
-            selected = select.apply(value);
+            selected = query.select().apply(value);
         } catch (RuntimeException error) {
             counts.failed(error);
             reader.reset(ResetReason.GAP);
             return;
         }
         if (selected != null) {
-            emit(Kind.MESSAGE, selected);
+            emit(reader, Kind.MESSAGE, selected);
         }
     }
 
-    private void emit(Kind kind, @Nullable R value) {
-
+    private void emit(ReplayReader<T> reader, Kind kind, @Nullable R value) {
         hasEmitted = true;
         sink.next(new StreamEvent<>(kind, reader.cursor().encode(feed.scope()), value));
     }
 
-    private void finish(long now) {
+    private void finish(@Nullable ReplayReader<T> reader, long now) {
         Throwable failure = feed.failure();
         if (failure != null) {
             sink.error(failure);
             return;
         }
         // The next instance may have joined since the last heartbeat, and needs a cursor that says so.
-        if (hasEmitted
+        if (reader != null
+                && hasEmitted
                 && sink.requestedFromDownstream() > 0
                 && feed.peek(reader, now) == null
                 && reader.takeReset() == null) {
-            emit(Kind.HEARTBEAT, null);
+            emit(reader, Kind.HEARTBEAT, null);
         }
         sink.complete();
     }

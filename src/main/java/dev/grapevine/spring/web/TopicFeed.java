@@ -7,8 +7,12 @@ import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Start;
 import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +21,7 @@ import org.slf4j.LoggerFactory;
 import reactor.core.Disposable;
 import reactor.core.Disposables;
 import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
 
 /** Fills the {@link ReplayBuffer} of one topic from a single subscription, and wakes its clients. It guards the buffer. */
 final class TopicFeed<T> {
@@ -27,30 +32,42 @@ final class TopicFeed<T> {
     private static final int UNKNOWN_SIZE = 1024;
 
     private final Topic<T> topic;
+    private final @Nullable Function<? super T, @Nullable String> keyOf;
     private final Codec<T> codec;
     private final byte[] scope;
-    private final LongSupplier clock;
-    private final LongConsumer onResize;
-    private final Set<TopicClient<T, ?>> clients = ConcurrentHashMap.newKeySet();
+    private final Host host;
+    /** With the selection of each client of a keyed topic. */
+    private final Map<TopicClient<T, ?>, Optional<KeyIndex.Selection>> clients = new ConcurrentHashMap<>();
+
+    private final Map<String, Set<TopicClient<T, ?>>> clientsByKey = new ConcurrentHashMap<>();
     private final Disposable.Swap subscription = Disposables.swap();
     private final ReplayBuffer<T> buffer;
+    private boolean isOpen;
     private volatile long idleSince;
     private volatile boolean isClosed;
     private volatile @Nullable Throwable failure;
 
     /**
-     * Creates a feed that is not subscribed yet.
+     * What the feeds of an instance share.
      *
-     * @param onResize called without a lock with each change of the buffer's size
+     * @param onResize called without a lock with each change of a buffer's size
      */
-    TopicFeed(Topic<T> topic, byte[] scope, ReplayBuffer<T> buffer, LongSupplier clock, LongConsumer onResize) {
+    record Host(String cluster, LongSupplier clock, LongConsumer onResize, StreamCounts counts) {}
+
+    /** Creates a feed that is not subscribed yet. The key function is null unless the topic is keyed. */
+    TopicFeed(
+            Topic<T> topic, @Nullable Function<? super T, @Nullable String> keyOf, ReplayBuffer<T> buffer, Host host) {
         this.topic = topic.with(SubscriberOptions.DEFAULT); // a cursor needs every message
+        this.keyOf = keyOf;
         this.codec = topic.codec();
-        this.scope = scope;
+        this.scope = Cursor.scope(host.cluster(), topic.name());
         this.buffer = buffer;
-        this.clock = clock;
-        this.onResize = onResize;
-        this.idleSince = clock.getAsLong();
+        this.host = host;
+        this.idleSince = now();
+    }
+
+    private long now() {
+        return host.clock().getAsLong();
     }
 
     static boolean isCausal(Topic<?> topic) {
@@ -62,20 +79,54 @@ final class TopicFeed<T> {
         }
     }
 
-    void subscribe() {
-        Flux<Delivery<T>> deliveries = isCausal(topic)
-                ? topic.deliveries()
-                : topic.replay(start -> change(() -> buffer.start(start, clock.getAsLong())));
-        subscription.update(deliveries.subscribe(this::add, this::fail, this::close));
+    /** Subscribes to the topic, and completes once the buffer has the history. */
+    Mono<Void> subscribe() {
+        return Mono.create(caughtUp -> {
+            boolean isCausal = isCausal(topic);
+            Flux<Delivery<T>> deliveries = isCausal
+                    ? topic.deliveries()
+                    : topic.replay(start -> change(null, () -> buffer.start(start, now())), caughtUp::success);
+            subscription.update(deliveries.subscribe(this::add, this::fail, this::close));
+            if (isCausal) {
+                caughtUp.success();
+            }
+        });
+    }
+
+    /** Lets the clients start. See {@link ReplayBuffer#horizon()}. */
+    void open(long horizon) {
+        synchronized (this) {
+            buffer.raiseHorizon(horizon);
+            isOpen = true;
+        }
+        clients.keySet().forEach(TopicClient::wake);
     }
 
     private void add(Delivery<T> delivery) {
         if (delivery instanceof Message<T> message) {
-            int size = size(message.value());
-            change(() -> buffer.add(message, size, clock.getAsLong()));
+            add(message, size(message.value()), now());
         } else if (delivery instanceof Gap<T> gap) {
-            change(() -> buffer.add(gap, clock.getAsLong()));
+            change(null, () -> buffer.add(gap, now()));
         }
+    }
+
+    private void add(Message<T> message, int size, long arrival) {
+        String key;
+        try {
+            key = keyOf == null ? null : keyOf.apply(message.value());
+        } catch (RuntimeException error) {
+            host.counts().keyFailed(topic.name(), error);
+            long sequence = message.sequence();
+            add(new Gap<>(
+                    message.topic(),
+                    message.publisher(),
+                    message.priority(),
+                    sequence,
+                    sequence,
+                    Gap.Reason.UNDECODABLE));
+            return;
+        }
+        change(key, () -> buffer.add(message, key, size, arrival));
     }
 
     private int size(T value) {
@@ -87,30 +138,36 @@ final class TopicFeed<T> {
     }
 
     void update(MemberHistory members) {
-        change(() -> buffer.update(members, clock.getAsLong()));
+        change(null, () -> buffer.update(members, now()));
     }
 
     void trim(long maxBytes, long before) {
-        change(() -> buffer.trim(maxBytes, before));
+        change(null, () -> buffer.trim(maxBytes, before));
     }
 
-    private void change(Runnable change) {
+    /** Changes the buffer and wakes the clients concerned. The key is that of the message, if one is added. */
+    private void change(@Nullable String key, Runnable change) {
         long growth;
-        boolean isNews;
+        boolean hasGrown;
+        boolean concernsAll;
         synchronized (this) {
             long bytes = buffer.bytes();
-            long state = buffer.version() + buffer.end();
+            long version = buffer.version();
+            long end = buffer.end();
             change.run();
             if (isClosed) {
                 buffer.trim(0, Long.MAX_VALUE);
             }
             growth = buffer.bytes() - bytes;
-            isNews = buffer.version() + buffer.end() != state;
+            hasGrown = buffer.end() != end;
+            concernsAll = buffer.version() != version || (hasGrown && keyOf == null);
         }
-        if (isNews) {
-            clients.forEach(TopicClient::wake);
+        if (concernsAll) {
+            clients.keySet().forEach(TopicClient::wake);
+        } else if (hasGrown && key != null) {
+            clientsByKey.getOrDefault(key, Set.of()).forEach(TopicClient::wake);
         }
-        onResize.accept(growth);
+        host.onResize().accept(growth);
     }
 
     synchronized long bytes() {
@@ -121,15 +178,19 @@ final class TopicFeed<T> {
         return scope;
     }
 
-    /** Returns a reader for a cursor from a client. Null or empty text means none. */
-    synchronized ReplayReader<T> reader(@Nullable String text, int recent) {
-        long now = clock.getAsLong();
-        boolean isNew = text == null || text.isEmpty();
+    /** Returns the reader of a client, or null if the feed is not open yet or the client has gone. */
+    synchronized @Nullable ReplayReader<T> reader(TopicClient<T, ?> client) {
+        Optional<KeyIndex.Selection> selection = clients.get(client);
+        if (!isOpen || selection == null) {
+            return null;
+        }
+        KeyIndex.Selection keys = selection.orElse(null);
+        String text = client.query().cursor();
         Cursor cursor = text == null ? null : Cursor.decode(text, scope);
         ReplayReader<T> reader = cursor == null
-                ? ReplayReader.fromNow(buffer, isNew ? recent : 0, now)
-                : ReplayReader.resume(buffer, cursor, now);
-        if (cursor == null && !isNew) {
+                ? ReplayReader.fromNow(buffer, keys, now())
+                : ReplayReader.resume(buffer, keys, cursor, now());
+        if (cursor == null && !client.query().isNew()) {
             reader.reset(ResetReason.UNREADABLE);
         }
         return reader;
@@ -139,17 +200,31 @@ final class TopicFeed<T> {
         return reader.peek(now);
     }
 
-    void attach(TopicClient<T, ?> client) {
-        clients.add(client);
+    synchronized ReplayBuffer.@Nullable Entry<T> previous(ReplayReader<T> reader) {
+        return reader.previous();
     }
 
-    void detach(TopicClient<T, ?> client) {
+    synchronized void attach(TopicClient<T, ?> client) {
+        Set<String> keys = client.query().keys();
+        clients.put(client, Optional.ofNullable(keys).map(buffer.keys()::select));
+        for (String key : keys == null ? Set.<String>of() : keys) {
+            clientsByKey
+                    .computeIfAbsent(key, absent -> ConcurrentHashMap.newKeySet(1))
+                    .add(client);
+        }
+    }
+
+    synchronized void detach(TopicClient<T, ?> client) {
         touch();
-        clients.remove(client);
+        Objects.requireNonNull(clients.remove(client)).ifPresent(KeyIndex.Selection::release);
+        Set<String> keys = client.query().keys();
+        for (String key : keys == null ? Set.<String>of() : keys) {
+            clientsByKey.computeIfPresent(key, (same, all) -> all.remove(client) && all.isEmpty() ? null : all);
+        }
     }
 
     void touch() {
-        idleSince = clock.getAsLong();
+        idleSince = now();
     }
 
     /** Returns whether the feed has had no client since the given time. */
@@ -168,7 +243,7 @@ final class TopicFeed<T> {
         isClosed = true;
         subscription.dispose();
         trim(0, Long.MAX_VALUE);
-        clients.forEach(TopicClient::wake);
+        clients.keySet().forEach(TopicClient::wake);
     }
 
     boolean isClosed() {

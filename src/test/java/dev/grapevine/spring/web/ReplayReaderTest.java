@@ -25,10 +25,12 @@ class ReplayReaderTest {
     private static final long KEY = Cursor.key(ANN, Priority.NORMAL);
 
     private final ReplayBuffer<String> buffer = new ReplayBuffer<>(
-            RETENTION, new ReplayBuffer.Owner(SELF, START - RETENTION), 0, new MemberHistory(Map.of(ANN, 0L)));
+            RETENTION,
+            new ReplayBuffer.Lineage(List.of(Cursor.fingerprint(SELF)), START - RETENTION),
+            new MemberHistory(Map.of(ANN, 0L)));
 
     private void receive(long sequence, long now) {
-        buffer.add(new Message<>("news", ANN, Priority.NORMAL, sequence, "m" + sequence), 2, now);
+        buffer.add(new Message<>("news", ANN, Priority.NORMAL, sequence, "m" + sequence), null, 2, now);
     }
 
     private static List<Object> read(ReplayReader<String> reader, long now) {
@@ -45,7 +47,7 @@ class ReplayReaderTest {
     }
 
     private List<Object> resume(Cursor cursor, long now) {
-        return read(ReplayReader.resume(buffer, cursor, now), now);
+        return read(ReplayReader.resume(buffer, null, cursor, now), now);
     }
 
     @Test
@@ -78,7 +80,7 @@ class ReplayReaderTest {
     void aPublisherThatTheInstanceNeverLearnsOfIsAResetWhateverTheClocksSay() {
         Cursor cursor = new Cursor(START + 10 * RETENTION);
         cursor.at(KEY).sequence = 17;
-        ReplayReader<String> reader = ReplayReader.resume(buffer, cursor, LEFT);
+        ReplayReader<String> reader = ReplayReader.resume(buffer, null, cursor, LEFT);
 
         assertThat(read(reader, LEFT + ReplayReader.DISCOVERY_MILLIS - 1)).isEmpty();
         assertThat(read(reader, LEFT + ReplayReader.DISCOVERY_MILLIS)).containsExactly(ResetReason.UNKNOWN_HISTORY);
@@ -90,7 +92,7 @@ class ReplayReaderTest {
         receive(1, START);
         Cursor cursor = new Cursor(START);
         cursor.at(KEY).sequence = 3;
-        ReplayReader<String> reader = ReplayReader.resume(buffer, cursor, START);
+        ReplayReader<String> reader = ReplayReader.resume(buffer, null, cursor, START);
         receive(2, START);
         buffer.add(new Gap<>("news", ANN, Priority.NORMAL, 3, 3, Gap.Reason.LOST), START);
         receive(4, START);
@@ -102,7 +104,7 @@ class ReplayReaderTest {
 
     @Test
     void theHistoryOfAPublisherThatJoinsAfterTheClientIsOwed() {
-        ReplayReader<String> reader = ReplayReader.fromNow(buffer, 0, START);
+        ReplayReader<String> reader = ReplayReader.fromNow(buffer, null, START);
         buffer.update(new MemberHistory(Map.of(ANN, LEFT)), LEFT);
         buffer.start(new ReplayStart(ANN, Priority.NORMAL, 1, 2), LEFT);
         receive(1, LEFT);
@@ -112,7 +114,7 @@ class ReplayReaderTest {
 
     @Test
     void aPublisherThatStaysAwayAfterAPartitionHasHealedIsReportedOnceMore() {
-        ReplayReader<String> reader = ReplayReader.fromNow(buffer, 0, START);
+        ReplayReader<String> reader = ReplayReader.fromNow(buffer, null, START);
         Origin bob = new Origin(new MemberId(0, 3), 1);
         buffer.update(NOBODY, LEFT);
         buffer.add(new Gap<>("news", ANN, Priority.NORMAL, 1, 0, Gap.Reason.LOST), LEFT);

@@ -9,17 +9,22 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntToLongFunction;
+import org.jspecify.annotations.Nullable;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.scheduler.Scheduler;
 
-/** Simulated instances with browser streams on default settings. Each declares the topic "news" at startup. */
+/** Simulated instances with browser streams on default settings. Each declares "news" and the keyed "notices" at startup. */
 final class StreamCluster {
     static final Duration SOON = Duration.ofSeconds(1);
     static final Duration LONG = Duration.ofMinutes(2);
 
     final SimulatedCluster cluster;
     private final Map<Integer, BrowserStreams> streams = new HashMap<>();
+    private final Map<Integer, KeyedBrowserStream<String>> notices = new HashMap<>();
+
+    /** How often a client has been scheduled to read. */
+    long wakeUps;
 
     StreamCluster(int members) {
         this(SimulatedCluster.builder().members(members).start(), node -> 0);
@@ -31,10 +36,12 @@ final class StreamCluster {
             BrowserStreams instance = new BrowserStreams(
                     node,
                     GrapevineStreamsProperties.DEFAULT,
-                    new WallClock(cluster.scheduler(), 1_800_000_000_000L + skewMillis.applyAsLong(index)),
+                    new WallClock(
+                            cluster.scheduler(), 1_800_000_000_000L + skewMillis.applyAsLong(index), () -> wakeUps++),
                     null);
             streams.put(index, instance);
             BrowserStream<String> unused = instance.of(node.topic("news", Codecs.utf8()));
+            notices.put(index, instance.keyed(node.topic("notices", Codecs.utf8()), StreamCluster::keyOf));
             instance.start();
         });
         cluster.awaitMembership(LONG);
@@ -51,6 +58,19 @@ final class StreamCluster {
 
     BrowserStream<String> news(int node) {
         return streams(node).of(topic(node, "news"));
+    }
+
+    /** The key of a notice precedes its colon. */
+    private static @Nullable String keyOf(String notice) {
+        return notice.startsWith(":") ? null : notice.substring(0, notice.indexOf(':'));
+    }
+
+    BrowserStream<String> select(int node, String... keys) {
+        return Objects.requireNonNull(notices.get(node)).select(keys);
+    }
+
+    void notify(int node, String... values) {
+        publish(topic(node, "notices"), values);
     }
 
     Browser<String> open(BrowserStream<String> stream) {
@@ -92,7 +112,7 @@ final class StreamCluster {
     }
 
     /** Virtual time with an instance's own wall clock. */
-    private record WallClock(Scheduler virtual, long offset) implements Scheduler {
+    private record WallClock(Scheduler virtual, long offset, Runnable onWake) implements Scheduler {
         @Override
         public long now(TimeUnit unit) {
             return virtual.now(unit) + unit.convert(offset, TimeUnit.MILLISECONDS);
@@ -115,7 +135,29 @@ final class StreamCluster {
 
         @Override
         public Worker createWorker() {
-            return virtual.createWorker();
+            Worker worker = virtual.createWorker();
+            return new Worker() {
+                @Override
+                public Disposable schedule(Runnable task) {
+                    onWake.run();
+                    return worker.schedule(task);
+                }
+
+                @Override
+                public Disposable schedule(Runnable task, long delay, TimeUnit unit) {
+                    return worker.schedule(task, delay, unit);
+                }
+
+                @Override
+                public Disposable schedulePeriodically(Runnable task, long delay, long period, TimeUnit unit) {
+                    return worker.schedulePeriodically(task, delay, period, unit);
+                }
+
+                @Override
+                public void dispose() {
+                    worker.dispose();
+                }
+            };
         }
     }
 }
