@@ -1,5 +1,6 @@
 // The page of one instance. Updates arrive as server-sent events; only the flag replicas and the jobs are polled.
 
+import {connect, json} from '/grapevine/client.js';
 import {byId, element} from './dom.js';
 import {Chat} from './chat.js';
 import {Copies} from './copies.js';
@@ -8,7 +9,6 @@ import {Jobs} from './jobs.js';
 import {Members} from './members.js';
 import {Mesh} from './mesh.js';
 import {notice} from './send.js';
-import {follow} from './stream.js';
 
 const NUMBERS = ['No', 'One', 'Two', 'Three', 'Four', 'Five', 'Six', 'Seven', 'Eight', 'Nine', 'Ten'];
 
@@ -60,10 +60,8 @@ function state(name) {
   notice(name === 'lost' ? 'This instance is not responding. The others keep running, and this page reconnects when it is back.' : '');
 }
 
-const json = handle => data => handle(JSON.parse(data));
-
 // A load reading arrives every second, so a short silence reveals a paused process, whose connections stay open.
-follow('/api/events', {
+connect('/api/events', {
   hello: json(({cluster, self}) => {
     state('live');
     settledAt = Date.now() + 1000;
@@ -86,6 +84,11 @@ follow('/api/events', {
   flag: json(({value}) => {
     if (settled() && value) mesh.pulse(memberNamed(value.instance), 'flag');
   })
-}, {silence: 5000, lost: () => state('lost')});
+}, {
+  silence: 5000,
+  onState: name => {
+    if (name !== 'open') state('lost');
+  }
+});
 
 show();

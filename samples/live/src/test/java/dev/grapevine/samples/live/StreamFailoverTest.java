@@ -19,8 +19,6 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
@@ -40,13 +38,12 @@ import reactor.netty.http.client.HttpClient;
 
 /**
  * Two pages behind proxies lose their instance twice, while numbered messages are published. One uses a plain
- * {@code EventSource}, the other the client in the manual. The steps build on each other.
+ * {@code EventSource}, the other Grapevine's client. The steps build on each other.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class StreamFailoverTest {
 
-    private static final Path MANUAL = Path.of("../../docs/browser-streams.md");
     private static final Path LOGS = Path.of("target", "failover-logs");
     private static final Duration SOON = Duration.ofSeconds(60);
     private static final Duration STARTUP = Duration.ofMinutes(3);
@@ -67,17 +64,19 @@ class StreamFailoverTest {
             "# \u2028 \u0085 \0 é 🍇");
 
     private static final String PLAIN_CLIENT = """
-            function follow(url, handlers) {
+            function connect(url, handlers) {
               const source = new EventSource(url);
               for (const [name, handle] of Object.entries(handlers)) source.addEventListener(name, event => handle(event.data));
             }
             """;
 
+    private static final String MODULE_CLIENT = "const {connect} = await import('/grapevine/client.js');";
+
     private static final String RECORDER = """
             window.received = {};
             for (const topic of ['numbers', 'ticks']) {
               const events = received[topic] = {message: [], reset: [], heartbeat: [], x: []};
-              follow('/' + topic, Object.fromEntries(Object.keys(events).map(name => [name, data => events[name].push(data)])));
+              connect('/' + topic, Object.fromEntries(Object.keys(events).map(name => [name, data => events[name].push(data)])));
             }
             """;
 
@@ -87,7 +86,7 @@ class StreamFailoverTest {
     private Grapevine publisher;
     private ChromeDriver browser;
     private Page plain;
-    private Page manual;
+    private Page module;
 
     @BeforeAll
     void openBothPagesOnTheFirstInstanceAndPublish() throws IOException {
@@ -104,7 +103,7 @@ class StreamFailoverTest {
         browser = Chromium.start();
         INSTANCES.forEach(this::awaitServing);
         plain = new Page("EventSource", PLAIN_CLIENT);
-        manual = new Page("the manual's client", clientInTheManual());
+        module = new Page("Grapevine's client", MODULE_CLIENT);
 
         Topic<String> numbers = publisher.topic("numbers", Codecs.utf8());
         publishing.update(Flux.interval(Duration.ofMillis(20))
@@ -123,7 +122,7 @@ class StreamFailoverTest {
         if (browser != null) {
             browser.quit();
         }
-        for (Page page : new Page[] {plain, manual}) {
+        for (Page page : new Page[] {plain, module}) {
             if (page != null) {
                 page.proxy.close();
             }
@@ -166,9 +165,9 @@ class StreamFailoverTest {
                 .as("has exited well before Spring's shutdown timeout of 30 s")
                 .isTrue();
         int missed = awaitMoreNumbers();
-        await().untilAsserted(() -> assertThat(manual.proxy.failedPaths()).contains("/numbers", "/ticks"));
+        await().untilAsserted(() -> assertThat(module.proxy.failedPaths()).contains("/numbers", "/ticks"));
 
-        for (Page page : List.of(plain, manual)) {
+        for (Page page : List.of(plain, module)) {
             assertThat(page.received("numbers", "message")).hasSizeLessThan(missed - PAYLOADS.size());
             page.proxy.routeTo(port(to).orElseThrow());
         }
@@ -181,7 +180,7 @@ class StreamFailoverTest {
     }
 
     private void assertEveryNumberArrivesOnce() {
-        for (Page page : List.of(plain, manual)) {
+        for (Page page : List.of(plain, module)) {
             page.awaitNumbers(published.get()); // the replay
             page.awaitNumbers(awaitMoreNumbers()); // and what follows it
             List<String> received = page.received("numbers", "message");
@@ -196,7 +195,7 @@ class StreamFailoverTest {
     }
 
     private void assertEveryTickArrivesOnce(List<String> running, int resets) {
-        for (Page page : List.of(plain, manual)) {
+        for (Page page : List.of(plain, module)) {
             await().until(() -> page.received("ticks", "reset").size() >= resets);
             Map<String, List<Integer>> before = page.ticks();
             await().until(() -> running.stream()
@@ -213,12 +212,6 @@ class StreamFailoverTest {
 
     private static String payload(int number) {
         return PAYLOADS.get(number % PAYLOADS.size()).replace("#", Integer.toString(number));
-    }
-
-    private static String clientInTheManual() throws IOException {
-        Matcher function = Pattern.compile("(?ms)^function follow\\(.*?^}$").matcher(Files.readString(MANUAL));
-        assertThat(function.find()).as("%s defines follow", MANUAL).isTrue();
-        return function.group();
     }
 
     /** An instance that starts later than a page would reset it. */
@@ -262,7 +255,7 @@ class StreamFailoverTest {
             proxy.routeTo(port("first").orElseThrow());
             tab = browser.switchTo().newWindow(WindowType.TAB).getWindowHandle();
             browser.get(proxy.url() + "/page");
-            browser.executeScript(client + "\n" + RECORDER);
+            browser.executeScript("return (async () => {" + client + "\n" + RECORDER + "})()");
             await().until(() -> !received("numbers", "heartbeat").isEmpty() && ticks().size() == INSTANCES.size());
         }
 

@@ -1,0 +1,32 @@
+package dev.grapevine.spring.web;
+
+import dev.grapevine.spring.support.OnEnabled;
+import java.io.IOException;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.ImportRuntimeHints;
+import org.springframework.http.ResponseEntity;
+
+/** Serves the JavaScript client for browser streams. See {@code docs/browser-client.md}. */
+@AutoConfiguration
+@Conditional(OnEnabled.class)
+@ConditionalOnClass(ResponseEntity.class)
+@ConditionalOnWebApplication
+@ConditionalOnProperty(name = "grapevine.streams.client.enabled", matchIfMissing = true)
+@ImportRuntimeHints(ClientModuleController.Hints.class)
+public class GrapevineBrowserClientAutoConfiguration {
+
+    /** Creates the configuration; Spring calls this. */
+    public GrapevineBrowserClientAutoConfiguration() {}
+
+    @Bean
+    @ConditionalOnMissingBean
+    ClientModuleController grapevineClientModuleController() throws IOException {
+        return new ClientModuleController();
+    }
+}
