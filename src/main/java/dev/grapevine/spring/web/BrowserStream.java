@@ -1,9 +1,11 @@
 package dev.grapevine.spring.web;
 
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
@@ -25,6 +27,25 @@ public final class BrowserStream<T> {
     /** Opens a client's stream. It applies {@code select} itself, so that no cursor is encoded for a dropped value. */
     interface Source<T> {
         <R> Flux<StreamEvent<R>> open(@Nullable String cursor, int recent, Function<T, @Nullable R> select);
+
+        default boolean hasCursor() {
+            return true;
+        }
+
+        /** Adds a filter or a mapper. {@code mapper} is the same step without filtering, for a map's removals. */
+        default <U> Source<U> select(Function<T, @Nullable U> first, Function<T, U> mapper) {
+            return new Source<>() {
+                @Override
+                public <R> Flux<StreamEvent<R>> open(
+                        @Nullable String cursor, int recent, Function<U, @Nullable R> second) {
+                    Function<T, @Nullable R> both = value -> {
+                        U selected = first.apply(value);
+                        return selected == null ? null : second.apply(selected);
+                    };
+                    return Source.this.open(cursor, recent, both);
+                }
+            };
+        }
     }
 
     private static final Pattern NAME = Pattern.compile("[^\\s\\p{Cntrl}]{1,128}");
@@ -45,16 +66,20 @@ public final class BrowserStream<T> {
     /**
      * Returns a stream of the values that match a predicate. It also applies to the messages that are replayed.
      *
+     * <p>For a map, the predicate sees only entries with a value. A client receives a removal when an entry that it has seen is removed or stops matching.
+     *
      * @param predicate a function that does not block. If it throws, the client gets a reset in place of the value
      * @return the filtered stream
      */
     public BrowserStream<T> filter(Predicate<? super T> predicate) {
         Objects.requireNonNull(predicate, "predicate");
-        return select(value -> predicate.test(value) ? value : null);
+        return select(value -> predicate.test(value) ? value : null, value -> value);
     }
 
     /**
      * Returns a stream of converted values.
+     *
+     * <p>For a map, the mapper also converts removals, whose value is null. If it throws for one, the client receives a {@link MapEntry} without a value if the mapper makes entries, and otherwise a new snapshot.
      *
      * @param mapper a function like that of {@link #filter}; it must not return null
      * @param <R> the type of its results
@@ -62,26 +87,12 @@ public final class BrowserStream<T> {
      */
     public <R> BrowserStream<R> map(Function<? super T, ? extends R> mapper) {
         Objects.requireNonNull(mapper, "mapper");
-        return select(value -> Objects.requireNonNull(mapper.apply(value), "The mapper returned null"));
+        Function<T, R> checked = value -> Objects.requireNonNull(mapper.apply(value), "The mapper returned null");
+        return select(checked::apply, checked);
     }
 
-    private <U> BrowserStream<U> select(Function<T, @Nullable U> first) {
-        return new BrowserStream<>(
-                new Source<>() {
-                    @Override
-                    public <R> Flux<StreamEvent<R>> open(
-                            @Nullable String cursor, int recent, Function<U, @Nullable R> second) {
-                        Function<T, @Nullable R> both = value -> {
-                            U selected = first.apply(value);
-                            return selected == null ? null : second.apply(selected);
-                        };
-                        return source.open(cursor, recent, both);
-                    }
-                },
-                formatter,
-                timer,
-                name,
-                recent);
+    private <U> BrowserStream<U> select(Function<T, @Nullable U> step, Function<T, U> mapper) {
+        return new BrowserStream<>(source.select(step, mapper), formatter, timer, name, recent);
     }
 
     /**
@@ -119,13 +130,23 @@ public final class BrowserStream<T> {
      * @return the events, as for {@link #events(String)}
      */
     public Flux<ServerSentEvent<T>> events(ServerWebExchange exchange) {
-        HttpHeaders response = exchange.getResponse().getHeaders();
-        response.set("X-Accel-Buffering", "no");
-        response.setCacheControl("no-store, no-transform");
+        try {
+            HttpHeaders response = exchange.getResponse().getHeaders();
+            response.set("X-Accel-Buffering", "no");
+            response.setCacheControl("no-store, no-transform");
+        } catch (UnsupportedOperationException committed) {
+            // The stream joins a response that is under way.
+        }
         ServerHttpRequest request = exchange.getRequest();
         String header = request.getHeaders().getFirst("Last-Event-ID");
-        return events(header != null ? header : request.getQueryParams().getFirst("lastEventId"))
+        String id = header != null ? header : request.getQueryParams().getFirst("lastEventId");
+        return format(openMerged(id, () -> ids(exchange)))
                 .doOnComplete(() -> StalledResponseCloser.closeSoon(exchange.getResponse(), timer));
+    }
+
+    static ConnectionIds ids(ServerWebExchange exchange) {
+        return (ConnectionIds)
+                exchange.getAttributes().computeIfAbsent(ConnectionIds.class.getName(), key -> new ConnectionIds());
     }
 
     /**
@@ -137,8 +158,11 @@ public final class BrowserStream<T> {
      * @return the events. They complete when the instance leaves the cluster or has too many clients, so that the browser reconnects
      */
     public Flux<ServerSentEvent<T>> events(@Nullable String lastEventId) {
-        return resume(lastEventId)
-                .index((index, event) -> formatter.format(event, name, index == 0))
+        return format(openMerged(lastEventId, ConnectionIds::new));
+    }
+
+    private Flux<ServerSentEvent<T>> format(Flux<StreamEvent<T>> events) {
+        return events.index((index, event) -> formatter.format(event, name, index == 0))
                 .switchIfEmpty(Mono.fromSupplier(formatter::leaving))
                 .onErrorResume(RejectedExecutionException.class, full -> Mono.just(formatter.refusal()));
     }
@@ -147,15 +171,19 @@ public final class BrowserStream<T> {
      * Streams server-sent events like {@link #events(ServerWebExchange)}, together with other events on the same connection.
      *
      * @param exchange the request
-     * @param others events without an id, such as those of maps
-     * @return the merged events. They complete with this stream, or when one of the others is refused
+     * @param others the events of other topics and maps, with their ids unchanged, and events of your own without an id
+     * @return the merged events, whose ids cover all topics. They complete with this stream, or when one of the others is refused
      */
     public Flux<ServerSentEvent<?>> events(ServerWebExchange exchange, Publisher<? extends ServerSentEvent<?>> others) {
-        Flux<ServerSentEvent<?>> own = Flux.from(events(exchange));
-        return own.publish(
-                        shared -> Flux.<ServerSentEvent<?>>merge(
-                                1, shared, Flux.from(others).takeUntilOther(shared.then())),
-                        1)
+        return merge(List.of(Flux.from(events(exchange))), others, () -> ids(exchange), timer);
+    }
+
+    static Flux<ServerSentEvent<?>> merge(
+            List<Flux<ServerSentEvent<?>>> streams,
+            Publisher<? extends ServerSentEvent<?>> others,
+            Supplier<ConnectionIds> ids,
+            Scheduler timer) {
+        return StreamMerger.merge(streams, others, ids, timer, ServerSentEvent::id, EventFormatter::withId)
                 .takeUntil(EventFormatter::isRefusal);
     }
 
@@ -179,6 +207,39 @@ public final class BrowserStream<T> {
      * @return the events. They complete when the instance leaves the cluster, and fail with {@link RejectedExecutionException} if it has too many clients
      */
     public Flux<StreamEvent<T>> resume(@Nullable String cursor) {
-        return source.<T>open(cursor, recent, value -> value);
+        return Flux.defer(() -> open(cursor, new ConnectionIds(), null));
+    }
+
+    /** Opens the stream as a part of the enclosing merge, if there is one. */
+    Flux<StreamEvent<T>> openMerged(@Nullable String id, Supplier<ConnectionIds> ids) {
+        return Flux.deferContextual(context -> {
+            StreamMerger merger = context.getOrDefault(StreamMerger.class, null);
+            return open(id, merger == null ? ids.get() : merger.ids(), merger);
+        });
+    }
+
+    private Flux<StreamEvent<T>> open(@Nullable String id, ConnectionIds ids, @Nullable StreamMerger merger) {
+        if (!hasCursor()) {
+            return source.<T>open(null, recent, value -> value);
+        }
+        return Flux.using(
+                () -> ids.claim(name, id),
+                tag -> {
+                    String cursor = ConnectionIds.cursorOf(tag, id);
+                    Flux<StreamEvent<T>> events = source.<T>open(cursor, recent, value -> value);
+                    return (merger == null ? events : merger.add(tag, cursor, events))
+                            .map(event -> merger != null || ids.isShared()
+                                    ? new StreamEvent<>(event.kind(), tag + event.cursor(), event.value())
+                                    : event);
+                },
+                ids::release);
+    }
+
+    boolean hasCursor() {
+        return source.hasCursor();
+    }
+
+    @Nullable String name() {
+        return name;
     }
 }

@@ -5,7 +5,6 @@ import dev.grapevine.codec.Codec;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.spring.support.Mocks;
-import dev.grapevine.spring.web.StreamEvent.Kind;
 import dev.grapevine.topic.Topic;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -18,7 +17,6 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import reactor.core.Disposable;
 import reactor.core.Disposables;
-import reactor.core.Exceptions;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.FluxSink;
 import reactor.core.publisher.Mono;
@@ -161,52 +159,18 @@ public final class BrowserStreams {
      * @return the stream, which any number of clients can share. A slow client receives only the latest value of a key
      */
     public <K, V> BrowserStream<MapEntry<K, V>> of(ReplicatedMap<K, V> map) {
-        return new BrowserStream<>(
-                new BrowserStream.Source<>() {
-                    @Override
-                    public <R> Flux<StreamEvent<R>> open(
-                            @Nullable String cursor, int recent, Function<MapEntry<K, V>, @Nullable R> select) {
-                        return admit(registry -> Flux.<StreamEvent<R>>merge(1, entries(map, select), heartbeats())
-                                .onErrorComplete(Exceptions::isOverflow)
-                                .takeUntilOther(registry.onClose()));
-                    }
-                },
-                formatter,
-                scheduler,
-                null,
-                0);
+        MapSource.Host host = new MapSource.Host(this::admit, settings.heartbeat(), scheduler, counts);
+        return new BrowserStream<>(MapSource.of(map, host), formatter, scheduler, null, 0);
     }
 
-    private <K, V, R> Flux<StreamEvent<R>> entries(
-            ReplicatedMap<K, V> map, Function<MapEntry<K, V>, @Nullable R> select) {
-        return map.snapshotThenChanges()
-                .<StreamEvent<R>>handle((change, sink) -> {
-                    if (change.isEmpty()) {
-                        sink.next(signal(Kind.SYNCED));
-                        return;
-                    }
-                    try {
-                        R value = select.apply(
-                                new MapEntry<>(change.get().key(), change.get().value()));
-                        if (value != null) {
-                            sink.next(new StreamEvent<>(Kind.MESSAGE, null, value));
-                        }
-                    } catch (RuntimeException error) {
-                        counts.failed(error);
-                        counts.reset(ResetReason.GAP);
-                        sink.next(signal(Kind.RESET));
-                    }
-                })
-                .startWith(List.of(BrowserStreams.<R>signal(Kind.SNAPSHOT)));
-    }
-
-    /** Overflows if the client stops reading. That ends its stream, which would otherwise hold each changed key. */
-    private <R> Flux<StreamEvent<R>> heartbeats() {
-        return Flux.interval(settings.heartbeat(), scheduler).map(tick -> signal(Kind.HEARTBEAT));
-    }
-
-    private static <R> StreamEvent<R> signal(Kind kind) {
-        return new StreamEvent<>(kind, null, null);
+    /**
+     * Merges streams, so that they share one connection and resume from one cursor.
+     *
+     * @param streams the streams, each with a {@linkplain BrowserStream#named name} of its own. The name finds a stream's position in the cursor, and a stream without a position there starts with a reset
+     * @return the merged stream
+     */
+    public MergedStream merge(BrowserStream<?>... streams) {
+        return new MergedStream(List.of(streams), scheduler);
     }
 
     /** Opens a client's stream once the node is ready, unless the limit is reached. */

@@ -6,6 +6,8 @@ import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Locale;
+import java.util.Optional;
+import java.util.Random;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.codec.ServerSentEvent;
@@ -20,7 +22,9 @@ final class EventFormatter {
     private static final String REFUSED = "too many clients";
     private static final int REFUSAL_BACKOFF = 5;
 
-    private final RandomGenerator random = new SecureRandom();
+    /** Only seeded securely, since reading the system's entropy blocks. */
+    private final RandomGenerator random = new Random(new SecureRandom().nextLong());
+
     private final long averageRetry;
     private final @Nullable Codec<Object> json;
 
@@ -78,6 +82,14 @@ final class EventFormatter {
                 .comment(REFUSED)
                 .retry(retry().multipliedBy(REFUSAL_BACKOFF))
                 .build();
+    }
+
+    static ServerSentEvent<?> withId(ServerSentEvent<?> event, String id) {
+        ServerSentEvent.Builder<Object> copy = ServerSentEvent.builder().id(id).data(event.data());
+        Optional.ofNullable(event.event()).ifPresent(copy::event);
+        Optional.ofNullable(event.retry()).ifPresent(copy::retry);
+        Optional.ofNullable(event.comment()).ifPresent(copy::comment);
+        return copy.build();
     }
 
     static boolean isRefusal(ServerSentEvent<?> event) {

@@ -1,0 +1,159 @@
+package dev.grapevine.spring.web;
+
+import dev.grapevine.replicated.MapChange;
+import dev.grapevine.replicated.ReplicatedMap;
+import dev.grapevine.spring.web.StreamEvent.Kind;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import reactor.core.Exceptions;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
+import reactor.core.scheduler.Scheduler;
+
+/** Streams a map: a snapshot and then the changes. A client learns of a removal only if it has seen the entry. */
+final class MapSource<K, V, T> implements BrowserStream.Source<T> {
+
+    /** Opens a client's stream, or refuses it. */
+    interface Admission {
+        <R> Flux<R> admit(Function<FeedRegistry, Flux<R>> open);
+    }
+
+    /** What the sources of all maps have in common. */
+    record Host(Admission admission, Duration heartbeat, Scheduler scheduler, StreamCounts counts) {}
+
+    /** Removals within this time share one new snapshot. */
+    private static final Duration SNAPSHOT_DELAY = Duration.ofSeconds(1);
+
+    private final ReplicatedMap<K, V> map;
+    private final Host host;
+
+    /** The filters and mappers. */
+    private final Function<MapEntry<K, V>, @Nullable T> select;
+
+    /** Only the mappers, for removals; null if the stream has neither filters nor mappers. */
+    private final @Nullable Function<MapEntry<K, V>, T> convert;
+
+    private MapSource(
+            ReplicatedMap<K, V> map,
+            Host host,
+            Function<MapEntry<K, V>, @Nullable T> select,
+            @Nullable Function<MapEntry<K, V>, T> convert) {
+        this.map = map;
+        this.host = host;
+        this.select = select;
+        this.convert = convert;
+    }
+
+    static <K, V> MapSource<K, V, MapEntry<K, V>> of(ReplicatedMap<K, V> map, Host host) {
+        return new MapSource<>(map, host, entry -> entry, null);
+    }
+
+    @Override
+    public boolean hasCursor() {
+        return false;
+    }
+
+    @Override
+    public <U> MapSource<K, V, U> select(Function<T, @Nullable U> next, Function<T, U> mapper) {
+        Function<MapEntry<K, V>, @Nullable U> both = entry -> {
+            T selected = select.apply(entry);
+            return selected == null ? null : next.apply(selected);
+        };
+        return new MapSource<>(map, host, both, entry -> mapper.apply(removal(entry)));
+    }
+
+    @SuppressWarnings("unchecked") // without a mapper, T is the entry
+    private T removal(MapEntry<K, V> entry) {
+        return convert == null ? (T) entry : convert.apply(entry);
+    }
+
+    @Override
+    public <R> Flux<StreamEvent<R>> open(@Nullable String cursor, int recent, Function<T, @Nullable R> last) {
+        return host.admission().admit(registry -> Flux.<StreamEvent<R>>merge(1, snapshots(last), heartbeats())
+                .onErrorComplete(Exceptions::isOverflow)
+                .takeUntilOther(registry.onClose()));
+    }
+
+    private <R> Flux<StreamEvent<R>> snapshots(Function<T, @Nullable R> last) {
+        Sinks.Empty<Void> stopped = Sinks.empty();
+        return Flux.defer(() -> {
+                    Page<R> page = new Page<>(last);
+                    return map.snapshotThenChanges()
+                            .doOnComplete(stopped::tryEmitEmpty)
+                            .takeUntilOther(page.outdated.asMono().then(Mono.delay(SNAPSHOT_DELAY, host.scheduler())))
+                            .<StreamEvent<R>>mapNotNull(page::apply)
+                            .startWith(Mono.just(MapSource.<R>signal(Kind.SNAPSHOT)));
+                })
+                .repeat()
+                .takeUntilOther(stopped.asMono());
+    }
+
+    /** Overflows if the client stops reading. That ends its stream, which would otherwise hold each changed key. */
+    private <R> Flux<StreamEvent<R>> heartbeats() {
+        return Flux.interval(host.heartbeat(), host.scheduler()).map(tick -> signal(Kind.HEARTBEAT));
+    }
+
+    private static <R> StreamEvent<R> signal(Kind kind) {
+        return new StreamEvent<>(kind, null, null);
+    }
+
+    /** What one client has received since its last snapshot. */
+    private final class Page<R> {
+        private final Function<T, @Nullable R> last;
+        private final Sinks.Empty<Void> outdated = Sinks.empty();
+
+        /** For each key that the client shows, the key under which it was sent, if it was sent as an entry. */
+        private final Map<Object, @Nullable Object> shown = new HashMap<>();
+
+        Page(Function<T, @Nullable R> last) {
+            this.last = last;
+        }
+
+        @Nullable StreamEvent<R> apply(Optional<MapChange<K, V>> change) {
+            if (change.isEmpty()) {
+                return signal(Kind.SYNCED);
+            }
+            try {
+                T value = update(new MapEntry<>(change.get().key(), change.get().value()));
+                R sent = value == null ? null : last.apply(value);
+                return sent == null ? null : new StreamEvent<>(Kind.MESSAGE, null, sent);
+            } catch (RuntimeException error) {
+                host.counts().failed(error);
+                host.counts().reset(ResetReason.GAP);
+                return signal(Kind.RESET);
+            }
+        }
+
+        private @Nullable T update(MapEntry<K, V> entry) {
+            if (convert == null) {
+                return select.apply(entry);
+            }
+            Object key = entry.key() instanceof byte[] bytes ? ByteBuffer.wrap(bytes) : entry.key();
+            T value = entry.value() == null ? null : select.apply(entry);
+            if (value != null) {
+                shown.put(key, value instanceof MapEntry<?, ?> sent ? sent.key() : null);
+                return value;
+            }
+            return shown.containsKey(key) ? remove(entry.key(), shown.remove(key)) : null;
+        }
+
+        @SuppressWarnings("unchecked") // the mappers made an entry of this key before
+        private @Nullable T remove(K key, @Nullable Object sentKey) {
+            try {
+                return removal(new MapEntry<>(key, null));
+            } catch (RuntimeException needsValue) {
+                if (sentKey != null) {
+                    return (T) new MapEntry<>(sentKey, null);
+                }
+                Sinks.EmitResult unused = outdated.tryEmitEmpty();
+                return null;
+            }
+        }
+    }
+}

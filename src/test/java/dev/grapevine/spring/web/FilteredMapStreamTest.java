@@ -1,0 +1,102 @@
+package dev.grapevine.spring.web;
+
+import static dev.grapevine.spring.web.StreamCluster.LONG;
+import static dev.grapevine.spring.web.StreamCluster.SOON;
+import static dev.grapevine.spring.web.StreamEvent.Kind.RESET;
+import static dev.grapevine.spring.web.StreamEvent.Kind.SNAPSHOT;
+import static dev.grapevine.spring.web.StreamEvent.Kind.SYNCED;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.codec.Codecs;
+import dev.grapevine.replicated.ReplicatedMap;
+import java.util.List;
+import java.util.Locale;
+import org.junit.jupiter.api.Test;
+import reactor.core.publisher.Mono;
+
+class FilteredMapStreamTest {
+
+    private final StreamCluster site = new StreamCluster(1);
+    private final ReplicatedMap<String, String> map = site.cluster.node(0).map("tickets", Codecs.utf8());
+    private final BrowserStream<MapEntry<String, String>> tickets =
+            site.streams(0).of(map);
+    private final BrowserStream<MapEntry<String, String>> open =
+            tickets.filter(entry -> entry.value().equals("open"));
+
+    @Test
+    void aClientLearnsOfRemovalsOnlyForTheKeysThatItHasSeen() {
+        assertThat(afterTheSnapshot(open))
+                .containsExactly(new MapEntry<>("a", null), new MapEntry<>("b", null), new MapEntry<>("a", "open"));
+    }
+
+    @Test
+    void aPredicateThatAcceptsRemovalsRevealsNoOtherKey() {
+        assertThat(afterTheSnapshot(tickets.filter(entry -> !"closed".equals(entry.value()))))
+                .containsExactly(new MapEntry<>("a", null), new MapEntry<>("b", null), new MapEntry<>("a", "open"));
+    }
+
+    @Test
+    void aMapperAfterTheFilterConvertsRemovals() {
+        assertThat(afterTheSnapshot(open.map(entry -> entry.key() + "=" + entry.value())))
+                .containsExactly("a=null", "b=null", "a=open");
+    }
+
+    @Test
+    void aMapperBeforeTheFilterConvertsRemovals() {
+        assertThat(afterTheSnapshot(
+                        tickets.map(entry -> entry.key() + "=" + entry.value()).filter(text -> text.endsWith("open"))))
+                .containsExactly("a=null", "b=null", "a=open");
+    }
+
+    @Test
+    void entriesOfAMapperThatNeedsTheValueAreRemovedUnderTheirNewKey() {
+        assertThat(afterTheSnapshot(tickets.map(entry -> new MapEntry<>(
+                                entry.key().toUpperCase(Locale.ROOT),
+                                entry.value().length()))
+                        .filter(entry -> entry.value() == 4)))
+                .containsExactly(new MapEntry<>("A", null), new MapEntry<>("B", null), new MapEntry<>("A", 4));
+    }
+
+    @Test
+    void removalsThatAMapperCannotExpressShareOneNewSnapshot() {
+        Browser<String> browser =
+                connect(open.map(entry -> entry.key() + entry.value().length()));
+        write(map.remove("a").then(map.remove("b")));
+        write(map.put("d", "open"));
+
+        assertThat(browser.seen()).containsExactly(SNAPSHOT, "c4", SYNCED, "d4");
+    }
+
+    @Test
+    void aPredicateThatFailsOnAValueCausesAReset() {
+        Browser<MapEntry<String, String>> browser =
+                connect(tickets.filter(entry -> entry.value().charAt(3) == 'n'));
+        write(map.put("a", "?"));
+
+        assertThat(browser.seen()).containsExactly(RESET);
+    }
+
+    private <T> List<Object> afterTheSnapshot(BrowserStream<T> stream) {
+        Browser<T> browser = connect(stream);
+        write(map.put("a", "closed"));
+        write(map.remove("b"));
+        write(map.remove("secret"));
+        write(map.remove("a"));
+        write(map.put("a", "open"));
+        return browser.seen();
+    }
+
+    private <T> Browser<T> connect(BrowserStream<T> stream) {
+        write(Mono.when(map.put("a", "open"), map.put("b", "open"), map.put("c", "open"), map.put("secret", "closed")));
+        Browser<T> browser = new Browser<>();
+        site.connect(browser, stream);
+        assertThat(browser.seen()).hasSize(5).startsWith(SNAPSHOT).endsWith(SYNCED);
+        browser.events.clear();
+        return browser;
+    }
+
+    private void write(Mono<?> change) {
+        site.cluster.await(change, LONG);
+        site.cluster.advance(SOON.multipliedBy(2));
+    }
+}
