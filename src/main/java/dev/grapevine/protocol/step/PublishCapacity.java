@@ -1,5 +1,7 @@
 package dev.grapevine.protocol.step;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * Reports the capacity for publishing. The runtime queries it on the event loop before it publishes. The answers are
  * advisory: the core does not hold back a message that is submitted regardless.
@@ -36,6 +38,15 @@ public interface PublishCapacity {
      *     {@link Effect.CreditAvailable}
      */
     long credit(PublishFlow flow);
+
+    /**
+     * Returns a pattern whose credit is used up for this flow, and thus for all matching flows of the same kind.
+     *
+     * @param flow the flow
+     * @return the stream name for which {@link Effect.CreditAvailable} will follow, or null if there is no such pattern
+     *     or the flow is feedback, which may be released for another reason
+     */
+    @Nullable String exhaustedPattern(PublishFlow flow);
 
     /**
      * Returns whether no responsive peer may still need messages that it was not sent because it had muted their stream,

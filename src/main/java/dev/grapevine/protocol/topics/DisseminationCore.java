@@ -60,6 +60,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The protocol core of topics. Delivers each published message to every member, in order and at most once. Lost
@@ -258,6 +259,15 @@ public final class DisseminationCore implements PublishCapacity {
             return 0;
         }
         return Math.min(issuer.credit(flow.stream(), flow.bulk()), ledger.credit(flow));
+    }
+
+    @Override
+    public @Nullable String exhaustedPattern(PublishFlow flow) {
+        if (flow.feedback()) {
+            return null;
+        }
+        String paused = issuer.exhaustedPattern(flow.stream(), flow.bulk());
+        return paused != null ? paused : ledger.exhaustedPattern(flow);
     }
 
     private long lastReceived(Origin publisher, String name) {

@@ -68,6 +68,11 @@ public final class AdmissionController {
         default long credit(PublishFlow flow) {
             return Long.MAX_VALUE;
         }
+
+        /** See {@link dev.grapevine.protocol.step.PublishCapacity#exhaustedPattern}. */
+        default @Nullable String exhaustedPattern(PublishFlow flow) {
+            return null;
+        }
     }
 
     /** A waiter that supplies one batch each time it is admitted: a {@code publishAll} call. */
@@ -97,11 +102,14 @@ public final class AdmissionController {
     /** The queues of throttled flows, each until it is empty. */
     private final Map<PublishFlow, WaitQueue> throttled = new ConcurrentHashMap<>();
 
-    /** The queues that take turns: the shared ones, and the throttled ones that are not {@link #parked}. */
+    /** The queues that take turns: the shared ones, and the throttled ones that are not parked. */
     private final List<WaitQueue> active = new ArrayList<>();
 
     /** The throttled queues that have no credit now, by stream. */
     private final StreamIndex<List<WaitQueue>> parked = new StreamIndex<>();
+
+    /** The throttled queues that are parked behind a pattern instead. */
+    private final PatternWaitlist<WaitQueue> waitlist = new PatternWaitlist<>();
 
     private final Set<Source> sources = new LinkedHashSet<>();
 
@@ -254,6 +262,7 @@ public final class AdmissionController {
     /** Reactivates the parked flows of a stream or pattern. They try again after the current step. */
     public void creditAvailable(String stream) {
         if (StreamName.isPattern(stream)) {
+            waitlist.creditAvailable(stream);
             parked.matching(stream).forEach(this::creditAvailable);
         }
         List<WaitQueue> queues = parked.remove(stream);
@@ -301,8 +310,12 @@ public final class AdmissionController {
 
     /** Returns the next queue with a waiter and capacity. In arrival order, neither small nor large messages starve. */
     private @Nullable WaitQueue next() {
-        WaitQueue first = null;
-        for (WaitQueue queue : active) {
+        return earliest(waitlist.heads(), earliest(active, null));
+    }
+
+    private @Nullable WaitQueue earliest(List<WaitQueue> queues, @Nullable WaitQueue soFar) {
+        WaitQueue first = soFar;
+        for (WaitQueue queue : queues) {
             if (!queue.isEmpty()
                     && (first == null || queue.isBefore(first))
                     && room.isThere(queue.priority, queue.first().isLarge())) {
@@ -313,6 +326,9 @@ public final class AdmissionController {
     }
 
     private void serve(WaitQueue queue) {
+        if (queue.owner != null && waitlist.remove(queue)) {
+            active.add(queue);
+        }
         PublishFlow flow = queue.first().flow();
         long credit = room.credit(flow);
         if (queue.owner == null && (credit <= 0 || isThrottled(flow))) {
@@ -333,10 +349,21 @@ public final class AdmissionController {
             if (queue.owner != null
                     && !queue.isEmpty()
                     && room.credit(queue.first().flow()) <= 0) {
-                parked.computeIfAbsent(queue.owner.stream(), ArrayList::new).add(queue);
+                park(queue);
             } else {
                 active.add(queue);
             }
+        }
+    }
+
+    private void park(WaitQueue queue) {
+        Waiter first = queue.first();
+        PublishFlow flow = first.flow();
+        String pattern = room.exhaustedPattern(flow);
+        if (pattern != null) {
+            waitlist.add(queue, new PatternWaitlist.Line(pattern, flow.bulk(), first.isLarge()), first.ticket);
+        } else {
+            parked.computeIfAbsent(flow.stream(), ArrayList::new).add(queue);
         }
     }
 
@@ -447,7 +474,11 @@ public final class AdmissionController {
 
     private void dropIfEmpty(WaitQueue queue) {
         PublishFlow flow = queue.owner;
-        if (flow != null && queue.isEmpty() && throttled.remove(flow, queue) && !active.remove(queue)) {
+        if (flow != null
+                && queue.isEmpty()
+                && throttled.remove(flow, queue)
+                && !active.remove(queue)
+                && !waitlist.remove(queue)) {
             List<WaitQueue> queues = parked.get(flow.stream());
             if (queues != null && queues.remove(queue) && queues.isEmpty()) {
                 parked.remove(flow.stream());
@@ -466,6 +497,7 @@ public final class AdmissionController {
         writes.close();
         parked.values().forEach(active::addAll);
         parked.clear();
+        active.addAll(waitlist.drain());
         List<PublishCall> calls = new ArrayList<>();
         for (WaitQueue queue : active) {
             for (Waiter waiter : queue.waiters) {

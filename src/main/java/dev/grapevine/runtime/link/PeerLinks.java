@@ -332,6 +332,11 @@ public final class PeerLinks implements AdmissionController.Room {
         return core == null ? Long.MAX_VALUE : core.credit(flow);
     }
 
+    @Override
+    public @Nullable String exhaustedPattern(PublishFlow flow) {
+        return core == null ? null : core.exhaustedPattern(flow);
+    }
+
     /** Reports the queued bytes of each lane to the observer, if they have changed. */
     public void reportQueuedBytes() {
         for (Lane lane : Lane.values()) {

@@ -82,6 +82,92 @@ class IngressTest {
     }
 
     @Test
+    void aGrantForAPatternAdmitsItsEarliestFlowsWithoutCheckingTheOthers() {
+        PatternRoom pattern = new PatternRoom();
+        AdmissionController controller = pattern.park(500);
+        pattern.calls.get(1).dispose();
+        pattern.checks = 0;
+
+        pattern.grant(controller, 3);
+
+        assertThat(pattern.published).containsExactly("a.0", "a.2", "a.3");
+        assertThat(pattern.checks).isLessThan(40);
+        pattern.grant(controller, 1_000);
+        assertThat(pattern.published).hasSize(499).doesNotHaveDuplicates();
+    }
+
+    @Test
+    void aFlowWhoseOwnTopicHasNoCreditDoesNotHoldUpTheOthersOfItsPattern() {
+        PatternRoom pattern = new PatternRoom();
+        AdmissionController controller = pattern.park(3);
+        pattern.paused = "a.0";
+
+        pattern.grant(controller, 3);
+        assertThat(pattern.published).containsExactly("a.1", "a.2");
+
+        pattern.paused = "";
+        controller.creditAvailable("a.0");
+        controller.resume();
+        assertThat(pattern.published).containsExactly("a.1", "a.2", "a.0");
+    }
+
+    @Test
+    void callsThatWaitForAPatternFailWhenTheNodeStops() {
+        PatternRoom pattern = new PatternRoom();
+
+        pattern.park(3).close();
+
+        assertThat(pattern.errors).hasSize(3);
+    }
+
+    /** Grants the pattern {@code a.*} credit for a number of messages. */
+    private final class PatternRoom implements AdmissionController.Room {
+        private final String name = StreamName.pattern("a.*", false);
+        private final List<String> published = new ArrayList<>();
+        private final List<Disposable> calls = new ArrayList<>();
+        private final List<Throwable> errors = new ArrayList<>();
+        private String paused = "";
+        private int granted;
+        private int checks;
+
+        AdmissionController park(int flows) {
+            Turns turns = new Turns();
+            Ingress ingress = new Ingress(flows, 1 << 20, commands, NodeSettings.DEFAULT, on(turns));
+            AdmissionController controller = new AdmissionController(this, turns);
+            commands.flux().subscribe(input -> published.add(((Input.Publish) input).topic()));
+            ingress.open(controller);
+            for (int i = 0; i < flows; i++) {
+                calls.add(ingress.publish("a." + i, Priority.NORMAL, PAYLOAD, false)
+                        .subscribe(null, errors::add));
+            }
+            return controller;
+        }
+
+        void grant(AdmissionController controller, int messages) {
+            granted += messages;
+            controller.creditAvailable(name);
+            controller.resume();
+        }
+
+        @Override
+        public boolean isThere(Priority priority, boolean isLarge) {
+            checks++;
+            return true;
+        }
+
+        @Override
+        public long credit(PublishFlow flow) {
+            checks++;
+            return flow.stream().equals(paused) ? 0 : granted - published.size();
+        }
+
+        @Override
+        public String exhaustedPattern(PublishFlow flow) {
+            return granted == published.size() ? name : null;
+        }
+    }
+
+    @Test
     void whatWasPublishedBeforeTheNodeIsBoundIsPublishedInTheOrderOfTheCalls() {
         Scheduler threads = Schedulers.newParallel("answers", 4);
         Scheduler node = Schedulers.newSingle("node");

@@ -36,6 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
@@ -55,12 +56,14 @@ class AcknowledgeTest {
     private final List<Acknowledgeable<String>> given = new ArrayList<>();
     private long now = Long.MAX_VALUE - 5 * SECOND; // the clock may overflow
     private boolean isClockBroken;
+    private int clockReads;
 
     private final AcknowledgeTimeouts acknowledging = new AcknowledgeTimeouts(this::now);
 
     private TopicChannel<String> channel = channel(Codecs.utf8());
 
     private long now() {
+        clockReads++;
         if (isClockBroken) {
             throw new NoClassDefFoundError("provoked");
         }
@@ -113,6 +116,23 @@ class AcknowledgeTest {
     private void after(long seconds) {
         now += seconds * SECOND;
         acknowledging.tick();
+    }
+
+    @Test
+    void aTickChecksOnlyTheSubscriptionsThatHoldAMessage() {
+        for (int i = 0; i < 100; i++) {
+            channel.acknowledgeable(OPTIONS).subscribe(Acknowledgeable::acknowledge);
+        }
+        channel.acknowledgeable(OPTIONS).subscribe(given::add);
+        Disposable cancelled = channel.acknowledgeable(OPTIONS).subscribe();
+        channel.offer("t", MessageBatch.messages(ORIGIN, 1, List.of(Bytes.utf8("a"))), DrainSubscription::wake);
+        acknowledging.tick();
+        cancelled.dispose();
+        clockReads = 0;
+
+        acknowledging.tick();
+
+        assertThat(clockReads).isOne();
     }
 
     @Test

@@ -17,6 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.ToLongBiFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The receiving side of flow control: divides the demand of local subscribers into credit for each remote publisher.
@@ -61,6 +62,14 @@ public final class CreditIssuer {
             credit = Math.min(credit, window(pattern, isBulk));
         }
         return credit;
+    }
+
+    /** Returns a pattern whose local subscribers pause this member's own publishers of a stream, or null. */
+    public @Nullable String exhaustedPattern(String name, boolean isBulk) {
+        return patterns.matching(name).stream()
+                .filter(pattern -> window(pattern, isBulk) <= 0)
+                .findFirst()
+                .orElse(null);
     }
 
     private long window(String name, boolean isBulk) {

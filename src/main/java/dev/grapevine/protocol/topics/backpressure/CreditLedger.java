@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The publishing side of flow control: the credit that peers have granted for this member's streams. A stream without a
@@ -55,6 +56,14 @@ public final class CreditLedger {
             credit = Math.min(credit, credit(pattern, flow));
         }
         return credit;
+    }
+
+    /** Returns a pattern for which a peer's grant to a flow is used up, or null. */
+    public @Nullable String exhaustedPattern(PublishFlow flow) {
+        return patterns.matching(flow.stream()).stream()
+                .filter(pattern -> credit(pattern, flow) <= 0)
+                .findFirst()
+                .orElse(null);
     }
 
     private long credit(String name, PublishFlow flow) {

@@ -92,7 +92,7 @@ final class ReplayCursor {
     }
 
     private boolean hasBegun(KnownStream stream, long now, Effects out) {
-        if (!seek.isOver(sources, stream, now, out)) {
+        if (!seek.isOver(replay, sources, stream, now, out)) {
             return false;
         }
         begin = Math.min(startsNow, Math.min(stream.retained(), seek.oldest()));

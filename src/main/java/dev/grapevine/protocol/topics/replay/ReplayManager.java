@@ -37,10 +37,10 @@ public final class ReplayManager {
     private final Map<String, Set<ReplaySession>> byTopic = new LinkedHashMap<>();
     private final PatternIndex patterns = new PatternIndex();
 
-    /** The sessions that have not caught up, so that the others cost nothing per step. */
+    /** The sessions that a tick advances: those that have not caught up, unless they wait for the request budget. */
     private final Set<ReplaySession> behind = new LinkedHashSet<>();
 
-    /** Those of them that wait for a response, rather than for their subscriber. */
+    /** The sessions that wait for a response, rather than for their subscriber. */
     private final Set<ReplaySession> waiting = new LinkedHashSet<>();
 
     public ReplayManager(ReplaySources sources) {
@@ -203,7 +203,7 @@ public final class ReplayManager {
     public void proceed(long now, Effects out) {
         for (ReplaySession next = sources.nextReady(); next != null; next = sources.nextReady()) {
             next.proceed(now, out);
-            if (next.hasCaughtUp()) {
+            if (next.hasCaughtUp() || sources.isDeferred(next)) {
                 behind.remove(next);
             } else {
                 behind.add(next);

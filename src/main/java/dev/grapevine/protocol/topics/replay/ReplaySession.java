@@ -52,6 +52,10 @@ final class ReplaySession {
         this.sources = sources;
     }
 
+    long subscription() {
+        return subscription;
+    }
+
     String topic() {
         return topic;
     }

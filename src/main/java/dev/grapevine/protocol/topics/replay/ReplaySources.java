@@ -19,7 +19,9 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +39,11 @@ public final class ReplaySources {
     private final ByteBudget tails = new ByteBudget(Limits.REPLAY_TAILS_BYTES);
     private final Set<ReplaySession> waiting = new LinkedHashSet<>();
     private final Set<ReplaySession> ready = new LinkedHashSet<>();
+
+    /** The sessions that wait for the request budget, oldest first. A tick visits only as many as it can serve. */
+    private final NavigableSet<ReplaySession> deferred =
+            new TreeSet<>(Comparator.comparingLong(ReplaySession::subscription));
+
     private int inFlight;
 
     public ReplaySources(Origin self, LocalStreams local, InboundStreams inbound, Topology topology, Pacer pacer) {
@@ -60,9 +67,18 @@ public final class ReplaySources {
         return neighbours;
     }
 
-    /** Takes one request from the budget of this tick; returns false if none is left. */
-    boolean takeRequest() {
-        return inbound.allowance().take();
+    /** Takes one request from the budget of this tick, or else defers the session and returns false. */
+    boolean takeRequest(ReplaySession replay) {
+        boolean isTaken = inbound.allowance().take();
+        if (!isTaken) {
+            deferred.add(replay);
+        }
+        return isTaken;
+    }
+
+    /** Returns whether a session is scheduled as soon as there is a request budget. */
+    boolean isDeferred(ReplaySession replay) {
+        return deferred.contains(replay);
     }
 
     long retryNanos() {
@@ -169,15 +185,17 @@ public final class ReplaySources {
     /** Returns the next scheduled session, or null. */
     @Nullable ReplaySession nextReady() {
         if (ready.isEmpty()) {
-            return null;
+            return inbound.allowance().isEmpty() ? null : deferred.pollFirst();
         }
         ReplaySession next = ready.iterator().next();
         ready.remove(next);
+        deferred.remove(next);
         return next;
     }
 
     void forget(ReplaySession replay) {
         waiting.remove(replay);
         ready.remove(replay);
+        deferred.remove(replay);
     }
 }

@@ -35,7 +35,7 @@ final class ReplayStartFinder {
     }
 
     /** Sends the queries that are due, and returns whether the search has ended. */
-    boolean isOver(ReplaySources sources, KnownStream stream, long now, Effects out) {
+    boolean isOver(ReplaySession replay, ReplaySources sources, KnownStream stream, long now, Effects out) {
         if (tries == 0) {
             if (sources.isAway(stream)) {
                 return false;
@@ -51,7 +51,7 @@ final class ReplayStartFinder {
                 askAll();
             }
         }
-        ask(sources, stream, now, out);
+        ask(replay, sources, stream, now, out);
         return unanswered.isEmpty();
     }
 
@@ -60,12 +60,12 @@ final class ReplayStartFinder {
         tries++;
     }
 
-    private void ask(ReplaySources sources, KnownStream stream, long now, Effects out) {
+    private void ask(ReplaySession replay, ReplaySources sources, KnownStream stream, long now, Effects out) {
         for (int slot = toAsk.nextSetBit(0); slot >= 0; slot = toAsk.nextSetBit(slot + 1)) {
             Neighbour neighbour = sources.neighbours().at(slot);
             if (neighbour == null) {
                 settled(slot);
-            } else if (sources.takeRequest()) {
+            } else if (sources.takeRequest(replay)) {
                 toAsk.clear(slot);
                 due = now + timeout;
                 StreamQuery query = new StreamQuery(stream.origin(), stream.topic());
