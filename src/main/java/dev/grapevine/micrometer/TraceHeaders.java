@@ -23,7 +23,7 @@ final class TraceHeaders {
 
     private TraceHeaders() {}
 
-    /** Replaces forwarded trace headers, but no others: a tracer also writes baggage fields under their own names, with values that a client may have chosen. If the new ones do not fit, leaves out the baggage, and then all of them. */
+    /** Replaces forwarded trace headers, but no others: a tracer also writes baggage fields under their own names, with values that a client may have chosen. If the new ones do not fit, leaves out the baggage, then the trace state, and then all of them. */
     static Headers merge(Headers own, Map<String, String> trace) {
         if (trace.isEmpty()) {
             return own;
@@ -38,18 +38,18 @@ final class TraceHeaders {
         try {
             return Headers.of(trace).with(fresh);
         } catch (IllegalArgumentException tooLarge) {
-            return withIdentity(fresh, trace);
+            Map<String, String> identity = new HashMap<>(trace);
+            identity.keySet().retainAll(IDENTITY);
+            return withIdentity(fresh, identity);
         }
     }
 
-    private static Headers withIdentity(Headers own, Map<String, String> trace) {
-        Map<String, String> identity = new HashMap<>(trace);
-        identity.keySet().retainAll(IDENTITY);
-        identity.remove("tracestate"); // optional, and the only one without a fixed size
+    private static Headers withIdentity(Headers own, Map<String, String> identity) {
         try {
             return own.with(Headers.of(identity));
         } catch (IllegalArgumentException tooLarge) {
-            return own;
+            // The trace state is optional, and the only field without a fixed size.
+            return identity.remove("tracestate") == null ? own : withIdentity(own, identity);
         }
     }
 }

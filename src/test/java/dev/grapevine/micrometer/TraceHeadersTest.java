@@ -17,4 +17,20 @@ class TraceHeadersTest {
         assertThat(TraceHeaders.merge(own, trace).asMap())
                 .isEqualTo(Map.of("tenant", "acme", "region", "eu", "traceparent", "new", "baggage", "tenant=other"));
     }
+
+    @Test
+    void oversizedBaggageIsDroppedWithoutTheTraceState() {
+        Map<String, String> trace =
+                Map.of("traceparent", "new", "tracestate", "vendor=1", "baggage", "b".repeat(Headers.MAX_BYTES));
+
+        assertThat(TraceHeaders.merge(Headers.EMPTY, trace).asMap())
+                .isEqualTo(Map.of("traceparent", "new", "tracestate", "vendor=1"));
+    }
+
+    @Test
+    void anOversizedTraceStateIsDroppedWithoutTheTraceParent() {
+        Map<String, String> trace = Map.of("traceparent", "new", "tracestate", "s".repeat(Headers.MAX_BYTES));
+
+        assertThat(TraceHeaders.merge(Headers.EMPTY, trace).asMap()).isEqualTo(Map.of("traceparent", "new"));
+    }
 }
