@@ -25,20 +25,23 @@ final class UnknownPropertyDetector {
 
     private static final Logger log = LoggerFactory.getLogger(UnknownPropertyDetector.class);
 
-    /**
-     * Prefixes that are not reported. Kubernetes sets the last two for a service named grapevine; the others are
-     * bound elsewhere.
-     */
+    /** Properties that are bound elsewhere. Their packages depend on this one, so they are listed by name. */
     private static final List<String> OTHERS = List.of(
-            "grapevine.tls",
             "grapevine.caches",
-            "grapevine.streams",
+            "grapevine.streams.heartbeat",
+            "grapevine.streams.retry",
+            "grapevine.streams.retention",
+            "grapevine.streams.buffer-size",
+            "grapevine.streams.max-clients",
+            "grapevine.streams.client.enabled",
             GrapevineTracingAutoConfiguration.ENABLED,
             "grapevine.workers.enabled",
             NodeFactory.STATE_BUDGET,
-            StorageConfigurer.BACKUP_PATH,
-            "grapevine.service",
-            "grapevine.port");
+            StorageConfigurer.BACKUP_PATH);
+
+    /** An unknown TLS property fails startup, and Kubernetes sets the other two groups for a service named grapevine. */
+    private static final List<String> UNCHECKED_GROUPS =
+            List.of("grapevine.tls", "grapevine.service", "grapevine.port");
 
     private UnknownPropertyDetector() {}
 
@@ -56,11 +59,19 @@ final class UnknownPropertyDetector {
         check(environment, "grapevine.storage.dir", path -> "grapevine.storage.path=" + path);
         check(environment, "grapevine.storage.directory", path -> "grapevine.storage.path=" + path);
         unread(environment)
-                .filter(property -> OTHERS.stream()
-                        .map(ConfigurationPropertyName::of)
-                        .noneMatch(other -> other.equals(property.getName()) || other.isAncestorOf(property.getName())))
+                .filter(property -> !isReadElsewhere(property.getName()))
                 .forEach(property ->
                         log.warn("Ignoring unknown property '{}': {}", property.getName(), property.getOrigin()));
+    }
+
+    private static boolean isReadElsewhere(ConfigurationPropertyName name) {
+        boolean isListElement = name.isNumericIndex(name.getNumberOfElements() - 1);
+        String property = letters(isListElement ? name.getParent() : name);
+        return OTHERS.stream().map(ConfigurationPropertyName::of).anyMatch(other -> letters(other)
+                        .equals(property))
+                || UNCHECKED_GROUPS.stream()
+                        .map(ConfigurationPropertyName::of)
+                        .anyMatch(group -> group.equals(name) || group.isAncestorOf(name));
     }
 
     private static Stream<ConfigurationProperty> unread(Environment environment) {

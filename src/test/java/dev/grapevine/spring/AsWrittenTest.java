@@ -3,8 +3,11 @@ package dev.grapevine.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.spring.web.GrapevineStreamsProperties;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -81,6 +84,37 @@ class AsWrittenTest {
         assertThat(output)
                 .contains("unknown property 'grapevine.clustr'")
                 .contains("unknown property 'grapevine.bind.port'");
+    }
+
+    @Test
+    void unknownPropertiesAreReportedInEveryGroup(CapturedOutput output) {
+        List<String> unknown = List.of(
+                "grapevine.streams.retension",
+                "grapevine.streams",
+                "grapevine.caches.names",
+                "grapevine.tracing.enabled.topics",
+                "grapevine.workers.enabled.mails",
+                "grapevine.state.budget.max",
+                "grapevine.backup.path.daily",
+                "grapevine.topics.backlogs");
+        new SpringApplicationBuilder(App.class)
+                .web(WebApplicationType.NONE)
+                .properties(LOOPBACK)
+                .properties("grapevine.cluster=orders")
+                .run(unknown.stream().map(name -> "--" + name + "=1").toArray(String[]::new))
+                .close();
+        assertThat(unknown).allSatisfy(name -> assertThat(output).contains("unknown property '" + name + "'"));
+    }
+
+    @Test
+    void noPropertyOfBrowserStreamsIsReportedAsUnknown(CapturedOutput output) {
+        Stream<String> variables = Stream.of(GrapevineStreamsProperties.class.getRecordComponents())
+                .map(component -> "GRAPEVINE_STREAMS_"
+                        + component.getName().replaceAll("[A-Z]", "_$0").toUpperCase(Locale.ROOT) + "="
+                        + (component.getName().equals("heartbeat") ? 1_000 : 100_000));
+        run(Stream.concat(Stream.of("GRAPEVINE_CLUSTER=orders"), variables).toArray(String[]::new))
+                .close();
+        assertThat(output).doesNotContain("unknown property 'grapevine.streams");
     }
 
     @Test
