@@ -19,14 +19,27 @@ import org.jspecify.annotations.Nullable;
  * @param newcomers members that may have missed earlier evictions
  * @param history the sender's earlier evictions, for the newcomers. Version 0.2.0 neither sends nor reads it, so
  *     newcomers clear the cache
+ * @param range the numbers of these evictions. Version 0.3.0 neither sends nor reads it
  */
 record Eviction(
         EvictionKeys<Bytes> keys,
         Set<Origin> newcomers,
-        @Nullable History history) {
+        @Nullable History history,
+        @Nullable Range range) {
 
     Eviction(EvictionKeys<Bytes> keys, Set<Origin> newcomers) {
-        this(keys, newcomers, null);
+        this(keys, newcomers, null, null);
+    }
+
+    /**
+     * A run of the sender's evictions of this cache. Their numbers increase, but are not consecutive.
+     *
+     * @param after the number of the eviction that precedes the run, or 0 if there is none
+     * @param last the number of the last eviction in the run
+     */
+    record Range(long after, long last) {
+
+        private static final int LENGTH = 2 * Long.BYTES;
     }
 
     /**
@@ -86,7 +99,7 @@ record Eviction(
 
     /**
      * Encodes counts and lengths as four bytes each; a key count of -1 means all keys. The history is present only if
-     * there are newcomers. Trailing data from later versions is ignored.
+     * there are newcomers, and the range follows it. Trailing data from later versions is ignored.
      */
     static final Codec<Eviction> CODEC = new Codec<>() {
 
@@ -102,11 +115,13 @@ record Eviction(
         public Bytes encode(Eviction eviction) {
             Collection<Bytes> keys = eviction.keys().named();
             History history = eviction.history();
+            Range range = eviction.range();
             long length =
                     keys.stream().mapToLong(key -> Integer.BYTES + key.length()).sum()
                             + 2 * Integer.BYTES
                             + (long) ORIGIN * eviction.newcomers().size()
-                            + (history == null ? 0 : history.length());
+                            + (history == null ? 0 : history.length())
+                            + (range == null ? 0 : Range.LENGTH);
             ByteBuffer out = ByteBuffer.allocate(Math.toIntExact(length));
             out.putInt(eviction.keys().isAll() ? ALL : keys.size());
             keys.forEach(key -> writeKey(out, key));
@@ -116,6 +131,9 @@ record Eviction(
                     .putLong(origin.epoch()));
             if (history != null) {
                 history.write(out);
+            }
+            if (range != null) {
+                out.putLong(range.after()).putLong(range.last());
             }
             return Bytes.wrap(out.array());
         }
@@ -136,7 +154,9 @@ record Eviction(
                 newcomers.add(new Origin(new MemberId(in.getLong(), in.getLong()), in.getLong()));
             }
             boolean hasHistory = !newcomers.isEmpty() && in.hasRemaining();
-            return new Eviction(keys, newcomers, hasHistory ? History.read(bytes, in) : null);
+            History history = hasHistory ? History.read(bytes, in) : null;
+            Range range = in.remaining() >= Range.LENGTH ? new Range(in.getLong(), in.getLong()) : null;
+            return new Eviction(keys, newcomers, history, range);
         }
     };
 }

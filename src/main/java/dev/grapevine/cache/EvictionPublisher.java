@@ -9,6 +9,7 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
@@ -32,10 +33,17 @@ final class EvictionPublisher {
     private final BooleanSupplier stopped;
     private final BooleanSupplier leaving;
     private final CacheStats stats;
+    private final LongSupplier numbers;
     private final EvictionLog published = new EvictionLog();
     private EvictionKeys<Bytes> keys = new EvictionKeys<>();
     private Set<Origin> newcomers = new LinkedHashSet<>();
     private boolean waiting;
+
+    /** The number of the latest eviction. */
+    private volatile long latest;
+
+    /** The number of the latest eviction that was put into a batch. */
+    private long batched;
 
     /** Nothing is published while the node is stopped. Pending evictions are sent when members join after a restart. */
     EvictionPublisher(
@@ -43,17 +51,25 @@ final class EvictionPublisher {
             Scheduler scheduler,
             BooleanSupplier stopped,
             BooleanSupplier leaving,
-            CacheStats stats) {
+            CacheStats stats,
+            LongSupplier numbers) {
         this.topic = topic;
         this.scheduler = scheduler;
         this.stopped = stopped;
         this.leaving = leaving;
         this.stats = stats;
+        this.numbers = numbers;
+    }
+
+    /** Returns the number of the latest eviction, sent or not, or 0 if there was none. */
+    long latest() {
+        return latest;
     }
 
     void send(EvictionKeys<Bytes> more) {
         synchronized (this) {
             keys.add(more);
+            latest = numbers.getAsLong();
             published.record(more, scheduler.now(TimeUnit.NANOSECONDS));
         }
         next();
@@ -114,7 +130,8 @@ final class EvictionPublisher {
         waiting |= !immediately;
         Eviction.History history =
                 newcomers.isEmpty() ? null : published.history(scheduler.now(TimeUnit.NANOSECONDS), HISTORY.toNanos());
-        Eviction next = new Eviction(keys, newcomers, history);
+        Eviction next = new Eviction(keys, newcomers, history, new Eviction.Range(batched, latest));
+        batched = latest;
         keys = new EvictionKeys<>();
         newcomers = new LinkedHashSet<>();
         return next;

@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -62,6 +63,7 @@ public final class SharedCache<K> {
     private final CacheStats stats;
     private final EvictionPublisher publisher;
     private final LocalEvictor<K> evictor;
+    private final EvictionTracker tracker;
     private final Map<String, SharedCache<?>> registered;
 
     /** Local and remote evictions, by {@link #sequence}. Guards both. */
@@ -83,7 +85,8 @@ public final class SharedCache<K> {
             Consumer<? super K> evict,
             Runnable clear,
             boolean tracksLoads,
-            Map<String, SharedCache<?>> registered) {
+            Map<String, SharedCache<?>> registered,
+            LongSupplier numbers) {
         this.grapevine = grapevine;
         this.scheduler = scheduler;
         this.tracksLoads = tracksLoads;
@@ -96,8 +99,9 @@ public final class SharedCache<K> {
         this.topic = grapevine.topic("grapevine.cache." + name, Eviction.CODEC);
         this.stats = new CacheStats(name);
         this.publisher = new EvictionPublisher(
-                topic, scheduler, this::isStopped, () -> grapevine.currentState() == JoinState.LEFT, stats);
+                topic, scheduler, this::isStopped, () -> grapevine.currentState() == JoinState.LEFT, stats, numbers);
         this.evictor = new LocalEvictor<>(scheduler, evict, clear, stats);
+        this.tracker = new EvictionTracker(scheduler, this::missed);
     }
 
     /**
@@ -311,6 +315,14 @@ public final class SharedCache<K> {
         return publisher.flush();
     }
 
+    long latestEviction() {
+        return publisher.latest();
+    }
+
+    Mono<Void> awaitEviction(Origin origin, long number) {
+        return tracker.await(origin, number);
+    }
+
     private boolean isStopped() {
         return isMocked() || grapevine.currentState() == JoinState.STOPPED;
     }
@@ -352,13 +364,19 @@ public final class SharedCache<K> {
         Eviction eviction = message.value();
         EvictionKeys<Bytes> encoded = new EvictionKeys<>();
         encoded.add(eviction.keys());
-        if (eviction.newcomers().contains(grapevine.self().origin())) {
+        boolean isNewcomer = eviction.newcomers().contains(grapevine.self().origin());
+        if (isNewcomer) {
             Eviction.History history = eviction.history();
             encoded.add(history != null && tracksLoads ? history.within(now() - clearedAt) : EvictionKeys.all());
         }
         EvictionKeys<K> keys = read(encoded);
         evictLocally(keys, encoded);
         stats.add(Event.RECEIVED, keys.count());
+        Eviction.Range range = eviction.range();
+        if (range != null) {
+            boolean coversEarlier = isNewcomer || keys.isAll();
+            tracker.applied(message.publisher(), coversEarlier ? new Eviction.Range(0, range.last()) : range);
+        }
     }
 
     private void missed() {

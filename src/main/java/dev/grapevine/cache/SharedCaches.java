@@ -4,9 +4,12 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codec;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
@@ -32,6 +35,9 @@ public final class SharedCaches {
     private final Grapevine grapevine;
     private final Scheduler scheduler;
     private final Map<String, SharedCache<?>> caches = new ConcurrentSkipListMap<>();
+
+    /** Numbers the evictions of all caches, so that the numbers keep increasing when a name is registered again. */
+    private final AtomicLong evictions = new AtomicLong();
 
     /**
      * Creates an empty registry.
@@ -59,7 +65,8 @@ public final class SharedCaches {
      * @throws IllegalArgumentException if the name is already registered, blank or too long
      */
     public <K> SharedCache<K> registerTracked(String name, Codec<K> keys, Consumer<? super K> evict, Runnable clear) {
-        return add(new SharedCache<>(grapevine, scheduler, name, keys.forKeys(), evict, clear, true, caches));
+        return add(new SharedCache<>(
+                grapevine, scheduler, name, keys.forKeys(), evict, clear, true, caches, evictions::incrementAndGet));
     }
 
     /**
@@ -76,7 +83,8 @@ public final class SharedCaches {
      */
     @Deprecated(since = "0.3.0")
     public <K> SharedCache<K> register(String name, Codec<K> keys, Consumer<? super K> evict, Runnable clear) {
-        return add(new SharedCache<>(grapevine, scheduler, name, keys, evict, clear, false, caches));
+        return add(new SharedCache<>(
+                grapevine, scheduler, name, keys, evict, clear, false, caches, evictions::incrementAndGet));
     }
 
     private <K> SharedCache<K> add(SharedCache<K> cache) {
@@ -113,6 +121,45 @@ public final class SharedCaches {
      */
     public Mono<Void> flush() {
         return Flux.fromIterable(caches.values()).flatMap(SharedCache::flush).then();
+    }
+
+    /**
+     * Returns a mark that stands for all evictions that this instance has made so far. Send it with a message, request
+     * or job whose handler reads the caches, and pass it to {@link #awaitEvictions} there.
+     *
+     * @return one line of ASCII text, with the name of each cache that has had an eviction; empty if none has
+     * @throws IllegalStateException if there were evictions and the node is not bound yet
+     */
+    public String evictionMark() {
+        Map<String, Long> numbers = new LinkedHashMap<>();
+        caches.forEach((name, cache) -> {
+            long latest = cache.latestEviction();
+            if (latest > 0) {
+                numbers.put(name, latest);
+            }
+        });
+        return numbers.isEmpty() ? "" : new EvictionMark(grapevine.self().origin(), numbers).format();
+    }
+
+    /**
+     * Waits until the evictions of a mark have been applied to the local caches. A cache whose evictions have not
+     * arrived within a second is cleared instead.
+     *
+     * @param mark the result of {@link #evictionMark()} on any instance. Null stands for no evictions, so a missing
+     *     header needs no check
+     * @return completes immediately if nothing is outstanding, and otherwise on this registry's scheduler. It fails
+     *     with {@link IllegalArgumentException} if the mark is malformed
+     */
+    public Mono<Void> awaitEvictions(@Nullable String mark) {
+        if (mark == null || mark.isEmpty()) {
+            return Mono.empty();
+        }
+        return Mono.fromSupplier(() -> EvictionMark.parse(mark))
+                .filter(parsed -> !parsed.publisher().equals(grapevine.self().origin()))
+                .flatMap(parsed -> Mono.when(caches.values().stream()
+                        .map(cache -> cache.awaitEviction(
+                                parsed.publisher(), parsed.numbers().getOrDefault(cache.name(), 0L)))
+                        .toList()));
     }
 
     /** Resubscribes to remote evictions after the node was restarted, as happens when a Spring context restarts. */

@@ -8,6 +8,7 @@ import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -28,6 +29,18 @@ class EvictionTest {
         assertThat(read.keys().named()).containsExactly(Bytes.utf8("pear"), Bytes.EMPTY, Bytes.utf8("apple"));
         assertThat(read.keys().isAll()).isFalse();
         assertThat(read.newcomers()).containsExactly(NEWCOMER);
+    }
+
+    @Test
+    void theRangeIsAppendedToWhatThePreviousReleaseReads() {
+        Eviction.History history = new Eviction.History(Map.of(Bytes.utf8("tea"), 5L), 70);
+        Eviction.Range range = new Eviction.Range(3, 8);
+        Bytes old = Eviction.CODEC.encode(new Eviction(EvictionKeys.all(), Set.of(NEWCOMER), history, null));
+        Bytes numbered = Eviction.CODEC.encode(new Eviction(EvictionKeys.all(), Set.of(NEWCOMER), history, range));
+
+        assertThat(numbered.slice(0, old.length())).isEqualTo(old);
+        assertThat(Eviction.CODEC.decode(numbered).range()).isEqualTo(range);
+        assertThat(Eviction.CODEC.decode(old).range()).isNull();
     }
 
     @Test

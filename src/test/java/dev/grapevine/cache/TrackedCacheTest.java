@@ -198,7 +198,7 @@ class TrackedCacheTest {
 
     private void greet(Eviction.History history) {
         Eviction greeting =
-                new Eviction(new EvictionKeys<>(), Set.of(cluster.node(1).self().origin()), history);
+                new Eviction(new EvictionKeys<>(), Set.of(cluster.node(1).self().origin()), history, null);
         cluster.await(
                 cluster.node(0).topic("grapevine.cache.prices", Eviction.CODEC).publish(greeting), LONG);
         cluster.advance(DELIVERY);

@@ -95,7 +95,7 @@ final class CachingCall {
     }
 
     private void repeatAfterBlockingTransaction() {
-        if (!Transactions.atEnd(
+        if (!Transactions.firstAtEnd(
                 null, end -> takeUnseen().forEach(each -> each.cache().ended(each.key(), end)))) {
             takeUnseen();
         }

@@ -106,7 +106,7 @@ final class NamedCache {
                 ended(key, end);
             }
         };
-        if (Transactions.atEnd(context, atEnd)) {
+        if (Transactions.firstAtEnd(context, atEnd)) {
             store(load, target, key, value);
         } else {
             repeatIfUnsure(key, context);
@@ -136,7 +136,7 @@ final class NamedCache {
     }
 
     private boolean evictAtCommit(Object key, @Nullable ContextView context) {
-        return Transactions.atEnd(context, end -> ended(key, end));
+        return Transactions.firstAtEnd(context, end -> ended(key, end));
     }
 
     private void repeatIfUnsure(Object key, @Nullable ContextView context) {

@@ -11,17 +11,28 @@ import java.util.Arrays;
  * @param name identifies the payload's type; contains no line breaks
  * @param payload the serialized event
  * @param committed false if the event may belong to a transaction whose outcome the publisher cannot see
+ * @param evictions the publisher's eviction mark, or empty
  */
-record EventFrame(String name, Bytes payload, boolean committed) {
+record EventFrame(String name, Bytes payload, boolean committed, String evictions) {
 
+    private static final String EVICTIONS = "\nevictions: ";
     private static final String OUTCOME_UNKNOWN = "\ntransaction: unknown";
 
     EventFrame(String name, Bytes payload) {
         this(name, payload, true);
     }
 
+    EventFrame(String name, Bytes payload, boolean committed) {
+        this(name, payload, committed, "");
+    }
+
+    EventFrame after(String evictionMark) {
+        return new EventFrame(name, payload, committed, evictionMark);
+    }
+
     Bytes encode() {
-        byte[] head = (name + (committed ? "" : OUTCOME_UNKNOWN) + "\n\n").getBytes(StandardCharsets.UTF_8);
+        String lines = name + (committed ? "" : OUTCOME_UNKNOWN) + (evictions.isEmpty() ? "" : EVICTIONS + evictions);
+        byte[] head = (lines + "\n\n").getBytes(StandardCharsets.UTF_8);
         byte[] all = Arrays.copyOf(head, head.length + payload.length());
         payload.copyTo(all, head.length);
         return Bytes.wrap(all);
@@ -36,10 +47,12 @@ record EventFrame(String name, Bytes payload, boolean committed) {
         for (int i = 1; i < bytes.length(); i++) {
             if (bytes.get(i) == '\n' && bytes.get(i - 1) == '\n') {
                 String head = bytes.slice(0, i).utf8();
+                int mark = head.indexOf(EVICTIONS);
                 return new EventFrame(
                         head.substring(0, head.indexOf('\n')),
                         bytes.slice(i + 1, bytes.length() - i - 1),
-                        !head.contains(OUTCOME_UNKNOWN + "\n"));
+                        !head.contains(OUTCOME_UNKNOWN + "\n"),
+                        mark < 0 ? "" : head.substring(mark + EVICTIONS.length(), head.indexOf('\n', mark + 1)));
             }
         }
         throw new IllegalArgumentException(

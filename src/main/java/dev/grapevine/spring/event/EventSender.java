@@ -1,6 +1,7 @@
 package dev.grapevine.spring.event;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.cache.SharedCaches;
 import dev.grapevine.spring.event.EventCounts.Outcome;
 import dev.grapevine.topic.Topic;
 import java.util.ArrayDeque;
@@ -29,6 +30,7 @@ final class EventSender {
     private record Queued(EventFrame event, ContextView trace) {}
 
     private final EventCounts counts;
+    private final SharedCaches caches;
     private final Queue<Queued> queue = new ArrayDeque<>();
     private @Nullable Topic<Bytes> topic;
     private long bytes;
@@ -36,7 +38,8 @@ final class EventSender {
     private boolean draining;
     private Sinks.@Nullable Empty<Void> flushed;
 
-    EventSender(EventCounts counts) {
+    EventSender(EventCounts counts, SharedCaches caches) {
+        this.caches = caches;
         this.counts = counts;
     }
 
@@ -86,7 +89,9 @@ final class EventSender {
         String name = event.name();
         long size = size(event);
         inFlight++;
-        Mono<Void> call = target.publish(event.encode());
+        // Marked here, since the node may not have been bound when the event was queued. A later mark covers more.
+        Mono<Void> call = Mono.defer(
+                () -> target.publish(event.after(caches.evictionMark()).encode()));
         (queued.trace().isEmpty() ? call : call.contextWrite(queued.trace()))
                 .doFinally(end -> completed(size))
                 .subscribe(

@@ -2,6 +2,7 @@ package dev.grapevine.spring.event;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.cache.SharedCaches;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.observe.GrapevineTracing;
@@ -34,7 +35,7 @@ import reactor.util.context.ContextView;
 
 /**
  * A topic that carries Spring events between instances. Listeners are called for one event at a time, on dedicated
- * threads, from when the node is bound until it stops.
+ * threads, from when the node is bound until it stops. They are called after the evictions that preceded the event.
  *
  * <p>Events wait in the node's bounded backlog. Listeners that exceed {@link #LISTENER_TIMEOUT} keep running, but the
  * next event does not wait for them. Once they occupy all threads, each event is dropped after the same timeout.
@@ -76,8 +77,9 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
     private final boolean echo;
     private final Reader reader;
     private final GrapevineTracing tracing;
+    private final SharedCaches caches;
     private final EventCounts counts = new EventCounts();
-    private final EventSender sender = new EventSender(counts);
+    private final EventSender sender;
 
     private final Disposable.Swap subscription = Disposables.swap();
 
@@ -100,13 +102,16 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
             Scheduler threads,
             boolean echo,
             Reader reader,
-            GrapevineTracing tracing) {
+            GrapevineTracing tracing,
+            SharedCaches caches) {
         this.grapevine = grapevine;
         this.name = name;
         this.threads = threads;
         this.echo = echo;
         this.reader = reader;
         this.tracing = tracing;
+        this.caches = caches;
+        this.sender = new EventSender(counts, caches);
     }
 
     /** Sends an event without blocking. Events sent during startup are queued until the node is ready. */
@@ -208,12 +213,22 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
             abandoned.incrementAndGet();
             item.acknowledge();
         } else if (item.delivery() instanceof Message<Envelope<Bytes>> message) {
+            Mono.fromSupplier(() -> EventFrame.decode(message.value().value()))
+                    .delayUntil(event -> caches.awaitEvictions(event.evictions()))
+                    .subscribe(event -> schedule(item, message, event), failure -> malformed(item, failure));
+        }
+    }
 
-            try {
-                threads.schedule(() -> call(item, message));
-            } catch (RejectedExecutionException held) {
-                item.reject(); // comes back as a gap
-            }
+    private void malformed(Acknowledgeable<?> item, Throwable failure) {
+        counts.problem(Outcome.UNREADABLE, 1, "An event's header cannot be read", failure);
+        item.acknowledge();
+    }
+
+    private void schedule(Acknowledgeable<?> item, Message<Envelope<Bytes>> message, EventFrame event) {
+        try {
+            threads.schedule(() -> call(item, message, event));
+        } catch (RejectedExecutionException held) {
+            item.reject(); // comes back as a gap
         }
     }
 
@@ -236,14 +251,14 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
         }
     }
 
-    private void call(Acknowledgeable<?> item, Message<Envelope<Bytes>> message) {
+    private void call(Acknowledgeable<?> item, Message<Envelope<Bytes>> message, EventFrame event) {
         Call call = new Call(Thread.currentThread(), new CountDownLatch(1));
         latest = call;
         Mono<Void> listeners = Mono.empty();
         try {
             if (isRunning()) {
                 TraceSpan span = tracing.startProcess(message);
-                listeners = span.endWith(receive(message, span));
+                listeners = span.endWith(receive(event, message.publisher(), span));
             } else {
                 abandoned.incrementAndGet();
             }
@@ -258,13 +273,11 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
     }
 
     /** Calls the listeners. The result completes when the publishers that they returned have terminated. */
-    private Mono<Void> receive(Message<Envelope<Bytes>> message, TraceSpan span) {
-        String name = "?";
+    private Mono<Void> receive(EventFrame event, Origin publisher, TraceSpan span) {
+        String name = event.name();
         Runnable listeners;
         try {
-            EventFrame event = EventFrame.decode(message.value().value());
-            name = event.name();
-            listeners = reader.read(event, message.publisher());
+            listeners = reader.read(event, publisher);
         } catch (Throwable thrown) {
             span.fail(thrown);
             return failed(Outcome.UNREADABLE, "An event '" + name + "' cannot be read", thrown);
@@ -273,12 +286,11 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
             counts.problem(Outcome.UNKNOWN, 1, "Ignored an event of unknown type '" + name + "'", null);
             return Mono.empty();
         }
-        String event = name;
         return ListenerResults.await(listeners, span)
                 .doOnError(span::fail)
                 .doOnSuccess(done -> counts.add(Outcome.RECEIVED))
-                .onErrorResume(thrown ->
-                        failed(Outcome.LISTENER_FAILED, "A listener failed on event '" + event + "'", thrown));
+                .onErrorResume(
+                        thrown -> failed(Outcome.LISTENER_FAILED, "A listener failed on event '" + name + "'", thrown));
     }
 
     private Mono<Void> failed(Outcome outcome, String what, Throwable thrown) {

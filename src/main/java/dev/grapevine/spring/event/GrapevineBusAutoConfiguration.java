@@ -2,6 +2,7 @@ package dev.grapevine.spring.event;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.cache.SharedCaches;
 import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.spring.GrapevineAutoConfiguration;
 import org.jspecify.annotations.Nullable;
@@ -55,14 +56,16 @@ public class GrapevineBusAutoConfiguration {
                 ObjectProvider<BusConsumer> bus,
                 @Qualifier("busJsonConverter") ObjectProvider<MessageConverter> converter,
                 @Qualifier(EventSupport.SCHEDULER) Scheduler threads,
-                ObjectProvider<GrapevineTracing> tracing) {
+                ObjectProvider<GrapevineTracing> tracing,
+                ObjectProvider<SharedCaches> caches) {
             return new EventTopic(
                     grapevine,
                     properties.getDestination(),
                     threads,
                     true,
                     (event, origin) -> read(event, converter.getObject(), bus.getObject()),
-                    tracing.getIfAvailable(() -> GrapevineTracing.NONE));
+                    tracing.getIfAvailable(() -> GrapevineTracing.NONE),
+                    caches.getIfUnique(() -> new SharedCaches(grapevine, threads)));
         }
 
         private static @Nullable Runnable read(EventFrame event, MessageConverter converter, BusConsumer bus) {

@@ -1,6 +1,7 @@
 package dev.grapevine.spring.event;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.cache.SharedCaches;
 import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.spring.GrapevineAutoConfiguration;
 import dev.grapevine.spring.GrapevineJson;
@@ -51,14 +52,16 @@ public class GrapevineEventsAutoConfiguration {
             SharedTypes types,
             ApplicationContext context,
             @Qualifier(EventSupport.SCHEDULER) Scheduler threads,
-            ObjectProvider<GrapevineTracing> tracing) {
+            ObjectProvider<GrapevineTracing> tracing,
+            ObjectProvider<SharedCaches> caches) {
         return new EventTopic(
                 grapevine,
                 TOPIC,
                 threads,
                 false,
                 SharedEvents.reader(types, context),
-                tracing.getIfAvailable(() -> GrapevineTracing.NONE));
+                tracing.getIfAvailable(() -> GrapevineTracing.NONE),
+                caches.getIfUnique(() -> new SharedCaches(grapevine, threads)));
     }
 
     /** Sends the events that are published locally. */

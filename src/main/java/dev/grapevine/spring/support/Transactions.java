@@ -6,6 +6,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.ApplicationEventPublisher;
+import org.springframework.core.Ordered;
 import org.springframework.transaction.reactive.TransactionContext;
 import org.springframework.transaction.reactive.TransactionContextManager;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -45,7 +46,19 @@ public final class Transactions {
      * @return false if no transaction was found; the action is then never called
      */
     public static boolean atEnd(@Nullable Object scope, Consumer<End> action) {
-        return PRESENT && Present.register(scope, action);
+        return PRESENT && Present.register(scope, Ordered.LOWEST_PRECEDENCE, action);
+    }
+
+    /**
+     * Like {@link #atEnd}, but the action precedes the ones registered there, and the application's by default. Events
+     * thus follow all evictions of their transaction.
+     *
+     * @param scope as for {@link #atEnd}
+     * @param action receives the outcome
+     * @return false if no transaction was found; the action is then never called
+     */
+    public static boolean firstAtEnd(@Nullable Object scope, Consumer<End> action) {
+        return PRESENT && Present.register(scope, Ordered.LOWEST_PRECEDENCE - 1, action);
     }
 
     /**
@@ -73,10 +86,15 @@ public final class Transactions {
     /** A class of its own, since spring-tx is optional. */
     private static final class Present {
 
-        static boolean register(@Nullable Object scope, Consumer<End> action) {
+        static boolean register(@Nullable Object scope, int order, Consumer<End> action) {
             if (TransactionSynchronizationManager.isSynchronizationActive()
                     && TransactionSynchronizationManager.isActualTransactionActive()) {
                 TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                    @Override
+                    public int getOrder() {
+                        return order;
+                    }
+
                     @Override
                     public void afterCompletion(int status) {
                         action.accept(end(status));
@@ -90,24 +108,42 @@ public final class Transactions {
                 return false;
             }
             synchronized (context) { // the branches of a flatMap share it, and it is not thread-safe
-                return register(reactive(context), action);
+                return register(reactive(context), order, action);
             }
         }
 
         private static boolean register(
                 org.springframework.transaction.reactive.TransactionSynchronizationManager transaction,
+                int order,
                 Consumer<End> action) {
             if (!transaction.isSynchronizationActive() || !transaction.isActualTransactionActive()) {
                 return false;
             }
-            transaction.registerSynchronization(
-                    new org.springframework.transaction.reactive.TransactionSynchronization() {
-                        @Override
-                        public Mono<Void> afterCompletion(int status) {
-                            return Mono.fromRunnable(() -> action.accept(end(status)));
-                        }
-                    });
+            transaction.registerSynchronization(new ReactiveAction(order, action));
             return true;
+        }
+
+        /** Not a record, since Spring keeps synchronizations in a set. */
+        private static final class ReactiveAction
+                implements org.springframework.transaction.reactive.TransactionSynchronization, Ordered {
+
+            private final int order;
+            private final Consumer<End> action;
+
+            ReactiveAction(int order, Consumer<End> action) {
+                this.order = order;
+                this.action = action;
+            }
+
+            @Override
+            public int getOrder() {
+                return order;
+            }
+
+            @Override
+            public Mono<Void> afterCompletion(int status) {
+                return Mono.fromRunnable(() -> action.accept(end(status)));
+            }
         }
 
         private static org.springframework.transaction.reactive.TransactionSynchronizationManager reactive(

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.cache.SharedCaches;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.simulation.SimulatedCluster;
@@ -56,7 +57,8 @@ class EventTopicTest {
                     return () ->
                             received.add(node + " " + event.payload().utf8().trim());
                 },
-                GrapevineTracing.NONE);
+                GrapevineTracing.NONE,
+                new SharedCaches(cluster.node(node), threads));
         topic.start();
         return topic;
     }
@@ -284,7 +286,8 @@ class EventTopicTest {
                     self[0].stop(); // would wait for itself
                     received.add("done");
                 },
-                GrapevineTracing.NONE);
+                GrapevineTracing.NONE,
+                new SharedCaches(alone, Schedulers.boundedElastic()));
         try {
             self[0].start();
             self[0].send(new EventFrame("a", Bytes.EMPTY));
