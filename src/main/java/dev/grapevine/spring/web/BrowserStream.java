@@ -88,7 +88,7 @@ public final class BrowserStream<T> {
     public <R> BrowserStream<R> map(Function<? super T, ? extends R> mapper) {
         Objects.requireNonNull(mapper, "mapper");
         Function<T, R> checked = value -> Objects.requireNonNull(mapper.apply(value), "The mapper returned null");
-        return select(checked::apply, checked);
+        return select(checked, checked);
     }
 
     private <U> BrowserStream<U> select(Function<T, @Nullable U> step, Function<T, U> mapper) {
