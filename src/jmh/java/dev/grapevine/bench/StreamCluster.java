@@ -27,6 +27,9 @@ final class StreamCluster implements AutoCloseable {
 
     private static final Duration PATIENCE = Duration.ofMinutes(3);
 
+    /** Fewer than the server's accept queue holds. */
+    private static final int CONNECTING = 1_000;
+
     private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
     private final Bootstrap bootstrap = new Bootstrap().group(loop).channel(NioSocketChannel.class);
     private final List<Host> hosts = new ArrayList<>();
@@ -41,9 +44,13 @@ final class StreamCluster implements AutoCloseable {
     }
 
     Host start(List<String> options) throws IOException {
+        return start(StreamHost.class, options);
+    }
+
+    Host start(Class<?> application, List<String> options) throws IOException {
         Host host = new Host(
                 Stream.concat(Stream.of("-Xms1g", "-Xmx1g"), options.stream()).toList(),
-                StreamHost.class,
+                application,
                 "--spring.application.name=bench",
                 "--spring.cloud.bus.enabled=false", // on the class path for other tests
                 "--spring.cloud.compatibility-verifier.enabled=false",
@@ -69,6 +76,22 @@ final class StreamCluster implements AutoCloseable {
         return clients;
     }
 
+    /** Connects a reading client to each path, and waits for the first event of each. */
+    List<StreamClient> open(Host host, List<String> paths) throws IOException, InterruptedException {
+        int port = Integer.parseInt(host.ask("port"));
+        List<StreamClient> clients = new ArrayList<>();
+        for (String path : paths) {
+            StreamClient client = new StreamClient(true, nanos -> {});
+            client.connect(bootstrap, port, path);
+            clients.add(client);
+            if (clients.size() % CONNECTING == 0) {
+                await(List.of(client), StreamClient::isOpen);
+            }
+        }
+        await(clients, StreamClient::isOpen);
+        return clients;
+    }
+
     void reconnect(List<StreamClient> clients, int port) {
         clients.forEach(client -> client.connect(bootstrap, port, "/prices"));
     }
@@ -76,8 +99,12 @@ final class StreamCluster implements AutoCloseable {
     /** Only one thread publishes at a time. */
     void publish(int count) {
         int first = published;
-        topic.publishAll(Flux.range(first, count).map(Price::now)).block(PATIENCE);
+        publish(Flux.range(first, count).map(Price::now));
         published = first + count;
+    }
+
+    void publish(Flux<Price> prices) {
+        topic.publishAll(prices).block(PATIENCE);
     }
 
     /** The number of the next message. */
