@@ -37,6 +37,7 @@ public final class MicrometerTracing implements GrapevineTracing {
     private static final String KEY = "micrometer.observation";
 
     private static final String INTERNAL_TOPICS = "grapevine.cache.";
+    private static final String INTERNAL_SERVICE = "grapevine.streams";
     private static final PublishConvention PUBLISH = new PublishConvention();
     private static final ProcessConvention PROCESS = new ProcessConvention();
     private static final Logger log = LoggerFactory.getLogger(MicrometerTracing.class);
@@ -159,7 +160,8 @@ public final class MicrometerTracing implements GrapevineTracing {
 
     private static boolean isInternal(Destination destination) {
         return destination.kind() == Destination.Kind.TOPIC
-                && destination.name().startsWith(INTERNAL_TOPICS);
+                ? destination.name().startsWith(INTERNAL_TOPICS)
+                : destination.name().equals(INTERNAL_SERVICE);
     }
 
     /** The warning names only the class, because the message may quote a received header. */

@@ -50,6 +50,10 @@ final class FeedRegistry {
     private final AtomicLong bytes;
     private final Map<Key, TopicFeed<?>> feeds = new ConcurrentHashMap<>();
     private final Set<Key> permanent = new HashSet<>();
+    /** The feeds that new instances may copy, by name. */
+    private final Map<String, TopicFeed<?>> shared = new ConcurrentHashMap<>();
+
+    private final FeedHandover handover;
     private final AtomicBoolean isTrimming = new AtomicBoolean();
     private final Disposable.Composite tasks = Disposables.composite();
     private final Sinks.Empty<Void> closed = Sinks.empty();
@@ -62,6 +66,7 @@ final class FeedRegistry {
         this.grapevine = grapevine;
         this.settings = settings;
         this.scheduler = scheduler;
+        this.handover = new FeedHandover(grapevine, scheduler);
         this.counts = counts;
         this.bytes = counts.bufferedBytes;
     }
@@ -145,12 +150,21 @@ final class FeedRegistry {
     }
 
     private <T> void start(TopicFeed<T> feed, Source<T> source) {
-        long horizon = horizon(source.topic(), source.key());
-        feed.subscribe().doOnSuccess(caughtUp -> feed.open(horizon)).subscribe();
+        Key key = source.key();
+        if (!permanent.contains(key) || TopicFeed.isCausal(source.topic())) {
+            long horizon = horizon(source.topic(), key);
+            feed.subscribe().doOnSuccess(caughtUp -> feed.open(horizon)).subscribe();
+            return;
+        }
+        if (shared.isEmpty()) {
+            tasks.add(handover.serve(shared::get));
+        }
+        shared.putIfAbsent(feed.name(), feed);
+        tasks.add(handover.start(feed, () -> horizon(source.topic(), key)).subscribe());
     }
 
     /** A new feed can replay only what the present members retain. */
-    private long horizon(Topic<?> topic, Key key) {
+    private synchronized long horizon(Topic<?> topic, Key key) {
         if (TopicFeed.isCausal(topic) && !permanent.contains(key)) {
             return now();
         }

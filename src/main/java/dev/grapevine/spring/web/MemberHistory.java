@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * The members of a view, and when this instance first saw each. Immutable.
@@ -37,6 +38,10 @@ final class MemberHistory {
 
     boolean contains(Origin member) {
         return joinedAt.containsKey(member);
+    }
+
+    Set<Origin> all() {
+        return joinedAt.keySet();
     }
 
     boolean containsAll(MemberHistory other) {

@@ -7,6 +7,7 @@ import dev.grapevine.topic.Priority;
 import dev.grapevine.topic.ReplayStart;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -27,6 +28,7 @@ final class ReplayBuffer<T> {
     private static final long VIEW_LAG = 10_000;
 
     private static final int MAX_FORGOTTEN = 256;
+    private static final int MAX_LINEAGE = 64;
 
     /**
      * A message, or a gap if there is no value.
@@ -221,6 +223,55 @@ final class ReplayBuffer<T> {
         bytes += size + ENTRY_OVERHEAD;
         if (value == null) {
             version++;
+        }
+    }
+
+    /** Returns the entries after the given sequence numbers, which are by the key of a stream. */
+    BufferCopy<T> copy(Map<Long, Long> known) {
+        BufferCopy<T> copy = new BufferCopy<>(lineage, horizon, new ArrayList<>(), new ArrayList<>());
+        Map<Stream, Integer> positions = new HashMap<>();
+        long from = end();
+        for (Stream stream : streams.values()) {
+            positions.put(stream, positions.size());
+            copy.streams()
+                    .add(new BufferCopy.Stream(
+                            stream.publisher, stream.priority, stream.evicted, stream.departedAt, stream.lostAt));
+            from = Math.min(from, indexAfter(stream, known.getOrDefault(stream.key, 0L)));
+        }
+        for (long index = from; index < end(); index++) {
+            Entry<T> entry = get(index);
+            if (entry.sequence() > known.getOrDefault(entry.stream().key, 0L)) {
+                int position = Objects.requireNonNull(positions.get(entry.stream()));
+                copy.items().add(new BufferCopy.Item<>(position, entry.sequence(), entry.arrival(), entry.value()));
+            }
+        }
+        return copy;
+    }
+
+    /** Continues the buffer of another instance, whose streams and entries follow. */
+    void inherit(Lineage predecessors, long theirHorizon) {
+        List<Integer> all = new ArrayList<>(predecessors.members());
+        all.addAll(lineage.members());
+        lineage = new Lineage(
+                List.copyOf(all.subList(Math.max(0, all.size() - MAX_LINEAGE), all.size())), predecessors.since());
+        raiseHorizon(theirHorizon);
+    }
+
+    /** Returns whether a copy may add to a stream that the subscription no longer can, and that is not about to be forgotten. */
+    boolean hasJustDeparted(BufferCopy.Stream state, long now) {
+        return !members.contains(state.publisher())
+                && (state.departedAt() == 0 || state.departedAt() > now - retention / 2);
+    }
+
+    /** Applies what another instance knows of a departure. The stream's entries precede this. */
+    void inheritDeparture(BufferCopy.Stream state, long now) {
+        Stream stream = stream(state.publisher(), state.priority(), now);
+        if (!members.contains(stream.publisher)) {
+            stream.departedAt = state.departedAt() != 0 ? state.departedAt() : now;
+            if (stream.lostAt == 0 && state.lostAt() != 0) {
+                stream.lostAt = state.lostAt();
+                version++;
+            }
         }
     }
 

@@ -5,6 +5,7 @@ import dev.grapevine.spring.web.ReplayBuffer.Entry;
 import dev.grapevine.spring.web.ReplayBuffer.Stream;
 import java.util.Collections;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -39,6 +40,9 @@ final class ReplayReader<T> {
     /** The entry that {@link #previous} returned last. */
     private long scanned;
 
+    /** Kept until the client has caught up, since its cursor's time may precede all present members. */
+    private List<Integer> witnessedBefore;
+
     private long discoveryDeadline = NEVER;
     private boolean wasReset;
     private @Nullable ResetReason reset;
@@ -47,6 +51,7 @@ final class ReplayReader<T> {
         this.buffer = buffer;
         this.keys = keys;
         this.cursor = cursor;
+        this.witnessedBefore = cursor.witnessed;
     }
 
     /** Starts after the newest message. */
@@ -171,6 +176,7 @@ final class ReplayReader<T> {
             passOtherKeys(stream -> stream.head);
         }
         cursor.time = Math.max(cursor.time, now);
+        witnessedBefore = List.of();
         expireUnknownStreams(now);
         return null;
     }
@@ -244,6 +250,11 @@ final class ReplayReader<T> {
 
     Cursor cursor() {
         cursor.witnessed = buffer.members().joinedBetween(cursor.time - buffer.retention(), cursor.time);
+        for (Integer member : witnessedBefore) {
+            if (cursor.witnessed.size() < Byte.MAX_VALUE && !cursor.witnessed.contains(member)) {
+                cursor.witnessed.add(member);
+            }
+        }
         return cursor;
     }
 }

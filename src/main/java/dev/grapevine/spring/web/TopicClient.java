@@ -51,6 +51,9 @@ final class TopicClient<T, R> {
 
     private boolean isHeartbeatDue = true;
     private boolean hasEmitted;
+    private boolean isResuming;
+    /** Whether a message was filtered out since the last event. */
+    private boolean hasFiltered;
 
     TopicClient(
             TopicFeed<T> feed,
@@ -61,6 +64,7 @@ final class TopicClient<T, R> {
         this.feed = feed;
         this.query = query;
         this.recent = query.isNew() ? query.recent() : 0;
+        this.isResuming = !query.isNew();
         this.sink = sink;
         this.scheduler = scheduler;
         this.worker = scheduler.createWorker();
@@ -148,7 +152,12 @@ final class TopicClient<T, R> {
         } else if (entry != null) {
             reader.advance(entry);
             deliver(reader, Objects.requireNonNull(entry.value()));
+        } else if (isResuming && hasFiltered) {
+            // A proxy may end every connection before the next heartbeat, and the cursor would never advance.
+            isResuming = false;
+            emit(reader, Kind.HEARTBEAT, null);
         } else {
+            isResuming = false;
             return false;
         }
         return true;
@@ -183,11 +192,14 @@ final class TopicClient<T, R> {
         }
         if (selected != null) {
             emit(reader, Kind.MESSAGE, selected);
+        } else {
+            hasFiltered = true;
         }
     }
 
     private void emit(ReplayReader<T> reader, Kind kind, @Nullable R value) {
         hasEmitted = true;
+        hasFiltered = false;
         sink.next(new StreamEvent<>(kind, reader.cursor().encode(feed.scope()), value));
     }
 

@@ -1,12 +1,17 @@
 package dev.grapevine.spring.web;
 
 import dev.grapevine.codec.Codec;
+import dev.grapevine.membership.Origin;
 import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Message;
+import dev.grapevine.topic.Priority;
+import dev.grapevine.topic.ReplayStart;
 import dev.grapevine.topic.Start;
 import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -104,29 +109,90 @@ final class TopicFeed<T> {
 
     private void add(Delivery<T> delivery) {
         if (delivery instanceof Message<T> message) {
-            add(message, size(message.value()), now());
+            add(message.publisher(), message.priority(), message.sequence(), message.value(), now());
         } else if (delivery instanceof Gap<T> gap) {
             change(null, () -> buffer.add(gap, now()));
         }
     }
 
-    private void add(Message<T> message, int size, long arrival) {
+    /** Adds a message, or a gap up to its sequence number if it has no value or its key is unknown. */
+    private void add(Origin publisher, Priority priority, long sequence, @Nullable T value, long arrival) {
         String key;
         try {
-            key = keyOf == null ? null : keyOf.apply(message.value());
+            key = keyOf == null || value == null ? null : keyOf.apply(value);
         } catch (RuntimeException error) {
             host.counts().keyFailed(topic.name(), error);
-            long sequence = message.sequence();
-            add(new Gap<>(
-                    message.topic(),
-                    message.publisher(),
-                    message.priority(),
-                    sequence,
-                    sequence,
-                    Gap.Reason.UNDECODABLE));
+            add(publisher, priority, sequence, null, arrival);
             return;
         }
-        change(key, () -> buffer.add(message, key, size, arrival));
+        if (value == null) {
+            Gap<T> gap = new Gap<>(topic.name(), publisher, priority, sequence, sequence, Gap.Reason.LOST);
+            change(null, () -> buffer.add(gap, arrival));
+        } else {
+            Message<T> message = new Message<>(topic.name(), publisher, priority, sequence, value);
+            int size = size(value);
+            change(key, () -> buffer.add(message, key, size, arrival));
+        }
+    }
+
+    /** Returns a name that the feed has on every instance, whatever its key function. */
+    String name() {
+        return topic.name() + " " + codec.name() + " " + codec.getClass().getName();
+    }
+
+    Codec<T> codec() {
+        return codec;
+    }
+
+    synchronized boolean isOpen() {
+        return isOpen && !isClosed;
+    }
+
+    /** Returns what a copy need not have. Once the feed is subscribed, that includes all messages of the members. */
+    synchronized Map<Long, Long> known(boolean isInitial) {
+        Map<Long, Long> known = new HashMap<>();
+        if (!isInitial) {
+            buffer.streams().forEach(stream -> known.put(stream.key, stream.head));
+            for (Origin member : buffer.members().all()) {
+                for (Priority priority : Priority.values()) {
+                    known.put(Cursor.key(member, priority), Long.MAX_VALUE);
+                }
+            }
+        }
+        return known;
+    }
+
+    synchronized BufferCopy<T> copy(Map<Long, Long> known) {
+        return buffer.copy(known);
+    }
+
+    /** Adds a copy of another instance's buffer. Later copies add only to publishers that have just departed. */
+    void inherit(BufferCopy<T> copy, boolean isInitial) {
+        long now = now();
+        Set<BufferCopy.Stream> wanted = new LinkedHashSet<>(copy.streams());
+        change(null, () -> {
+            if (isInitial) {
+                buffer.inherit(copy.lineage(), copy.horizon());
+            } else {
+                wanted.removeIf(stream -> !buffer.hasJustDeparted(stream, now));
+            }
+            for (BufferCopy.Stream stream : wanted) {
+                long first = stream.evicted() + 1;
+                buffer.start(new ReplayStart(stream.publisher(), stream.priority(), first, first), now);
+            }
+        });
+        for (BufferCopy.Item<T> item : copy.items()) {
+            BufferCopy.Stream stream = copy.streams().get(item.stream());
+            if (wanted.contains(stream)) {
+                add(
+                        stream.publisher(),
+                        stream.priority(),
+                        item.sequence(),
+                        item.value(),
+                        isInitial ? item.arrival() : now);
+            }
+        }
+        change(null, () -> wanted.forEach(stream -> buffer.inheritDeparture(stream, now)));
     }
 
     private int size(T value) {

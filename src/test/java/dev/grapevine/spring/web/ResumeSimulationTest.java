@@ -55,7 +55,7 @@ class ResumeSimulationTest {
     private record Published(String topic, String value, Origin publisher) {}
 
     private static final class Run {
-        private static final List<String> TOPICS = List.of("news", "room");
+        private static final List<String> TOPICS = List.of("news", "room", "notices/ann", "notices/bob");
         private final SplittableRandom random;
         private final StreamCluster site;
         private final SimulatedCluster cluster;
@@ -88,9 +88,9 @@ class ResumeSimulationTest {
             if (!cluster.isRunning(node)) {
                 cluster.restart(node);
             } else if (action < 45) {
-                publish(node, TOPICS.get(random.nextInt(2)));
+                publish(node, TOPICS.get(random.nextInt(TOPICS.size())));
             } else if (action < 55) {
-                Client client = new Client(TOPICS.get(random.nextInt(2)), published);
+                Client client = new Client(TOPICS.get(random.nextInt(TOPICS.size())), published);
                 clients.add(client);
                 connect(client, node);
             } else if (action < 92 && !clients.isEmpty()) {
@@ -122,7 +122,7 @@ class ResumeSimulationTest {
             for (int second = random.nextInt(40); second > 0; second--) {
                 int publisher = random.nextInt(cluster.size());
                 if (cluster.isRunning(publisher)) {
-                    publish(publisher, TOPICS.get(random.nextInt(2)));
+                    publish(publisher, TOPICS.get(random.nextInt(TOPICS.size())));
                 }
                 cluster.advance(StreamCluster.SOON);
             }
@@ -130,16 +130,20 @@ class ResumeSimulationTest {
         }
 
         private void publish(int node, String topic) {
-            String value = cluster.origin(node) + "#" + published.size();
+            String[] nameAndKey = topic.split("/", -1);
+            String value = nameAndKey[nameAndKey.length - 1] + ":" + cluster.origin(node) + "#" + published.size();
             published.add(new Published(topic, value, cluster.origin(node)));
-            inUse.computeIfAbsent(cluster.origin(node) + topic, key -> site.topic(node, topic))
+            inUse.computeIfAbsent(cluster.origin(node) + topic, key -> site.topic(node, nameAndKey[0]))
                     .publish(value, random.nextInt(10) == 0 ? Priority.CRITICAL : Priority.NORMAL)
                     .subscribe();
         }
 
         private void connect(Client client, int node) {
             client.instance = node;
-            client.browser.connect(site.streams(node).of(site.topic(node, client.topic)));
+            client.browser.connect(
+                    client.topic.startsWith("notices/")
+                            ? site.select(node, client.topic.substring("notices/".length()))
+                            : site.streams(node).of(site.topic(node, client.topic)));
         }
 
         /** Audits one client at a quiet time, before a later reset can excuse what it missed. */

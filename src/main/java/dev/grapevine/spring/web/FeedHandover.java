@@ -1,0 +1,126 @@
+package dev.grapevine.spring.web;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.codec.Codecs;
+import dev.grapevine.membership.Member;
+import dev.grapevine.request.CallOptions;
+import dev.grapevine.request.Service;
+import dev.grapevine.request.Serving;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import reactor.core.Disposable;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Scheduler;
+
+/**
+ * Fills the buffers of a new instance from those of a running one. A replay cannot do that, because a publisher takes
+ * its messages along when it leaves, and a deploy replaces every publisher.
+ */
+final class FeedHandover {
+
+    private static final Logger log = LoggerFactory.getLogger(BrowserStreams.class);
+
+    /** Another format needs another name. */
+    private static final String SERVICE = "grapevine.streams";
+
+    /** How long a peer may be silent. */
+    private static final Duration PEER_TIMEOUT = Duration.ofSeconds(3);
+
+    /** How long clients wait for a copy. */
+    private static final Duration COPY_TIMEOUT = Duration.ofSeconds(15);
+
+    /** A member that left before this one joined still publishes to the others, for as long as its shutdown lasts. */
+    private static final Duration FOLLOW_UP = Duration.ofSeconds(90);
+
+    private static final Duration FOLLOW_UP_INTERVAL = Duration.ofSeconds(2);
+
+    private final Grapevine grapevine;
+    private final Service<byte[], byte[]> service;
+    private final Scheduler scheduler;
+
+    FeedHandover(Grapevine grapevine, Scheduler scheduler) {
+        this.grapevine = grapevine;
+        this.service = grapevine.service(SERVICE, Codecs.byteArray(), Codecs.byteArray());
+        this.scheduler = scheduler;
+    }
+
+    /** Answers other instances until it is disposed. The reply is empty if there is no open feed of that name. */
+    Disposable serve(Function<String, @Nullable TopicFeed<?>> feeds) {
+        return service.serve(call -> {
+                    HandoverFormat.Request request = HandoverFormat.decodeRequest(call.value());
+                    TopicFeed<?> feed = feeds.apply(request.feed());
+                    return feed == null || !feed.isOpen() ? Flux.empty() : reply(feed, request);
+                })
+                .flatMap(serving -> Mono.<Serving>never().doOnCancel(serving::dispose))
+                .subscribe(null, error -> log.debug("Not handing browser streams over to other instances", error));
+    }
+
+    private <T> Flux<byte[]> reply(TopicFeed<T> feed, HandoverFormat.Request request) {
+        return HandoverFormat.encode(feed.copy(request.known()), feed.codec(), now());
+    }
+
+    /**
+     * Fills a feed from a peer, subscribes it and opens it.
+     *
+     * @param horizon returns the feed's horizon if it subscribes now and no peer helps
+     */
+    <T> Mono<Void> start(TopicFeed<T> feed, LongSupplier horizon) {
+        // The youngest first, since an older version of the application may have dropped fields of a message.
+        Deque<Member> peers = service.responders().stream()
+                .filter(peer -> !peer.origin().equals(grapevine.self().origin()))
+                .sorted(Comparator.comparingLong(peer -> -peer.origin().epoch()))
+                .collect(Collectors.toCollection(ConcurrentLinkedDeque::new));
+        return pull(feed, peers, true)
+                .flatMap(isFilled -> {
+                    long alone = horizon.getAsLong();
+                    // The second copy has the messages of a publisher that left between the first and the replay.
+                    return feed.subscribe()
+                            .then(pull(feed, peers, false))
+                            .doOnNext(isComplete -> feed.open(isComplete ? 0 : alone));
+                })
+                .thenMany(Mono.delay(FOLLOW_UP_INTERVAL, scheduler)
+                        .then(pull(feed, peers, false))
+                        .repeat(FOLLOW_UP.dividedBy(FOLLOW_UP_INTERVAL)))
+                .all(Boolean::booleanValue)
+                .then();
+    }
+
+    /** Emits whether a peer has provided a copy. Peers that fail are removed. */
+    private <T> Mono<Boolean> pull(TopicFeed<T> feed, Deque<Member> peers, boolean isInitial) {
+        return Flux.fromIterable(peers)
+                .concatMap(
+                        peer -> copyFrom(peer, feed, isInitial)
+                                .switchIfEmpty(Mono.fromRunnable(() -> peers.remove(peer))),
+                        0)
+                .next()
+                .timeout(COPY_TIMEOUT, Mono.fromRunnable(peers::clear), scheduler)
+                .doOnNext(copy -> feed.inherit(copy, isInitial))
+                .hasElement();
+    }
+
+    private <T> Mono<BufferCopy<T>> copyFrom(Member peer, TopicFeed<T> feed, boolean isInitial) {
+        long askedAt = now();
+        return service.with(CallOptions.defaults().withMember(peer)).stream(
+                        HandoverFormat.encode(new HandoverFormat.Request(feed.name(), feed.known(isInitial))))
+                .timeout(PEER_TIMEOUT, scheduler)
+                .collectList()
+                .filter(chunks -> !chunks.isEmpty())
+                .map(chunks -> HandoverFormat.decode(chunks, feed.codec(), askedAt))
+                .doOnError(error -> log.debug("No copy of the browser stream {} from {}", feed.name(), peer, error))
+                .onErrorComplete();
+    }
+
+    private long now() {
+        return scheduler.now(TimeUnit.MILLISECONDS);
+    }
+}

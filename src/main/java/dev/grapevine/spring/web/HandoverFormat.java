@@ -1,0 +1,190 @@
+package dev.grapevine.spring.web;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.codec.Codec;
+import dev.grapevine.header.Headers;
+import dev.grapevine.membership.MemberId;
+import dev.grapevine.membership.Origin;
+import dev.grapevine.topic.Envelope;
+import dev.grapevine.topic.Priority;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.SequenceInputStream;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
+
+/** Encodes the requests and replies of a {@link FeedHandover}. Times travel as ages, so clocks need not agree. */
+final class HandoverFormat {
+
+    /** Far below any payload limit. A copy may have any size, and so may one of its messages. */
+    private static final int CHUNK_BYTES = 32 << 10;
+
+    private static final int ITEMS_PER_BATCH = 64;
+
+    /**
+     * Asks for a copy.
+     *
+     * @param feed the topic and its codec
+     * @param known the last sequence number that the caller has of each stream
+     */
+    record Request(String feed, Map<Long, Long> known) {}
+
+    private interface Writer {
+        void write(DataOutputStream out) throws IOException;
+    }
+
+    private HandoverFormat() {}
+
+    static byte[] encode(Request request) {
+        return bytes(out -> {
+            out.writeUTF(request.feed());
+            out.writeInt(request.known().size());
+            for (Map.Entry<Long, Long> stream : request.known().entrySet()) {
+                out.writeLong(stream.getKey());
+                out.writeLong(stream.getValue());
+            }
+        });
+    }
+
+    static Request decodeRequest(byte[] bytes) {
+        try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes))) {
+            Request request = new Request(in.readUTF(), new HashMap<>());
+            for (int count = in.readInt(); count > 0; count--) {
+                request.known().put(in.readLong(), in.readLong());
+            }
+            return request;
+        } catch (IOException truncated) {
+            throw new UncheckedIOException(truncated);
+        }
+    }
+
+    /** Encodes a copy on demand. */
+    static <T> Flux<byte[]> encode(BufferCopy<T> copy, Codec<T> codec, long now) {
+        return Flux.fromIterable(copy.items())
+                .buffer(ITEMS_PER_BATCH)
+                .map(items -> bytes(out -> {
+                    for (BufferCopy.Item<T> item : items) {
+                        write(item, codec, now, out);
+                    }
+                }))
+                .startWith(List.of(bytes(out -> writeHeader(copy, now, out))))
+                .concatMapIterable(HandoverFormat::split, 1);
+    }
+
+    private static void writeHeader(BufferCopy<?> copy, long now, DataOutputStream out) throws IOException {
+        out.writeInt(copy.lineage().members().size());
+        for (int member : copy.lineage().members()) {
+            out.writeInt(member);
+        }
+        out.writeLong(age(copy.lineage().since(), now));
+        out.writeLong(age(copy.horizon(), now));
+        out.writeInt(copy.streams().size());
+        for (BufferCopy.Stream stream : copy.streams()) {
+            out.writeLong(stream.publisher().id().high());
+            out.writeLong(stream.publisher().id().low());
+            out.writeLong(stream.publisher().epoch());
+            out.writeBoolean(stream.priority() == Priority.CRITICAL);
+            out.writeLong(stream.evicted());
+            out.writeLong(age(stream.departedAt(), now));
+            out.writeLong(age(stream.lostAt(), now));
+        }
+        out.writeInt(copy.items().size());
+    }
+
+    private static <T> void write(BufferCopy.Item<T> item, Codec<T> codec, long now, DataOutputStream out)
+            throws IOException {
+        out.writeInt(item.stream());
+        out.writeLong(item.sequence());
+        out.writeLong(age(item.arrival(), now));
+        T value = item.value();
+        out.writeBoolean(value != null);
+        if (value != null) {
+            write(codec.encode(value), out);
+            write(value instanceof Envelope<?> envelope ? envelope.headers().toBytes() : Bytes.EMPTY, out);
+        }
+    }
+
+    private static void write(Bytes bytes, DataOutputStream out) throws IOException {
+        out.writeInt(bytes.length());
+        out.write(bytes.toArray());
+    }
+
+    static <T> BufferCopy<T> decode(List<byte[]> chunks, Codec<T> codec, long now) {
+        try (DataInputStream in = new DataInputStream(new SequenceInputStream(Collections.enumeration(
+                chunks.stream().map(ByteArrayInputStream::new).toList())))) {
+            List<Integer> members = new ArrayList<>();
+            for (int count = in.readInt(); count > 0; count--) {
+                members.add(in.readInt());
+            }
+            ReplayBuffer.Lineage lineage = new ReplayBuffer.Lineage(members, time(in, now));
+            BufferCopy<T> copy = new BufferCopy<>(lineage, time(in, now), new ArrayList<>(), new ArrayList<>());
+            for (int count = in.readInt(); count > 0; count--) {
+                Origin publisher = new Origin(new MemberId(in.readLong(), in.readLong()), in.readLong());
+                Priority priority = in.readBoolean() ? Priority.CRITICAL : Priority.NORMAL;
+                copy.streams()
+                        .add(new BufferCopy.Stream(publisher, priority, in.readLong(), time(in, now), time(in, now)));
+            }
+            for (int count = in.readInt(); count > 0; count--) {
+                copy.items().add(new BufferCopy.Item<>(in.readInt(), in.readLong(), time(in, now), value(in, codec)));
+            }
+            return copy;
+        } catch (IOException truncated) {
+            throw new UncheckedIOException(truncated);
+        }
+    }
+
+    /** A value that this version of the application cannot decode becomes a gap, as it does in a subscription. */
+    @SuppressWarnings("unchecked") // an envelope is replaced by one of the same type
+    private static <T> @Nullable T value(DataInputStream in, Codec<T> codec) throws IOException {
+        if (!in.readBoolean()) {
+            return null;
+        }
+        Bytes payload = Bytes.wrap(in.readNBytes(in.readInt()));
+        Bytes headers = Bytes.wrap(in.readNBytes(in.readInt()));
+        try {
+            T value = codec.decode(payload);
+            return value instanceof Envelope<?> envelope
+                    ? (T) new Envelope<>(envelope.value(), Headers.fromBytes(headers))
+                    : value;
+        } catch (RuntimeException undecodable) {
+            return null;
+        }
+    }
+
+    private static long age(long time, long now) {
+        return time == 0 ? -1 : Math.max(0, now - time);
+    }
+
+    private static long time(DataInputStream in, long now) throws IOException {
+        long age = in.readLong();
+        return age < 0 ? 0 : Math.max(1, now - age);
+    }
+
+    private static List<byte[]> split(byte[] bytes) {
+        List<byte[]> chunks = new ArrayList<>();
+        for (int from = 0; from < bytes.length; from += CHUNK_BYTES) {
+            chunks.add(Arrays.copyOfRange(bytes, from, Math.min(bytes.length, from + CHUNK_BYTES)));
+        }
+        return chunks;
+    }
+
+    private static byte[] bytes(Writer writer) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try {
+            writer.write(new DataOutputStream(bytes));
+        } catch (IOException nameTooLong) {
+            throw new UncheckedIOException(nameTooLong);
+        }
+        return bytes.toByteArray();
+    }
+}
