@@ -219,6 +219,16 @@
     </dependency>
     <dependency>
       <groupId>org.springframework</groupId>
+      <artifactId>spring-webmvc</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>jakarta.servlet</groupId>
+      <artifactId>jakarta.servlet-api</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
       <artifactId>spring-tx</artifactId>
       <optional>true</optional>
     </dependency>
@@ -687,6 +697,7 @@
             <exclude>**/*SpringCloudTest.java</exclude>
             <exclude>**/*TracerTest.java</exclude>
             <exclude>**/*NativeTlsTest.java</exclude>
+            <exclude>**/*TomcatTest.java</exclude>
             <exclude>**/*OldVersionsTest.java</exclude>
             <exclude>**/*UpgradeProcessTest.java</exclude>
           </excludes>
@@ -755,6 +766,35 @@
                   <groupId>io.netty</groupId>
                   <artifactId>netty-tcnative-boringssl-static</artifactId>
                   <version>${netty-tcnative.version}</version>
+                </additionalClasspathDependency>
+              </additionalClasspathDependencies>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- With Spring MVC and Tomcat, every other test would start a servlet application. -->
+            <id>tomcat</id>
+            <phase>integration-test</phase>
+            <goals>
+              <goal>test</goal>
+            </goals>
+            <configuration>
+              <skipTests>${grapevine.special-tests.skip}</skipTests>
+              <includes>
+                <include>**/*TomcatTest.java</include>
+              </includes>
+              <excludes>
+                <exclude>none</exclude>
+              </excludes>
+              <additionalClasspathDependencies>
+                <additionalClasspathDependency>
+                  <groupId>org.springframework.boot</groupId>
+                  <artifactId>spring-boot-webmvc</artifactId>
+                  <version>${spring-boot.version}</version>
+                </additionalClasspathDependency>
+                <additionalClasspathDependency>
+                  <groupId>org.springframework.boot</groupId>
+                  <artifactId>spring-boot-tomcat</artifactId>
+                  <version>${spring-boot.version}</version>
                 </additionalClasspathDependency>
               </additionalClasspathDependencies>
             </configuration>

@@ -39,7 +39,7 @@ public final class BlockingCalls implements BlockHoundIntegration {
         return frames.toString();
     }
 
-    static Collection<String> seenOn(String threadPrefix) {
+    public static Collection<String> seenOn(String threadPrefix) {
         return SEEN.stream().filter(call -> call.startsWith(threadPrefix)).toList();
     }
 }

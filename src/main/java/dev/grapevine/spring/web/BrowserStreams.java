@@ -60,7 +60,7 @@ public final class BrowserStreams {
      * @param grapevine the node
      * @param settings the settings
      * @param scheduler provides the wall clock and the timers, and runs the clients of topics. It is not disposed
-     * @param json a codec that encodes values as the web server does, to find line breaks in raw JSON; null for none
+     * @param json a codec that encodes values as the web server does, to find line breaks in raw JSON; null for none. A value that has any is sent as this codec wrote it. Under Spring Boot with WebFlux it is not used, and the server encodes all values
      */
     public BrowserStreams(
             Grapevine grapevine,
@@ -175,13 +175,16 @@ public final class BrowserStreams {
 
     /** Opens a client's stream once the node is ready, unless the limit is reached. */
     private <R> Flux<R> admit(Function<FeedRegistry, Flux<R>> open) {
-        return Flux.defer(() -> {
+        return Flux.deferContextual(context -> {
                     if (counts.clients.incrementAndGet() > settings.maxClients()) {
                         counts.refused(settings.maxClients());
                         return Flux.error(new RejectedExecutionException("This instance already serves "
                                 + settings.maxClients() + " browser streams (grapevine.streams.max-clients)"));
                     }
-                    return feeds.asMono().flatMapMany(open);
+                    return feeds.asMono()
+                            .doOnNext(registry ->
+                                    StalledResponseCloser.closeAfter(registry.onClose(), context, scheduler))
+                            .flatMapMany(open);
                 })
                 .doFinally(signal -> counts.clients.decrementAndGet());
     }
@@ -218,6 +221,10 @@ public final class BrowserStreams {
     /** Completes all streams, which also happens when the node leaves. Spring Boot calls this. */
     public synchronized void stop() {
         running.dispose();
+    }
+
+    void leaveLineBreaksToEncoder() {
+        formatter.leaveLineBreaksToEncoder();
     }
 
     StreamCounts counts() {

@@ -26,7 +26,7 @@ final class EventFormatter {
     private final RandomGenerator random = new Random(new SecureRandom().nextLong());
 
     private final long averageRetry;
-    private final @Nullable Codec<Object> json;
+    private volatile @Nullable Codec<Object> json;
 
     EventFormatter(Duration retry, @Nullable Codec<Object> json) {
         this.averageRetry = retry.toMillis();
@@ -50,12 +50,18 @@ final class EventFormatter {
         return (isFirst ? builder.retry(retry()) : builder).build();
     }
 
+    /** Stops looking for line breaks in JSON, because a {@link LineEscapingEncoder} writes all events. */
+    void leaveLineBreaksToEncoder() {
+        json = null;
+    }
+
     /** Spring escapes line breaks in strings, but not those that a raw value puts into JSON. */
     private Object asTextIfMultiline(Object value) {
-        if (json == null || value instanceof String) {
+        Codec<Object> codec = json;
+        if (codec == null || value instanceof String) {
             return value;
         }
-        String text = new String(json.encode(value).toArray(), StandardCharsets.UTF_8);
+        String text = new String(codec.encode(value).toArray(), StandardCharsets.UTF_8);
         return text.indexOf('\n') < 0 && text.indexOf('\r') < 0 ? value : text;
     }
 

@@ -83,18 +83,18 @@ public final class MergedStream {
     }
 
     /**
-     * Returns the present position of all topics, for a page that is rendered on the server. It also fits a connection on which {@link BrowserStream#events(ServerWebExchange, org.reactivestreams.Publisher)} merges the same streams.
+     * Returns the position at which a new client would start, like {@link BrowserStream#cursor()}. It also fits a connection on which {@link BrowserStream#events(ServerWebExchange, org.reactivestreams.Publisher)} merges the same streams.
      *
-     * @return the cursor; empty if there are only maps, or if the instance has left the cluster
+     * @return a URL-safe cursor for all topics; empty text if there are only maps
      */
     public Mono<String> cursor() {
-        List<BrowserStream<?>> topics = streams.stream()
-                .filter(BrowserStream::hasCursor)
-                .<BrowserStream<?>>map(stream -> stream.withRecent(0))
-                .toList();
+        List<BrowserStream<?>> topics =
+                streams.stream().filter(BrowserStream::hasCursor).toList();
         return new MergedStream(topics, timer)
                 .resume(null)
                 .mapNotNull(Event::cursor)
-                .next();
+                .next()
+                .onErrorComplete(RejectedExecutionException.class)
+                .defaultIfEmpty(topics.isEmpty() ? "" : Cursor.OVERFLOW);
     }
 }

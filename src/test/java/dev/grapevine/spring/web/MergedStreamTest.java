@@ -122,7 +122,7 @@ class MergedStreamTest {
         publish("room", "before");
         String cursor = site.cluster.await(
                 site.streams(0)
-                        .merge(stream(0, "room").withRecent(5), flags(), stream(0, "inbox"))
+                        .merge(stream(0, "room"), flags(), stream(0, "inbox"))
                         .cursor(),
                 LONG);
         publish("room", "a");

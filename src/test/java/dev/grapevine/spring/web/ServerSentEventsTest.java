@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonRawValue;
+import com.fasterxml.jackson.annotation.JsonView;
 import dev.grapevine.Grapevine;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.spring.GrapevineJson;
@@ -22,10 +24,13 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
@@ -57,6 +62,22 @@ class ServerSentEventsTest {
     record Price(String item, long cents) {}
 
     record Raw(@JsonRawValue String json) {}
+
+    interface Public {}
+
+    interface Staff {}
+
+    record Offer(
+            @JsonView(Public.class) @JsonRawValue String label,
+            @JsonView(Staff.class) long margin) {
+        static final AtomicInteger encodings = new AtomicInteger();
+
+        @JsonView(Public.class)
+        @JsonProperty
+        int encoding() {
+            return encodings.incrementAndGet();
+        }
+    }
 
     private final HttpClient http = HttpClient.newHttpClient();
 
@@ -162,6 +183,22 @@ class ServerSentEventsTest {
             publish(app, new Price("1\r\revent:x\n", 1));
 
             assertThat(next(lines)).hasSize(5).endsWith("data:{\"json\":1", "data:", "data:event:x", "data:}");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aValueIsEncodedOnceAndWithTheControllersJsonView(boolean indents) throws Exception {
+        try (ConfigurableApplicationContext app = start("spring.jackson.serialization.indent-output=" + indents)) {
+            Iterator<String> lines = get(app, "/offers").body().iterator();
+            assertThat(next(lines)).contains("event:heartbeat");
+            Offer.encodings.set(0);
+
+            publish(app, new Price("[1,\r\n2]", 42));
+
+            List<String> event = next(lines);
+            assertThat(event.subList(1, event.size())).allMatch(line -> line.startsWith("data:"));
+            assertThat(String.join("", event).replaceAll("data:| ", "")).endsWith("{\"label\":[1,2],\"encoding\":1}");
         }
     }
 
@@ -286,6 +323,12 @@ class ServerSentEventsTest {
         @GetMapping("/all")
         Flux<ServerSentEvent<?>> all(ServerWebExchange exchange) {
             return prices.events(exchange, Flux.merge(stock.events(exchange), Flux.never()));
+        }
+
+        @JsonView(Public.class)
+        @GetMapping("/offers")
+        Flux<ServerSentEvent<Offer>> offers(ServerWebExchange exchange) {
+            return prices.map(price -> new Offer(price.item(), price.cents())).events(exchange);
         }
 
         @GetMapping("/raw")

@@ -1,0 +1,57 @@
+package dev.grapevine.spring.web;
+
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.MethodParameter;
+import org.springframework.core.ResolvableType;
+import org.springframework.http.ResponseEntity;
+import org.springframework.http.codec.ServerSentEvent;
+import org.springframework.web.context.request.NativeWebRequest;
+import org.springframework.web.context.request.ServletWebRequest;
+import org.springframework.web.method.support.HandlerMethodReturnValueHandler;
+import org.springframework.web.method.support.HandlerMethodReturnValueHandlerComposite;
+import org.springframework.web.method.support.ModelAndViewContainer;
+import reactor.core.publisher.Flux;
+
+/** Lets Spring MVC's own handlers write a {@code Flux} of server-sent events to a {@link NonBlockingResponse}. */
+final class EventReturnValueHandler implements HandlerMethodReturnValueHandler {
+
+    private final HandlerMethodReturnValueHandlerComposite handlers = new HandlerMethodReturnValueHandlerComposite();
+
+    EventReturnValueHandler(List<HandlerMethodReturnValueHandler> handlers) {
+        this.handlers.addHandlers(handlers);
+    }
+
+    @Override
+    public boolean supportsReturnType(MethodParameter returnType) {
+        ResolvableType type = ResolvableType.forMethodParameter(returnType);
+        ResolvableType body = type.toClass() == ResponseEntity.class ? type.getGeneric() : type;
+        return body.toClass() == Flux.class && body.getGeneric().toClass().isAssignableFrom(ServerSentEvent.class);
+    }
+
+    @Override
+    public void handleReturnValue(
+            @Nullable Object value, MethodParameter type, ModelAndViewContainer container, NativeWebRequest original)
+            throws Exception {
+        Object body = value instanceof ResponseEntity<?> entity ? entity.getBody() : value;
+        if (!(body instanceof Flux<?> events)) {
+            handlers.handleReturnValue(value, type, container, original);
+            return;
+        }
+        HttpServletRequest request = Objects.requireNonNull(original.getNativeRequest(HttpServletRequest.class));
+        NonBlockingResponse response = new NonBlockingResponse(
+                request, Objects.requireNonNull(original.getNativeResponse(HttpServletResponse.class)));
+        Flux<?> paced = response.pace(events);
+        handlers.handleReturnValue(
+                value instanceof ResponseEntity<?> entity
+                        ? new ResponseEntity<>(paced, entity.getHeaders(), entity.getStatusCode())
+                        : paced,
+                type,
+                container,
+                new ServletWebRequest(request, response));
+        response.start();
+    }
+}

@@ -1,0 +1,217 @@
+package dev.grapevine.spring.web;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
+
+import dev.grapevine.Grapevine;
+import dev.grapevine.codec.Codecs;
+import dev.grapevine.test.LoopbackCluster;
+import dev.grapevine.topic.Topic;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.http.ResponseEntity;
+import org.springframework.http.codec.ServerSentEvent;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.RequestHeader;
+import org.springframework.web.bind.annotation.RestController;
+import reactor.core.publisher.Flux;
+
+/** Browser streams under Spring MVC. */
+@Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class BrowserStreamsTomcatTest {
+
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+    /** Together more than the socket buffers of a client hold. */
+    private static final int MESSAGES = 60;
+
+    private static final String LARGE = "x".repeat(100_000);
+
+    private final HttpClient http = HttpClient.newHttpClient();
+    private final List<Socket> stalled = new ArrayList<>();
+    private ConfigurableApplicationContext app;
+
+    @AfterEach
+    void stop() throws IOException {
+        for (Socket socket : stalled) {
+            socket.close();
+        }
+        app.close();
+    }
+
+    @Test
+    void moreStalledClientsThanThreadsDelayNoOtherAndALateReaderMissesNothing() throws Exception {
+        start();
+        for (int i = 0; i < 12; i++) { // the executor has 8 threads
+            stall(i % 2 == 0 ? "/news" : "/both");
+        }
+        Iterator<String> late = data(get("/news"));
+        Iterator<String> reading = data(get("/news"));
+        for (int i = 0; i < MESSAGES; i++) {
+            publish(i + LARGE);
+            assertThat(assertTimeoutPreemptively(PATIENCE, reading::next)).isEqualTo(i + LARGE);
+        }
+        for (int i = 0; i < MESSAGES; i++) {
+            assertThat(late.next()).isEqualTo(i + LARGE);
+        }
+
+        for (Socket socket : stalled) {
+            socket.close();
+        }
+        awaitClients(2);
+    }
+
+    @Test
+    @Tag("full")
+    void aStalledClientIsDisconnectedAfterTheConnectionTimeout() throws Exception {
+        start("server.tomcat.connection-timeout=2s");
+        Socket socket = stall("/news");
+        for (int i = 0; i < MESSAGES; i++) {
+            publish(LARGE);
+        }
+
+        awaitClients(0);
+        assertThat(socket.getInputStream().readAllBytes().length).isLessThan(MESSAGES * LARGE.length());
+    }
+
+    @Test
+    @Tag("full")
+    void aStalledClientDoesNotDelayTheShutdown() throws Exception {
+        start("spring.lifecycle.timeout-per-shutdown-phase=5m");
+        stall("/news");
+        Iterator<String> reading = data(get("/news"));
+        for (int i = 0; i < MESSAGES; i++) {
+            publish(LARGE);
+            assertThat(reading.next()).isEqualTo(LARGE);
+        }
+
+        assertTimeoutPreemptively(PATIENCE, app::close);
+        assertThat(reading.hasNext()).isFalse();
+    }
+
+    @Test
+    void mergedStreamsResumeAndShortResponsesArriveWhole() throws Exception {
+        start("grapevine.streams.max-clients=4");
+        HttpResponse<Stream<String>> first = get("/both");
+        String id = first.body().iterator().next().replaceFirst("id: ?", "");
+        publish("a");
+
+        Iterator<String> resumed = data(get("/both", "Last-Event-ID", id));
+
+        assertThat(first.headers().allValues("X-Accel-Buffering")).containsExactly("no");
+        assertThat(first.headers().allValues("X-Page")).containsExactly("both");
+        assertThat(List.of(resumed.next(), resumed.next())).containsExactlyInAnyOrder("a", "A");
+        assertThat(get("/news").body()).anyMatch(line -> line.endsWith("too many clients"));
+        assertThat(data(get("/own"))).toIterable().containsExactly("1", "2");
+        assertThat(get("/failing").statusCode()).isEqualTo(500);
+    }
+
+    private void start(String... properties) {
+        app = new SpringApplicationBuilder(App.class)
+                .web(WebApplicationType.SERVLET)
+                .properties(
+                        "spring.application.name=" + LoopbackCluster.newName(),
+                        "grapevine.bind=127.0.0.1:0",
+                        "server.address=127.0.0.1",
+                        "server.port=0")
+                .properties(properties)
+                .run();
+    }
+
+    private int port() {
+        return app.getEnvironment().getRequiredProperty("local.server.port", Integer.class);
+    }
+
+    private Socket stall(String path) throws IOException {
+        Socket socket = new Socket();
+        stalled.add(socket);
+        socket.setReceiveBufferSize(4096);
+        socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port()));
+        socket.getOutputStream()
+                .write(("GET " + path + " HTTP/1.1\r\nHost: shop\r\n\r\n").getBytes(StandardCharsets.US_ASCII));
+        assertThat(socket.getInputStream().read()).isEqualTo('H');
+        return socket;
+    }
+
+    private HttpResponse<Stream<String>> get(String path, String... headers) throws Exception {
+        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port() + path));
+        return http.send(
+                (headers.length == 0 ? request : request.headers(headers)).build(),
+                HttpResponse.BodyHandlers.ofLines());
+    }
+
+    private static Iterator<String> data(HttpResponse<Stream<String>> response) {
+        return response.body()
+                .filter(line -> line.startsWith("data:") && !line.endsWith("null"))
+                .map(line -> line.substring("data:".length()).strip())
+                .iterator();
+    }
+
+    private void publish(String value) {
+        app.getBean(App.class).topic.publish(value).block(PATIENCE);
+    }
+
+    private void awaitClients(int count) {
+        StreamCounts counts = app.getBean(BrowserStreams.class).counts();
+        Flux.interval(Duration.ofMillis(20))
+                .filter(tick -> counts.clients.get() == count)
+                .blockFirst(PATIENCE);
+    }
+
+    @RestController
+    @EnableAutoConfiguration
+    static class App {
+        private final Topic<String> topic;
+        private final BrowserStream<String> news;
+        private final MergedStream both;
+
+        App(BrowserStreams streams, Grapevine grapevine) {
+            topic = grapevine.topic("news", Codecs.utf8());
+            news = streams.of(topic);
+            both = streams.merge(news, news.map(text -> text.replace('a', 'A')).named("loud"));
+        }
+
+        @GetMapping("/news")
+        Flux<ServerSentEvent<String>> news(
+                @RequestHeader(name = "Last-Event-ID", required = false) @Nullable String id) {
+            return news.events(id);
+        }
+
+        @GetMapping("/both")
+        ResponseEntity<Flux<ServerSentEvent<?>>> both(
+                @RequestHeader(name = "Last-Event-ID", required = false) @Nullable String id) {
+            return ResponseEntity.ok().header("X-Page", "both").body(both.events(id));
+        }
+
+        @GetMapping("/own")
+        Flux<ServerSentEvent<Integer>> own() {
+            return Flux.just(1, 2).map(number -> ServerSentEvent.builder(number).build());
+        }
+
+        @GetMapping("/failing")
+        Flux<ServerSentEvent<Integer>> failing() {
+            return Flux.error(new IllegalStateException("expected"));
+        }
+    }
+}
