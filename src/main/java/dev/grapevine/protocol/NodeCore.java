@@ -117,6 +117,7 @@ public final class NodeCore {
         this.relays = new RelayRouter(self, linked, topics, capabilities);
         this.stores = new AntiEntropyCore(self.origin(), settings.antiEntropy(), random, now, capabilities);
         overlay.deployment().setStartingCheck(stores::lacksReadyPeer);
+        topics.setJoiningCheck(this::mayLackMembers);
         this.rumors =
                 new StoreRumors(settings.rumors(), stores, () -> swim.present().size(), random, now);
         this.departure = new LeaveCoordinator(
@@ -255,6 +256,12 @@ public final class NodeCore {
         } else {
             throw unhandled(input);
         }
+    }
+
+    /** Returns whether this member has yet to join, to try its seeds, or to learn the members that they know. */
+    private boolean mayLackMembers() {
+        int members = swim.present().size();
+        return members == 0 || (stores.isInInitialSync() && (members > 1 || overlay.isSeeking()));
     }
 
     private static IllegalStateException unhandled(Input input) {

@@ -11,6 +11,8 @@ import dev.grapevine.protocol.frame.DisseminationFrame.ChunkRequest;
 import dev.grapevine.protocol.frame.DisseminationFrame.Credit;
 import dev.grapevine.protocol.frame.DisseminationFrame.CreditRequest;
 import dev.grapevine.protocol.frame.DisseminationFrame.Graft;
+import dev.grapevine.protocol.frame.DisseminationFrame.History;
+import dev.grapevine.protocol.frame.DisseminationFrame.HistoryQuery;
 import dev.grapevine.protocol.frame.DisseminationFrame.Interest;
 import dev.grapevine.protocol.frame.DisseminationFrame.Prune;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
@@ -61,6 +63,10 @@ final class DisseminationWire {
             InterestWire.write(out, clock);
         } else if (frame instanceof Resumed resumed) {
             InterestWire.write(out, resumed);
+        } else if (frame instanceof HistoryQuery query) {
+            HistoryWire.write(out, query);
+        } else if (frame instanceof History history) {
+            HistoryWire.write(out, history);
         } else {
             writeLarge(out, frame);
         }

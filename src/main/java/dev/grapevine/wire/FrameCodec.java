@@ -183,6 +183,8 @@ public final class FrameCodec {
             case FrameType.INTEREST -> InterestWire.readInterest(in);
             case FrameType.STREAM_CLOCK -> InterestWire.readClock(in);
             case FrameType.RESUMED -> InterestWire.readResumed(in);
+            case FrameType.HISTORY_QUERY -> HistoryWire.readQuery(in);
+            case FrameType.HISTORY -> HistoryWire.readHistory(in);
             case FrameType.RELAYED -> readRelayed(in);
             case FrameType.OPERATIONS -> AntiEntropyWire.readOperations(in);
             case FrameType.STORE_DIGEST -> AntiEntropyWire.readDigest(in);

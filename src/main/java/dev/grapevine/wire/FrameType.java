@@ -66,5 +66,8 @@ final class FrameType {
 
     static final int CALL_SEGMENT = 0x50;
 
+    static final int HISTORY_QUERY = 0x60;
+    static final int HISTORY = 0x61;
+
     private FrameType() {}
 }

@@ -21,7 +21,6 @@ final class MemberLife {
     private final Map<Origin, Duration> removals = new HashMap<>();
 
     private long publishedBytes;
-    private boolean hasIdleStreams;
     private boolean hasEnded;
     private boolean hasCrashed;
     private boolean endedAbruptly;
@@ -52,13 +51,8 @@ final class MemberLife {
         publishedBytes += bytes + 256;
     }
 
-    /** Its idle streams drop their messages from now on. */
-    void usesManyTopics() {
-        hasIdleStreams = true;
-    }
-
     boolean retainsAll() {
-        return publishedBytes < SAFELY_RETAINED && !hasIdleStreams;
+        return publishedBytes < SAFELY_RETAINED;
     }
 
     void crashed() {

@@ -8,10 +8,12 @@ import dev.grapevine.topic.Priority;
 import dev.grapevine.topic.Topic;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -35,6 +37,7 @@ final class NumberedStream {
     private final List<Envelope<Bytes>> values = new ArrayList<>();
     private final List<Duration> acceptedAt = new ArrayList<>();
     private final Set<MemberLife> knownTo = new HashSet<>();
+    private final BitSet singles = new BitSet();
     private boolean mayBeOvertaken;
 
     NumberedStream(SimulatedCluster cluster, MemberLife publisher, String topic, Priority priority) {
@@ -60,6 +63,7 @@ final class NumberedStream {
         mayBeOvertaken = !isSimple;
         List<Envelope<Bytes>> batch = lengths.stream().map(this::next).toList();
         if (singly && (isSimple || batch.size() == 1)) {
+            singles.set(called() - batch.size() + 1, called() + 1);
             batch.forEach(value -> follow(envelopes.publish(value, priority), 1));
         } else {
             follow(envelopes.publishAll(Flux.fromIterable(batch), priority), batch.size());
@@ -106,6 +110,11 @@ final class NumberedStream {
             count--;
         }
         return count;
+    }
+
+    /** When the call of a message completed, which is when it was published unless it was part of a bulk. */
+    @Nullable Duration publishedAt(long sequence) {
+        return sequence <= accepted() && singles.get((int) sequence) ? acceptedAt.get((int) sequence - 1) : null;
     }
 
     /** Records that these members have been sent some of the stream while there were no faults. */

@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * Holds one subscription to the guarantees of {@code docs/topics.md}.
  *
  * <p>It is owed every message that is published after it began, from the first one that a publisher publishes while it
- * sees the member. Each arrives once and in order, or a gap does, and every gap needs a cause.
+ * sees the member. Each arrives once and in order, or a gap does, and every gap needs a cause. A replay is also
+ * owed what is retained, of active and idle streams alike, in the order of publication.
  */
 final class SubscriptionChecker {
 
@@ -54,6 +55,9 @@ final class SubscriptionChecker {
     /** Without faults, a message is not in flight for longer. */
     private static final Duration IN_FLIGHT = Duration.ofSeconds(1);
 
+    /** Replayed messages that were published further apart are in order. */
+    private static final Duration ORDER_RESOLUTION = Duration.ofMillis(10);
+
     final MemberLife member;
     final Duration since;
 
@@ -66,6 +70,9 @@ final class SubscriptionChecker {
 
     /** The open-ended gaps, which also stand for streams of which the member knew nothing. */
     private final List<Gap<?>> openEnded = new ArrayList<>();
+
+    /** The latest publication time of a normal message so far. */
+    private Duration latest = Duration.ZERO;
 
     SubscriptionChecker(World world, MemberLife member, String filter, Kind kind) {
         this.world = world;
@@ -186,6 +193,21 @@ final class SubscriptionChecker {
                 world.report(describe("got the wrong content as message " + sequence));
             }
             advance(sequence, sequence, stream.describe(sequence));
+            if (kind == Kind.RETAINED && stream.priority == Priority.NORMAL && isCalmSinceBefore()) {
+                checkOrder(sequence);
+            }
+        }
+
+        /** History follows no message that is newer, whether that is history or live. */
+        private void checkOrder(long sequence) {
+            Duration at = stream.publishedAt(sequence);
+            if (at == null) {
+                return;
+            }
+            if (at.compareTo(since) < 0 && at.plus(ORDER_RESOLUTION).compareTo(latest) <= 0) {
+                world.report(describe("got " + stream.describe(sequence) + " after a message of " + latest));
+            }
+            latest = at.compareTo(latest) > 0 ? at : latest;
         }
 
         void gap(Gap<?> gap) {

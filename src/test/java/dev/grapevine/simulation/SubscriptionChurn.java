@@ -146,7 +146,7 @@ final class SubscriptionChurn implements SubscriptionChecker.World {
         if (eviction < 3) {
             flood(busy.get(0));
             cluster.advance(Duration.ofSeconds(3));
-        } else if (eviction == 3) {
+        } else if (eviction < 9) {
             makeIdle(busy.get(0).publisher);
         }
     }
@@ -159,7 +159,7 @@ final class SubscriptionChurn implements SubscriptionChecker.World {
 
     /** Uses so many other topics that the publisher evicts the busy streams as idle, now or during the round. */
     private void makeIdle(MemberLife publisher) {
-        publisher.usesManyTopics();
+        publisher.published(1_100 * 100);
         IntStream.range(0, 1_100).forEach(i -> publisher
                 .node
                 .topic("room" + i, Codecs.utf8())

@@ -11,7 +11,11 @@ import dev.grapevine.protocol.frame.CallMessage;
 import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.protocol.frame.CallSegment;
 import dev.grapevine.protocol.frame.DisseminationFrame;
+import dev.grapevine.protocol.frame.DisseminationFrame.History;
+import dev.grapevine.protocol.frame.DisseminationFrame.HistoryQuery;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
+import dev.grapevine.protocol.frame.DisseminationFrame.StreamHistory;
+import dev.grapevine.protocol.frame.DisseminationFrame.TimeMark;
 import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.MemberRumor;
 import dev.grapevine.protocol.frame.MembershipFrame;
@@ -161,6 +165,22 @@ class FrameCodecTest {
                 new DisseminationFrame.Interest(name, DisseminationFrame.Interest.Kind.RESUME, most, Long.MIN_VALUE),
                 new DisseminationFrame.StreamClock(name, Long.MIN_VALUE),
                 new DisseminationFrame.Resumed(name, most, most, most))) {
+            assertThat(encodedSize(frame) - 1).isLessThanOrEqualTo(frame.size());
+            assertThat(throughTheWire(frame)).containsExactly(frame);
+        }
+    }
+
+    @Test
+    void historyFramesWithTheLargestFieldsStayWithinTheirSizes() {
+        long most = Long.MAX_VALUE;
+        String name = "漢".repeat(DisseminationFrame.MAX_NAME_LENGTH);
+        List<TimeMark> times = Collections.nCopies(StreamHistory.MAX_TIMES, new TimeMark(most, most));
+        List<StreamHistory> streams = Collections.nCopies(2, new StreamHistory(name, most, most, times));
+
+        for (Frame frame : List.of(
+                new HistoryQuery(most, name, most, most),
+                new History(most, Long.MIN_VALUE, List.of(), most),
+                new History(most, Long.MIN_VALUE, streams, most))) {
             assertThat(encodedSize(frame) - 1).isLessThanOrEqualTo(frame.size());
             assertThat(throughTheWire(frame)).containsExactly(frame);
         }

@@ -44,6 +44,8 @@ import dev.grapevine.protocol.frame.DisseminationFrame.ChunkRequest;
 import dev.grapevine.protocol.frame.DisseminationFrame.Credit;
 import dev.grapevine.protocol.frame.DisseminationFrame.CreditRequest;
 import dev.grapevine.protocol.frame.DisseminationFrame.Graft;
+import dev.grapevine.protocol.frame.DisseminationFrame.History;
+import dev.grapevine.protocol.frame.DisseminationFrame.HistoryQuery;
 import dev.grapevine.protocol.frame.DisseminationFrame.Interest;
 import dev.grapevine.protocol.frame.DisseminationFrame.Prune;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
@@ -51,8 +53,10 @@ import dev.grapevine.protocol.frame.DisseminationFrame.Pull;
 import dev.grapevine.protocol.frame.DisseminationFrame.Resumed;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamClock;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
+import dev.grapevine.protocol.frame.DisseminationFrame.StreamHistory;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamQuery;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
+import dev.grapevine.protocol.frame.DisseminationFrame.TimeMark;
 import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
 import dev.grapevine.protocol.frame.EpidemicFrame.Answer;
 import dev.grapevine.protocol.frame.EpidemicFrame.Name;
@@ -242,6 +246,8 @@ class GoldenFramesTest {
                 new CreditRequest("chat"),
                 new StreamClock("chat", -2),
                 new Resumed("chat", 3, 129, 300),
+                new HistoryQuery(3, "chat", 7, 129),
+                new History(3, -2, List.of(new StreamHistory("chat", 129, 300, List.of(new TimeMark(130, 70_000)))), 8),
                 new Announcement(A, "chat", 7, 4 << 20, new PathMetrics(2, 900)),
                 new ChunkRequest(A, "chat", 7, 49_152, 49_152),
                 new Chunk(A, "chat", 7, 98_304, Bytes.utf8("the end")),

@@ -21,7 +21,11 @@ import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.DisseminationFrame.Credit;
 import dev.grapevine.protocol.frame.DisseminationFrame.CreditRequest;
+import dev.grapevine.protocol.frame.DisseminationFrame.History;
+import dev.grapevine.protocol.frame.DisseminationFrame.HistoryQuery;
 import dev.grapevine.protocol.frame.DisseminationFrame.Interest;
+import dev.grapevine.protocol.frame.DisseminationFrame.StreamHistory;
+import dev.grapevine.protocol.frame.DisseminationFrame.TimeMark;
 import dev.grapevine.protocol.frame.EpidemicFrame;
 import dev.grapevine.protocol.frame.Frame;
 import dev.grapevine.protocol.frame.Lane;
@@ -94,6 +98,13 @@ final class RandomFrames {
                         random.nextLong()),
                 () -> new DisseminationFrame.StreamClock(name(), random.nextLong()),
                 () -> new DisseminationFrame.Resumed(name(), number(), number(), number()),
+                () -> new HistoryQuery(number(), name(), number(), number()),
+                () -> new History(
+                        number(),
+                        random.nextLong(),
+                        List.of(new StreamHistory(
+                                name(), number(), number(), List.of(new TimeMark(number(), number())))),
+                        number()),
                 () -> new DisseminationFrame.Announcement(
                         origin(), name(), number(), random.nextInt(1 << 30), way(), headers()),
                 () -> new DisseminationFrame.ChunkRequest(

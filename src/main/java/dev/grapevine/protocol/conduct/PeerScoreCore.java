@@ -6,6 +6,7 @@ import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.DisseminationFrame.Chunk;
 import dev.grapevine.protocol.frame.DisseminationFrame.Credit;
 import dev.grapevine.protocol.frame.DisseminationFrame.CreditRequest;
+import dev.grapevine.protocol.frame.DisseminationFrame.History;
 import dev.grapevine.protocol.frame.DisseminationFrame.Interest;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.frame.DisseminationFrame.Pull;
@@ -162,7 +163,8 @@ public final class PeerScoreCore {
                     || frame instanceof CreditRequest
                     || frame instanceof Interest
                     || frame instanceof StreamClock
-                    || frame instanceof Resumed;
+                    || frame instanceof Resumed
+                    || frame instanceof History;
             if (!isContent && !score.control.take(cost(topics), now.nanos())) {
                 score.offence = "sent too many digests and requests";
             }

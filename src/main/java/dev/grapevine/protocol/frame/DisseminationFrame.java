@@ -367,4 +367,63 @@ public sealed interface DisseminationFrame extends Frame {
             return 36 + SizeBounds.text(topic);
         }
     }
+
+    /**
+     * Asks a publisher for its {@link History}.
+     *
+     * @param number identifies the request
+     * @param topic the {@linkplain StreamName name} of a topic or pattern; that of one stream if {@code from} is set
+     * @param page 0, or the {@link History#nextPage()} of the previous answer
+     * @param from 0, or the sequence from which the publication times of one stream are wanted
+     */
+    record HistoryQuery(long number, String topic, long page, long from) implements DisseminationFrame {
+
+        @Override
+        public int size() {
+            return 36 + SizeBounds.text(topic);
+        }
+    }
+
+    /**
+     * What a publisher retains of its active, idle and forgotten streams, and when it published that.
+     *
+     * @param number the number of the request
+     * @param nanos a reading of the publisher's monotonic clock
+     * @param streams at most {@value #MAX_STREAMS} streams; none if it has never published to the topic
+     * @param nextPage where the streams of a pattern continue, or 0 if these are the last
+     */
+    record History(long number, long nanos, List<StreamHistory> streams, long nextPage) implements DisseminationFrame {
+
+        @Override
+        public int size() {
+            return 44 + streams.stream().mapToInt(StreamHistory::size).sum();
+        }
+    }
+
+    /**
+     * The history of one stream.
+     *
+     * @param topic the {@linkplain StreamName stream name}
+     * @param retained the oldest retained sequence; {@code last + 1} if none
+     * @param last the newest sequence, or an upper bound of it if the publisher has forgotten the stream
+     * @param times the publication times of the first retained messages that were asked for, in ascending order
+     */
+    record StreamHistory(String topic, long retained, long last, List<TimeMark> times) {
+
+        /** The maximum number of times per stream. */
+        public static final int MAX_TIMES = 128;
+
+        /** Returns an upper bound of the encoded size. */
+        public int size() {
+            return 28 + SizeBounds.text(topic) + 18 * times.size();
+        }
+    }
+
+    /**
+     * The publication time of the messages after those of the previous mark.
+     *
+     * @param last the sequence of the last of them
+     * @param ageMicros how long before {@link History#nanos()} they were published
+     */
+    record TimeMark(long last, long ageMicros) {}
 }

@@ -25,7 +25,9 @@ public enum Capability {
     /** Skips the peers that have muted a stream, and accepts credit for patterns. */
     INTEREST(5),
     /** Moves a request that waits at one responder to another. */
-    MOVING_REQUESTS(6);
+    MOVING_REQUESTS(6),
+    /** Answers queries for the history of its topics, and retains the messages of idle ones. */
+    HISTORY(6);
 
     /** The newest protocol version of this release. */
     public static final int LATEST_VERSION = 6;

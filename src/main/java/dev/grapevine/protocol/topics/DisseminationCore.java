@@ -11,6 +11,8 @@ import dev.grapevine.protocol.frame.DisseminationFrame.ChunkRequest;
 import dev.grapevine.protocol.frame.DisseminationFrame.Credit;
 import dev.grapevine.protocol.frame.DisseminationFrame.CreditRequest;
 import dev.grapevine.protocol.frame.DisseminationFrame.Graft;
+import dev.grapevine.protocol.frame.DisseminationFrame.History;
+import dev.grapevine.protocol.frame.DisseminationFrame.HistoryQuery;
 import dev.grapevine.protocol.frame.DisseminationFrame.Interest;
 import dev.grapevine.protocol.frame.DisseminationFrame.Prune;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
@@ -132,7 +134,7 @@ public final class DisseminationCore implements PublishCapacity {
         this.inbound = new InboundStreams(self, settings, pacer, topology, tree, digests, isPresent, capabilities);
         this.requestHandler = new RequestHandler(self, local, inbound, topology);
         this.treeHandler = new TreeFrameHandler(self, isPresent, topology, local, inbound, this::state);
-        this.replays = new ReplayManager(new ReplaySources(self, local, inbound, topology, pacer));
+        this.replays = new ReplayManager(new ReplaySources(self, local, inbound, topology, pacer, capabilities));
         this.order = new CausalOrder(self, topology, inbound, isPresent, settings);
         this.departed = inbound.table().departed();
         this.issuer = new CreditIssuer(self, topology, capabilities, this::lastReceived);
@@ -210,6 +212,11 @@ public final class DisseminationCore implements PublishCapacity {
         joinGuard.published(payloads, now.nanos());
     }
 
+    /** Sets the test of whether members may still be unknown, which a new replay waits for. */
+    public void setJoiningCheck(BooleanSupplier isJoining) {
+        replays.setJoiningCheck(isJoining);
+    }
+
     /** Records that this member starts to join its cluster. */
     public void join(Time now) {
         joinGuard.join(now.nanos());
@@ -284,7 +291,7 @@ public final class DisseminationCore implements PublishCapacity {
      */
     public void replay(Input.OfReplay input, Time now, Effects out) {
         if (input instanceof Input.Replay replay) {
-            replays.begin(replay.subscription(), replay.topic(), out);
+            replays.begin(replay.subscription(), replay.topic(), now.nanos(), out);
         } else if (input instanceof Input.ReplayDemand room) {
             replays.demand(room.subscription(), room.messages());
         } else if (input instanceof Input.ReplayEnd end) {
@@ -310,6 +317,7 @@ public final class DisseminationCore implements PublishCapacity {
         local.linkUp(peer, startOrder.meet(peer, now.nanos()), neighbours.presentSince(peer), now.nanos(), out);
         inbound.linkUp(neighbour, now.nanos(), out);
         order.linkUp();
+        replays.linkUp(peer, now.nanos());
         if (neighbours.isJoining(now.nanos())) {
             joinGuard.linkUp(now.nanos());
         }
@@ -379,6 +387,7 @@ public final class DisseminationCore implements PublishCapacity {
         neighbours.present(member, now.nanos());
         local.memberPresent(member, startOrder.meet(member, now.nanos()));
         inbound.memberPresent(member, now.nanos(), ordered(now, out));
+        replays.memberPresent(member, now.nanos());
     }
 
     /**
@@ -394,7 +403,7 @@ public final class DisseminationCore implements PublishCapacity {
         local.memberGone(member);
         ledger.memberGone(member, out);
         inbound.table().memberGone(member, now.nanos(), ordered(now, out));
-        replays.memberGone();
+        replays.memberGone(member);
         order.memberGone(now.nanos(), credited(now, out));
     }
 
@@ -408,7 +417,7 @@ public final class DisseminationCore implements PublishCapacity {
      */
     public void unheard(Origin member, boolean wasAway, Effects out) {
         departed.unheard(member);
-        observed(out).add(new Effect.TailLoss(member, order.unheard(member, inbound.next(member)), wasAway));
+        replays.unheard(new Effect.TailLoss(member, order.unheard(member, inbound.next(member)), wasAway), out);
     }
 
     /** Returns whether pushed messages are within the position that their stream is known to have. */
@@ -421,7 +430,7 @@ public final class DisseminationCore implements PublishCapacity {
     public void unresumed(Origin member, long stoppedAt, Effects out) {
         Map<String, Long> next = inbound.interest().unresumed(member, stoppedAt);
         if (!next.isEmpty()) {
-            observed(out).add(new Effect.TailLoss(member, next, false));
+            replays.unheard(new Effect.TailLoss(member, next, false), out);
         }
     }
 
@@ -468,6 +477,10 @@ public final class DisseminationCore implements PublishCapacity {
             inbound.interest().clock(from, clock, now.nanos(), out);
         } else if (frame instanceof CreditRequest request) {
             issuer.requested(from, request.topic(), now.nanos(), out);
+        } else if (frame instanceof HistoryQuery query) {
+            local.history(from, query, now.nanos(), out);
+        } else if (frame instanceof History history) {
+            replays.history(from, history, now.nanos(), out);
         } else {
             dispatch(from, frame, now.nanos(), ordered(now, out));
         }
@@ -482,8 +495,9 @@ public final class DisseminationCore implements PublishCapacity {
             inbound.digest(from, digest, now, out);
             replays.onDigest(from, digest, now);
         } else if (frame instanceof Unavailable unavailable) {
-            inbound.unavailable(from, unavailable, now, out);
-            replays.unavailable(from, unavailable, now, out);
+            if (!replays.unavailable(from, unavailable, now, out)) {
+                inbound.unavailable(from, unavailable, now, out);
+            }
         } else if (frame instanceof Pull pull) {
             joinGuard.repairing(now);
             requestHandler.pull(from, pull, now, out);
@@ -505,6 +519,7 @@ public final class DisseminationCore implements PublishCapacity {
         if (stream != null) {
             replays.discovered(stream);
         }
+        replays.resumed(from, answer);
     }
 
     private void dispatchLarge(Origin from, DisseminationFrame frame, long now, Effects out) {
@@ -551,11 +566,7 @@ public final class DisseminationCore implements PublishCapacity {
     }
 
     private Effects credited(Time now, Effects out) {
-        return issuer.watch(now.nanos(), observed(out));
-    }
-
-    private Effects observed(Effects out) {
-        return replays.watch(departed.watch(out));
+        return issuer.watch(now.nanos(), replays.watch(now.nanos(), departed.watch(out)));
     }
 
     private StreamState state(KnownStream stream, Neighbour to) {
@@ -648,8 +659,8 @@ public final class DisseminationCore implements PublishCapacity {
         inbound.tick(now.nanos(), ordered(now, out));
         digests.tick(now.nanos(), out);
         order.tick(now.nanos(), credited(now, out));
-        departed.tick(now.nanos()).forEach(observed(out)::add);
-        replays.tick();
+        departed.tick(now.nanos()).forEach(loss -> replays.unheard(loss, out));
+        replays.tick(now.nanos(), out);
         replays.proceed(now.nanos(), out);
         neighbours.tick(now.nanos());
         startOrder.tick();

@@ -71,6 +71,14 @@ public final class InboundSource {
         return idle == null ? 0 : idle.last(topic);
     }
 
+    /** Records the position of a stream that is not in the table. */
+    void remember(String topic, long last) {
+        if (idle == null) {
+            idle = new IdleStreams(Limits.IDLE_STREAMS / 4);
+        }
+        idle.add(topic, last);
+    }
+
     /** Evicts idle streams in excess of {@link Limits#ACTIVE_STREAMS}, and returns them. */
     List<InboundStream> evictIdle(long now) {
         int excess = streams.size() - Limits.ACTIVE_STREAMS;
@@ -81,13 +89,10 @@ public final class InboundSource {
                 .filter(stream -> stream.isEvictable(now))
                 .limit(excess)
                 .toList();
-        IdleStreams remembered = idle == null ? new IdleStreams(Limits.IDLE_STREAMS / 4) : idle;
-        idle = remembered;
         for (InboundStream stream : unused) {
-            streams.remove(stream.topic());
-            remembered.add(stream.topic(), stream.last());
+            remove(stream);
+            remember(stream.topic(), stream.last());
         }
-        latest = null;
         return unused;
     }
 

@@ -83,7 +83,7 @@ public final class InboundStreams {
         this.digestHandler = new DigestHandler(settings, topology, tree, repair);
         this.repairQueue = new RepairQueue(topology, digests, repair, allowance);
         ByteBudget budget = new ByteBudget(settings.reorderBytes());
-        this.table = new InboundTable(settings, topology, pacer, budget, isPresent);
+        this.table = new InboundTable(settings, topology, pacer, budget, isPresent, subscriptions);
         this.transfers = new TransferScheduler(budget, new Owner());
         this.forwarded = new RetainedWindow(settings.retainedBytes());
         this.pendingStarts = new PendingStarts(settings.maxStreams());
@@ -149,7 +149,7 @@ public final class InboundStreams {
                     out);
             return;
         }
-        InboundStream stream = table.open(from, run.origin(), run.topic(), now, out);
+        InboundStream stream = open(from, run, now, out);
         if (stream != null && interest.acceptsPush(from, stream, run, now, out)) {
             if (run.first() == 1 && topology.isPartial()) {
                 digestHandler.onFirstMessagePushed(from, stream, now);
@@ -157,6 +157,14 @@ public final class InboundStreams {
             long before = stream.knownLast();
             arrived(from, stream, run, stream.accept(run, now, out), before, now, out);
         }
+    }
+
+    private @Nullable InboundStream open(Origin from, Pushed run, long now, Effects out) {
+        InboundStream stream = table.open(from, run.origin(), run.topic(), now, out);
+        if (stream == null) {
+            table.refused(from, run.origin(), run.topic(), new Range(run.first(), run.last()), out);
+        }
+        return stream;
     }
 
     /** Forwards new messages and requests missing ones; {@code before} is the highest sequence known previously. */
@@ -187,7 +195,7 @@ public final class InboundStreams {
             reject(RejectReason.INVALID_RANGE, from, detail, out);
             return;
         }
-        InboundStream stream = table.open(from, announcement.origin(), announcement.topic(), now, out);
+        InboundStream stream = open(from, announcement, now, out);
         if (stream != null && interest.acceptsPush(from, stream, announcement, now, out)) {
             long before = stream.knownLast();
             ReceiveResult arrival = stream.announced(announcement, now, out);
@@ -205,8 +213,7 @@ public final class InboundStreams {
      * @return false if it cannot be fetched from this peer
      */
     public boolean fetchForReplay(Origin from, Announcement announcement, long now, Effects out) {
-        InboundStream stream = table.find(announcement.origin(), announcement.topic());
-        if (stream == null || !Limits.isLarge(announcement.length())) {
+        if (!Limits.isLarge(announcement.length())) {
             reject(
                     RejectReason.INVALID_RANGE,
                     from,
@@ -218,8 +225,11 @@ public final class InboundStreams {
             rejectOversized(from, announcement, out);
             return false;
         }
-        transfers.fetchForReplay(from, announcement, stream, now, out);
-        return true;
+        InboundStream stream = table.open(from, announcement.origin(), announcement.topic(), now, out);
+        if (stream != null) {
+            transfers.fetchForReplay(from, announcement, stream, now, out);
+        }
+        return stream != null;
     }
 
     /** Handles a chunk, and returns its transfer, or null if the chunk was rejected. */
@@ -283,11 +293,12 @@ public final class InboundStreams {
             if (stream == null && table.isIdleAt(state)) {
                 continue;
             }
-            if (stream == null && mayBegin) {
+            if (stream == null && (mayBegin || table.isWanted(state.topic()))) {
                 stream = table.begin(from, state.origin(), state.topic(), now, out);
             }
             if (stream == null) {
                 mayBegin = false; // reject only once per digest
+                table.refused(from, state.origin(), state.topic(), new Range(state.start(), state.last()), out);
                 continue;
             }
             if (interest.acceptsDigest(from, stream, now, out)) {

@@ -3,12 +3,15 @@ package dev.grapevine.protocol.topics.inbound;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.dissemination.DisseminationSettings;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
+import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
+import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.topics.stream.ByteBudget;
 import dev.grapevine.protocol.topics.stream.Limits;
 import dev.grapevine.protocol.topics.stream.Pacer;
+import dev.grapevine.protocol.topics.stream.Range;
 import dev.grapevine.protocol.topics.stream.RetainedRuns;
 import dev.grapevine.protocol.topics.stream.RetainedWindow;
 import dev.grapevine.protocol.topics.stream.StreamId;
@@ -28,7 +31,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The table of remote streams, at most {@code maxStreams} in total. One publisher may have at most
  * {@link Limits#STREAMS_SHARE} times the free capacity, so that it cannot crowd out the others (dynamic thresholds:
- * Choudhury, Hahne, "Dynamic queue length thresholds for shared-memory packet switches", 1998).
+ * Choudhury, Hahne, "Dynamic queue length thresholds for shared-memory packet switches", 1998). Streams with local
+ * subscribers may also use the rest.
  *
  * <p>The streams of up to {@link Limits#GONE_SOURCES} departed members are kept in case they return, and count towards
  * the limit. The earliest departure is evicted first, also when a new stream needs the capacity. If an evicted member
@@ -41,6 +45,7 @@ public final class InboundTable {
     private final Pacer pacer;
     private final ByteBudget budget;
     private final Predicate<Origin> isPresent;
+    private final Subscriptions subscriptions;
     private final Map<Origin, InboundSource> sources = new LinkedHashMap<>();
     private final Set<InboundSource> gone = new LinkedHashSet<>();
     private final DepartedMembers departed;
@@ -56,7 +61,9 @@ public final class InboundTable {
             Topology topology,
             Pacer pacer,
             ByteBudget budget,
-            Predicate<Origin> isPresent) {
+            Predicate<Origin> isPresent,
+            Subscriptions subscriptions) {
+        this.subscriptions = subscriptions;
         this.settings = settings;
         this.topology = topology;
         this.pacer = pacer;
@@ -113,10 +120,10 @@ public final class InboundTable {
             out.add(new Effect.Rejected(RejectReason.INVALID_RANGE, from, detail));
             return null;
         }
-        while (!hasCapacityFor(origin) && !gone.isEmpty()) {
+        while (!hasCapacityFor(origin, topic) && !gone.isEmpty()) {
             evictEldest(now, out);
         }
-        if (!hasCapacityFor(origin)) {
+        if (!hasCapacityFor(origin, topic)) {
             out.add(new Effect.Rejected(
                     RejectReason.TOO_MANY_STREAMS, from, "Stream limit reached: cannot track topic " + topic));
             return null;
@@ -140,10 +147,39 @@ public final class InboundTable {
         return stream;
     }
 
-    private boolean hasCapacityFor(Origin origin) {
+    private boolean hasCapacityFor(Origin origin, String topic) {
         int left = settings.maxStreams() - streamCount;
         InboundSource source = sources.get(origin);
-        return left > 0 && (source == null || source.streams().size() < (long) Limits.STREAMS_SHARE * left);
+        return left > 0
+                && (source == null || source.streams().size() < (long) Limits.STREAMS_SHARE * left || isWanted(topic));
+    }
+
+    boolean isWanted(String topic) {
+        return subscriptions.since(topic) != null;
+    }
+
+    /**
+     * Reports messages of a stream that has subscribers but no room as a gap. In a full mesh they cannot be left for
+     * later, because their publisher stops advertising a stream that becomes idle.
+     */
+    void refused(Origin from, Origin origin, String topic, Range range, Effects out) {
+        if (!topology.isMeshPeer(origin)
+                || !from.equals(origin)
+                || !Limits.isName(topic)
+                || StreamName.isCausal(topic)
+                || !isWanted(topic)) {
+            return;
+        }
+        InboundSource source = sources.computeIfAbsent(origin, InboundSource::new);
+        long known = source.idleLast(topic);
+        long first = known > 0 ? known + 1 : range.from();
+        if (first <= range.to()) {
+            out.add(new Effect.Gap(topic, origin, first, range.to()));
+            out.note(ProtocolEvent.GAP_ANNOUNCED);
+        }
+        if (range.to() > known) {
+            source.remember(topic, range.to());
+        }
     }
 
     /** Returns each stream's position before its recent messages, by index: where it starts for a new neighbour. */

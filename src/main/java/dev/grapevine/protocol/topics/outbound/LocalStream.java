@@ -17,7 +17,7 @@ public final class LocalStream extends KnownStream {
     private int digestsLeft;
 
     /**
-     * Creates a stream that is new, or resumes after it was evicted as idle.
+     * Creates a stream that is new, or was forgotten.
      *
      * @param id its identity
      * @param edges this member's links in its own tree
@@ -28,6 +28,14 @@ public final class LocalStream extends KnownStream {
         this.last = last;
         this.begin = last + 1;
         this.start = begin;
+    }
+
+    /** Continues an idle stream, with the messages that it retains. */
+    LocalStream(StreamId id, LocalStream idle) {
+        super(id, idle.edges(), idle.runs());
+        this.last = idle.last;
+        this.begin = idle.begin;
+        this.start = last + 1;
     }
 
     @Override

@@ -2,7 +2,6 @@ package dev.grapevine.protocol.topics.outbound;
 
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.StreamIndex;
-import dev.grapevine.protocol.topics.stream.IdleStreams;
 import dev.grapevine.protocol.topics.stream.Limits;
 import dev.grapevine.protocol.topics.stream.RetainedWindow;
 import dev.grapevine.protocol.topics.stream.StreamId;
@@ -11,11 +10,12 @@ import java.util.BitSet;
 import java.util.Collection;
 import java.util.List;
 import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The local streams by name. When there are many, idle ones are evicted: they retain nothing and appear in no digest,
- * but continue their numbering if they are used again.
+ * The local streams by name. When there are many, unused ones are evicted as <em>idle</em>: they appear in no digest,
+ * but keep their numbering and their retained messages. The eldest idle streams are <em>forgotten</em>.
  */
 final class LocalStreamTable {
 
@@ -24,12 +24,13 @@ final class LocalStreamTable {
     private final RetainedWindow window;
     private final TreeEdges edges = new TreeEdges();
     private final StreamIndex<LocalStream> active = new StreamIndex<>();
-    private final IdleStreams idle = new IdleStreams(Limits.IDLE_STREAMS);
+    private final StreamIndex<LocalStream> idle = new StreamIndex<>();
+    private final ForgottenStreams forgotten = new ForgottenStreams();
     private final BitSet indexes = new BitSet();
     private long begun;
 
-    /** The latest use of any evicted stream, or null. */
-    private @Nullable Long evictedUsedAt;
+    /** The latest use of any forgotten stream, or null. */
+    private @Nullable Long forgottenUsedAt;
 
     /**
      * Creates an empty table.
@@ -54,32 +55,41 @@ final class LocalStreamTable {
         return active.values();
     }
 
+    /** Returns the active and idle streams of a topic or pattern. */
     List<LocalStream> select(String name) {
-        return active.select(name);
+        return Stream.concat(idle.select(name).stream(), active.select(name).stream())
+                .toList();
     }
 
+    /** Returns an active stream. */
     @Nullable LocalStream find(String topic) {
         return active.get(topic);
     }
 
+    /** Returns an active or idle stream. */
+    @Nullable LocalStream known(String topic) {
+        LocalStream stream = active.get(topic);
+        return stream != null ? stream : idle.get(topic);
+    }
+
     /** Returns the last sequence published to a stream, or 0 if it is unknown. */
     long last(String topic) {
-        LocalStream stream = active.get(topic);
-        return stream != null ? stream.last() : idle.last(topic);
+        LocalStream stream = known(topic);
+        return stream != null ? stream.last() : 0;
+    }
+
+    /** Returns an upper bound of the last sequence of a stream that may have been forgotten, or else 0. */
+    long forgottenLast(String topic) {
+        return known(topic) == null ? forgotten.last(topic) : 0;
     }
 
     /** Returns the first sequence that was published at or after a time, or the next one, or 0 if it is evicted. */
     long firstSince(String topic, long time) {
-        LocalStream stream = active.get(topic);
+        LocalStream stream = known(topic);
         long first = Math.min(
                 last(topic) + 1, stream == null ? Long.MAX_VALUE : stream.runs().firstSince(time));
         boolean mayBeEarlier = stream == null || (first > 1 && first == stream.begin());
-        return mayBeEarlier && evictedUsedAt != null && evictedUsedAt - time >= 0 ? 0 : first;
-    }
-
-    /** Returns whether a stream was evicted at or beyond a sequence, so that nothing of it is retained. */
-    boolean hasIdleUpTo(String topic, long sequence) {
-        return !active.containsKey(topic) && sequence <= idle.last(topic);
+        return mayBeEarlier && forgottenUsedAt != null && forgottenUsedAt - time >= 0 ? 0 : first;
     }
 
     /** Returns whether the stream exists, or there is capacity for another. */
@@ -91,12 +101,12 @@ final class LocalStreamTable {
     @Nullable LocalStream open(String topic) {
         LocalStream stream = active.get(topic);
         if (stream == null && active.size() < max) {
-            long last = idle.last(topic);
             int index = indexes.nextClearBit(0);
             indexes.set(index);
-            // Start above all dropped positions: a reader that remembers one would discard lower sequences as old.
-            stream = new LocalStream(
-                    new StreamId(self, topic, index, begun++), edges, last > 0 ? last : idle.forgotten());
+            StreamId id = new StreamId(self, topic, index, begun++);
+            LocalStream before = idle.remove(topic);
+            // Start above a forgotten position: a reader that remembers it would discard lower sequences as old.
+            stream = before != null ? new LocalStream(id, before) : new LocalStream(id, edges, forgotten.last(topic));
             active.put(topic, stream);
         }
         return stream;
@@ -127,12 +137,24 @@ final class LocalStreamTable {
         for (LocalStream stream : unused) {
             active.remove(stream.topic());
             indexes.clear(stream.index());
-            idle.add(stream.topic(), stream.last());
-            if (evictedUsedAt == null || stream.usedAt() - evictedUsedAt > 0) {
-                evictedUsedAt = stream.usedAt();
+            idle.put(stream.topic(), stream);
+        }
+        if (idle.size() > Limits.IDLE_STREAMS) {
+            forget(idle.values().stream()
+                    .limit(idle.size() - Limits.IDLE_STREAMS)
+                    .toList());
+        }
+        return unused;
+    }
+
+    private void forget(List<LocalStream> eldest) {
+        for (LocalStream stream : eldest) {
+            idle.remove(stream.topic());
+            forgotten.add(stream.topic(), stream.last());
+            if (forgottenUsedAt == null || stream.usedAt() - forgottenUsedAt > 0) {
+                forgottenUsedAt = stream.usedAt();
             }
         }
-        window.forget(unused);
-        return unused;
+        window.forget(eldest);
     }
 }

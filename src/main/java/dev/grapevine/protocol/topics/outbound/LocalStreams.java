@@ -7,12 +7,16 @@ import dev.grapevine.protocol.dissemination.DisseminationSettings;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.DisseminationFrame.Announcement;
 import dev.grapevine.protocol.frame.DisseminationFrame.ChunkRequest;
+import dev.grapevine.protocol.frame.DisseminationFrame.History;
+import dev.grapevine.protocol.frame.DisseminationFrame.HistoryQuery;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.frame.DisseminationFrame.Pull;
 import dev.grapevine.protocol.frame.DisseminationFrame.Pushed;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamQuery;
 import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
+import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.frame.PathMetrics;
+import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.RejectReason;
@@ -27,6 +31,7 @@ import dev.grapevine.protocol.topics.stream.TreeDigestSender;
 import dev.grapevine.protocol.topics.stream.TreeEdges;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The publishing side of topics: sends this member's streams, and serves the peers that read them. */
@@ -45,6 +50,7 @@ public final class LocalStreams {
     private final TreeDigestSender digests;
     private final ZoneRelays zones;
     private final LocalStreamTable streams;
+    private final HistoryPages histories;
     private final Readers readers;
     private final InterestRouter interest;
     private final StartOrderResolver startOrder;
@@ -72,6 +78,7 @@ public final class LocalStreams {
         this.zones = new ZoneRelays(self);
         this.window = new RetainedWindow(settings.retainedBytes());
         this.streams = new LocalStreamTable(self, settings.maxStreams(), window);
+        this.histories = new HistoryPages(streams);
         this.maxUnfetched =
                 Math.min(Limits.UNFETCHED_BYTES, Math.max(0, settings.retainedBytes() - settings.longestMessage()));
         this.schedule = new DigestSchedule(pacer);
@@ -91,7 +98,7 @@ public final class LocalStreams {
         return streams.all();
     }
 
-    /** Returns the streams of both priorities for a topic, or for the topics that match a pattern. */
+    /** Returns the active and idle streams of both priorities for a topic, or for the topics that match a pattern. */
     public List<LocalStream> select(String name) {
         return streams.select(name);
     }
@@ -161,6 +168,16 @@ public final class LocalStreams {
 
     public @Nullable LocalStream find(String topic) {
         return streams.find(topic);
+    }
+
+    /** Returns an active or idle stream. */
+    public @Nullable LocalStream known(String topic) {
+        return streams.known(topic);
+    }
+
+    /** Returns an upper bound of the last sequence of a stream that may have been forgotten, or else 0. */
+    public long forgottenLast(String topic) {
+        return streams.forgottenLast(topic);
     }
 
     public long last(String topic) {
@@ -330,7 +347,7 @@ public final class LocalStreams {
             zones.missed(from, now);
             schedule.suspectLoss(now);
         }
-        if (readers.served(from) != null && isEvictedAsIdle(pull)) {
+        if (readers.served(from) != null && pull.origin().equals(self) && isForgotten(pull)) {
             Unavailable gone = new Unavailable(self, pull.topic(), pull.from(), pull.to());
             out.add(new Effect.Send(from, KnownStream.repairLane(pull.topic()), gone));
             return;
@@ -344,14 +361,43 @@ public final class LocalStreams {
             reject(RejectReason.INVALID_RANGE, from, "Invalid pull of " + pull.from() + " to " + pull.to(), out);
         } else if (!reader.pull(stream, pull.from(), pull.to(), out)) {
             reject(RejectReason.TOO_MANY_REQUESTS, from, "Pull rejected: too many repairs are pending", out);
-        } else if (pull.to() == stream.last()) {
+        } else if (pull.to() == stream.last() && !isIdle(stream)) {
             schedule.lost(stream, now);
         }
     }
 
-    /** Returns whether a pull is for messages of a local stream that was evicted as idle. */
+    /** Returns whether a pull is for messages of a local stream that is idle or forgotten. */
     public boolean isEvictedAsIdle(Pull pull) {
-        return pull.origin().equals(self) && streams.hasIdleUpTo(pull.topic(), pull.to());
+        LocalStream stream = streams.known(pull.topic());
+        return pull.origin().equals(self)
+                && (stream == null ? isForgotten(pull) : isIdle(stream) && pull.to() <= stream.last());
+    }
+
+    private boolean isForgotten(Pull pull) {
+        return pull.to() <= streams.forgottenLast(pull.topic());
+    }
+
+    private boolean isIdle(LocalStream stream) {
+        return streams.find(stream.topic()) == null;
+    }
+
+    /** Answers a query for history. A digest precedes it, from which the reader learns the streams that it will fetch. */
+    public void history(Origin from, HistoryQuery query, long now, Effects out) {
+        RemoteReader reader = readers.linked(from);
+        if (!Limits.isNameOrPattern(query.topic()) || StreamName.isCausal(query.topic())) {
+            reject(RejectReason.INVALID_RANGE, from, "Query for the history of an invalid topic", out);
+        } else if (reader != null) { // otherwise it asks again
+            History answer = histories.answer(query, now);
+            List<LocalStream> retaining = answer.streams().stream()
+                    .filter(stream -> !stream.times().isEmpty())
+                    .map(stream -> Objects.requireNonNull(streams.known(stream.topic())))
+                    .toList();
+            if (query.from() == 0) {
+                sendDigest(reader, retaining, out);
+            }
+            // An answer without times is small, and measures the clock best if it does not queue behind messages.
+            out.add(new Effect.Send(from, retaining.isEmpty() ? Lane.CONTROL : Lane.DATA, answer));
+        }
     }
 
     public void query(Origin from, StreamQuery query, long now, Effects out) {
@@ -401,7 +447,7 @@ public final class LocalStreams {
             reject(RejectReason.FORGED_ORIGIN, from, "Cannot serve a stream of another publisher: " + origin, out);
             return null;
         }
-        LocalStream stream = streams.find(topic);
+        LocalStream stream = streams.known(topic);
         if (stream == null) {
             reject(RejectReason.INVALID_RANGE, from, "Request for an unknown stream", out);
         } else {
@@ -487,7 +533,10 @@ public final class LocalStreams {
 
     private long sendDigest(RemoteReader peer, Collection<LocalStream> told, Effects out) {
         DigestBatch batch = new DigestBatch(peer.origin(), startOrder.uptimeMillisFor(peer.origin()), out);
-        told.forEach(stream -> batch.add(stream.lane(), stream.state(peer.start(stream))));
+        for (LocalStream stream : told) {
+            // Every reader was told of an idle stream, so one that does not know it is owed none of it.
+            batch.add(stream.lane(), stream.state(isIdle(stream) ? stream.last() + 1 : peer.start(stream)));
+        }
         return batch.end();
     }
 }

@@ -1,5 +1,6 @@
 package dev.grapevine.protocol.topics.replay;
 
+import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.DisseminationFrame.Pull;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.step.Effect;
@@ -18,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReplayFetcher {
 
+    private final Origin origin;
+    private final String name;
     private final ReplaySources sources;
     private final RepairRound round = new RepairRound();
     private @Nullable Neighbour asked;
@@ -26,7 +29,9 @@ final class ReplayFetcher {
     private long due;
     private long timeout;
 
-    ReplayFetcher(ReplaySources sources) {
+    ReplayFetcher(Origin origin, String name, ReplaySources sources) {
+        this.origin = origin;
+        this.name = name;
         this.sources = sources;
         this.timeout = sources.retryNanos();
     }
@@ -34,6 +39,10 @@ final class ReplayFetcher {
     /** Returns whether a request to a neighbour is in flight. */
     boolean isAsked(Neighbour neighbour) {
         return asked == neighbour;
+    }
+
+    boolean isInFlight() {
+        return asked != null;
     }
 
     /** Returns whether a timeout is pending. */
@@ -56,7 +65,7 @@ final class ReplayFetcher {
      *
      * @return the sequence up to which the range is unrecoverable, or 0
      */
-    long ask(ReplaySession replay, KnownStream stream, Range missing, long now, Effects out) {
+    long ask(ReplaySession replay, @Nullable KnownStream stream, Range missing, long now, Effects out) {
         if (isWaiting() && due - now > 0) {
             return 0;
         }
@@ -64,10 +73,10 @@ final class ReplayFetcher {
         if (asked != null) {
             unanswered(missing.from(), now);
         }
-        if (sources.isOwn(stream.origin())) {
+        if (sources.isOwn(origin)) {
             return missing.to();
         }
-        return sources.isAway(stream) ? 0 : askOthers(replay, stream, missing, now, out);
+        return sources.isAway(origin, name) ? 0 : askOthers(replay, stream, missing, now, out);
     }
 
     private void unanswered(long next, long now) {
@@ -80,11 +89,13 @@ final class ReplayFetcher {
         }
     }
 
-    private long askOthers(ReplaySession replay, KnownStream stream, Range missing, long now, Effects out) {
+    private long askOthers(ReplaySession replay, @Nullable KnownStream stream, Range missing, long now, Effects out) {
         round.setFront(missing.from(), now);
         Neighbour target = sources.topology().isPartial()
-                ? round.target(sources.neighbours(), stream.edges().parent())
-                : sources.neighbours().get(stream.origin());
+                ? round.target(
+                        sources.neighbours(),
+                        stream == null ? -1 : stream.edges().parent())
+                : sources.neighbours().get(origin);
         if (target == null) {
             return sources.topology().isPartial() ? conclude(missing, now) : missing.to();
         }
@@ -92,8 +103,10 @@ final class ReplayFetcher {
             asked = target;
             to = missing.to();
             due = now + timeout;
-            stream.edges().asked(target.slot(), now);
-            Pull pull = new Pull(stream.origin(), stream.topic(), missing.from(), missing.to());
+            if (stream != null) {
+                stream.edges().asked(target.slot(), now);
+            }
+            Pull pull = new Pull(origin, name, missing.from(), missing.to());
             out.add(new Effect.Send(target.origin(), Lane.CONTROL, pull));
             out.add(new Effect.Noted(ProtocolEvent.REPAIR_REQUESTED, missing.count()));
         }

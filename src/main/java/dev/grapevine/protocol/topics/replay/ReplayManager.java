@@ -2,7 +2,9 @@ package dev.grapevine.protocol.topics.replay;
 
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.DisseminationFrame.Announcement;
+import dev.grapevine.protocol.frame.DisseminationFrame.History;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
+import dev.grapevine.protocol.frame.DisseminationFrame.Resumed;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
 import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
@@ -10,6 +12,7 @@ import dev.grapevine.protocol.frame.PatternIndex;
 import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
+import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.topics.inbound.Transfer;
 import dev.grapevine.protocol.topics.stream.KnownStream;
 import dev.grapevine.protocol.topics.stream.Limits;
@@ -21,14 +24,16 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 
 /**
  * Manages the subscriptions that start with the retained messages. Each receives, before the live messages of a stream,
- * what this member or others retain of it. That applies to every stream known when the subscription starts, and to
+ * what this member or others retain of it. That applies to every stream that a member has or this one knows, and to
  * every stream discovered later that already has earlier messages.
  *
- * <p>Fetched messages are not stored, since no more is requested than the subscriber demands. Requests use the frames
- * of repair, and are therefore served within the same limits.
+ * <p>No more is requested of a stream than the subscriber demands. Requests for messages use the frames of repair, and
+ * are therefore served within the same limits.
  */
 public final class ReplayManager {
 
@@ -36,6 +41,9 @@ public final class ReplayManager {
     private final Map<Long, ReplaySession> replays = new LinkedHashMap<>();
     private final Map<String, Set<ReplaySession>> byTopic = new LinkedHashMap<>();
     private final PatternIndex patterns = new PatternIndex();
+
+    /** The other members, and the peers that are still linked after they left. */
+    private final Set<Origin> members = new LinkedHashSet<>();
 
     /** The sessions that a tick advances: those that have not caught up, unless they wait for the request budget. */
     private final Set<ReplaySession> behind = new LinkedHashSet<>();
@@ -47,17 +55,64 @@ public final class ReplayManager {
         this.sources = sources;
     }
 
-    public void begin(long subscription, String topic, Effects out) {
-        ReplaySession replay = new ReplaySession(subscription, topic, sources);
+    /** Sets the test of whether members may still be unknown. */
+    public void setJoiningCheck(BooleanSupplier isJoining) {
+        sources.setJoiningCheck(isJoining);
+    }
+
+    public void begin(long subscription, String topic, long now, Effects out) {
+        ReplaySession replay = new ReplaySession(subscription, topic, sources, now);
         replays.put(subscription, replay);
         byTopic.computeIfAbsent(topic, key -> new LinkedHashSet<>(2)).add(replay);
         patterns.add(topic);
         sources.ready(replay);
-        if (!StreamName.isPattern(topic)) {
-            sources.reportIdle(replay, out);
+        boolean isMesh = !sources.topology().isPartial();
+        if (isMesh) {
+            members.forEach(member -> replay.survey().add(member, now));
+        }
+        for (Origin publisher : sources.publishers()) {
+            if (!isMesh || !members.contains(publisher)) {
+                sources.reportIdle(replay, publisher, out);
+            }
         }
         for (KnownStream stream : sources.begun(topic)) {
             replay.begin(stream.origin(), stream.topic(), stream.last() + 1);
+        }
+    }
+
+    /** Asks a new or returning member for its history, since its digests omit its idle streams. */
+    public void memberPresent(Origin member, long now) {
+        if (members.add(member) && !sources.topology().isPartial()) {
+            for (ReplaySession replay : replays.values()) {
+                replay.survey().add(member, now);
+                sources.ready(replay);
+            }
+        }
+    }
+
+    public void linkUp(Origin peer, long now) {
+        memberPresent(peer, now);
+        behind.forEach(sources::ready);
+    }
+
+    public void history(Origin from, History answer, long now, Effects out) {
+        if (!answer.streams().stream().allMatch(Limits::isHistory)) {
+            out.add(new Effect.Rejected(RejectReason.INVALID_RANGE, from, "Invalid stream in a history"));
+            return;
+        }
+        ReplaySession replay = sources.requests().answered(from, answer, now);
+        if (replay != null) {
+            sources.ready(replay);
+        }
+    }
+
+    /** Handles the position of a stream, which a resume or a probe asked for. */
+    public void resumed(Origin from, Resumed answer) {
+        if (answer.number() == HistoryRequests.PROBE_NUMBER && answer.last() <= Limits.MAX_SEQUENCE) {
+            for (ReplaySession replay : sessions(StreamName.topic(answer.topic()))) {
+                replay.survey().probed(from, answer.topic(), answer.last());
+                sources.ready(replay);
+            }
         }
     }
 
@@ -103,71 +158,94 @@ public final class ReplayManager {
     }
 
     /** Wraps a sink so that the sessions observe live deliveries and gaps. */
-    public Effects watch(Effects out) {
-        return replays.isEmpty() ? out : effect -> passOn(effect, out);
+    public Effects watch(long now, Effects out) {
+        return replays.isEmpty() ? out : effect -> passOn(effect, now, out);
     }
 
-    private void passOn(Effect effect, Effects out) {
+    private void passOn(Effect effect, long now, Effects out) {
+        if (effect instanceof Effect.TailLoss loss) {
+            unheard(loss, out);
+            return;
+        }
         out.add(effect);
         if (effect instanceof Effect.Deliver messages) {
-            of(StreamName.topic(messages.topic())).forEach(replay -> replay.delivered(messages, out));
+            of(StreamName.topic(messages.topic())).forEach(replay -> replay.delivered(messages, now, out));
         } else if (effect instanceof Effect.Gap gap) {
             of(StreamName.topic(gap.topic())).forEach(replay -> replay.lost(gap, out));
-        } else if (effect instanceof Effect.TailLoss unheard) {
-            unheard(unheard, out);
         }
+    }
+
+    /** Offers a response to every cursor of a stream, and returns whether any had requested it. */
+    private boolean offer(Origin origin, String name, Predicate<ReplayCursor> isAnswer) {
+        boolean isRequested = false;
+        for (ReplaySession replay : of(StreamName.topic(name))) {
+            ReplayCursor cursor = replay.wake(origin, name);
+            isRequested |= cursor != null && isAnswer.test(cursor);
+        }
+        return isRequested;
+    }
+
+    /** Returns whether the live delivery of a stream has no use for the messages up to a sequence. */
+    private boolean isHistory(Origin origin, String name, long last) {
+        KnownStream stream = sources.find(origin, name);
+        return stream == null || last <= stream.last();
     }
 
     /**
      * Offers received messages to the sessions.
      *
-     * @return whether they are consumed: a session requested them, and they were already delivered live
+     * @return whether they are consumed: a session requested them, and they are not due for live delivery
      */
     public boolean answered(Origin from, Publications run, long now, Effects out) {
         Neighbour by = replays.isEmpty() ? null : sources.neighbours().get(from);
-        if (by == null || !Limits.isRun(run)) {
-            return false;
-        }
-        boolean isAnswer = false;
-        for (ReplaySession replay : of(StreamName.topic(run.topic()))) {
-            isAnswer |= replay.answered(by, run, now, out);
-        }
-        KnownStream stream = isAnswer ? sources.find(run.origin(), run.topic()) : null;
-        return stream != null && run.last() <= stream.last();
+        return by != null
+                && Limits.isRun(run)
+                && offer(run.origin(), run.topic(), cursor -> cursor.answered(by, run, now, out))
+                && isHistory(run.origin(), run.topic(), run.last());
     }
 
-    /** Returns whether an announced large message was requested by a session, and was already delivered live. */
+    /** Returns whether an announced large message was requested by a session, and is not due for live delivery. */
     public boolean expects(Origin from, Announcement announcement, long now) {
         Neighbour by = replays.isEmpty() ? null : sources.neighbours().get(from);
-        KnownStream stream = by == null ? null : sources.find(announcement.origin(), announcement.topic());
-        if (by == null || stream == null || announcement.sequence() > stream.last()) {
-            return false;
-        }
-        boolean isExpected = false;
-        for (ReplaySession replay : of(StreamName.topic(announcement.topic()))) {
-            isExpected |= replay.announced(by, announcement, now);
-        }
-        return isExpected;
+        return by != null
+                && isHistory(announcement.origin(), announcement.topic(), announcement.sequence())
+                && offer(
+                        announcement.origin(), announcement.topic(), cursor -> cursor.announced(by, announcement, now));
     }
 
     /** Handles a chunk of a large message that is fetched for replays, possibly the last. */
     public void fetched(Transfer transfer, long now, Effects out) {
-        of(StreamName.topic(transfer.stream().topic())).forEach(replay -> replay.fetched(transfer, now, out));
+        KnownStream stream = transfer.stream();
+        for (ReplaySession replay : of(StreamName.topic(stream.topic()))) {
+            ReplayCursor cursor = replay.wake(stream.origin(), stream.topic());
+            if (cursor != null) {
+                cursor.fetched(transfer, now, out);
+            }
+        }
     }
 
-    public void unavailable(Origin from, Unavailable answer, long now, Effects out) {
+    /** Offers a refusal to the sessions, and returns whether it concerns only them. */
+    public boolean unavailable(Origin from, Unavailable answer, long now, Effects out) {
         Neighbour by = sources.neighbours().get(from);
-        if (by != null) {
-            of(StreamName.topic(answer.topic())).forEach(replay -> replay.unavailable(by, answer, now, out));
-        }
+        return by != null
+                && offer(answer.origin(), answer.topic(), cursor -> cursor.unavailable(by, answer, now, out))
+                && !sources.isTracked(answer.origin(), answer.topic());
     }
 
     /** Passes a neighbour's digest to the sessions, after the inbound streams have applied it. */
     public void onDigest(Origin from, StreamDigest digest, long now) {
         Neighbour by = replays.isEmpty() ? null : sources.neighbours().get(from);
-        if (by != null) {
-            for (StreamState state : digest.streams()) {
-                of(StreamName.topic(state.topic())).forEach(replay -> replay.onDigest(by, state, now));
+        if (by == null) {
+            return;
+        }
+        for (StreamState state : digest.streams()) {
+            for (ReplaySession replay : of(StreamName.topic(state.topic()))) {
+                ReplayCursor cursor = replay.wake(state.origin(), state.topic());
+                if (cursor != null) {
+                    cursor.onDigest(by, state, now);
+                } else {
+                    replay.discovered(state.origin(), state.topic());
+                }
             }
         }
     }
@@ -176,26 +254,34 @@ public final class ReplayManager {
         replays.values().forEach(replay -> replay.linkDown(neighbour));
     }
 
-    /** Passes a publisher's possible tail loss to the sessions. */
-    private void unheard(Effect.TailLoss unheard, Effects out) {
+    /** Reports a publisher's possible tail loss to the live subscribers and to the sessions. */
+    public void unheard(Effect.TailLoss unheard, Effects out) {
+        out.add(unheard);
         unheard.route(byTopic.keySet(), patterns::matching, (name, stream, next) -> sessions(name)
                 .forEach(replay -> replay.unheard(unheard.publisher(), stream, next, out)));
     }
 
     /** Handles a departure, which may have evicted the streams of members that departed earlier. */
-    public void memberGone() {
+    public void memberGone(Origin member) {
+        members.remove(member);
         if (!replays.isEmpty()) {
             Set<Origin> known = sources.publishers();
+            known.addAll(members);
             replays.values().forEach(replay -> replay.retainOnly(known));
+            for (ReplaySession replay : replays.values()) {
+                replay.survey().remove(member);
+            }
+            behind.forEach(sources::ready);
         }
     }
 
     /** Returns whether no session is waiting for a response. */
     public boolean isIdle() {
-        return waiting.isEmpty();
+        return waiting.isEmpty() && !sources.hasReady();
     }
 
-    public void tick() {
+    public void tick(long now, Effects out) {
+        sources.requests().tick(sources::ready, now, out);
         behind.forEach(sources::ready);
     }
 
@@ -203,7 +289,7 @@ public final class ReplayManager {
     public void proceed(long now, Effects out) {
         for (ReplaySession next = sources.nextReady(); next != null; next = sources.nextReady()) {
             next.proceed(now, out);
-            if (next.hasCaughtUp() || sources.isDeferred(next)) {
+            if (next.hasCaughtUp() || sources.isDeferred(next) || next.survey().isQueued()) {
                 behind.remove(next);
             } else {
                 behind.add(next);

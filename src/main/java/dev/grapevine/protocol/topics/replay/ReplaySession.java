@@ -2,14 +2,11 @@ package dev.grapevine.protocol.topics.replay;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Origin;
-import dev.grapevine.protocol.frame.DisseminationFrame.Announcement;
-import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
-import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
-import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
+import dev.grapevine.protocol.frame.DisseminationFrame.StreamHistory;
 import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
-import dev.grapevine.protocol.topics.inbound.Transfer;
+import dev.grapevine.protocol.topics.replay.ReplayCursor.Step;
 import dev.grapevine.protocol.topics.stream.KnownStream;
 import dev.grapevine.protocol.topics.stream.Limits;
 import dev.grapevine.protocol.topics.stream.Neighbour;
@@ -22,34 +19,44 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One subscription that starts with the retained messages. It catches up with one stream at a time, within the
- * subscriber's demand. Live messages of the streams that have caught up are interleaved, as for any subscription.
+ * One subscription that starts with the retained messages. It asks the members for their history, and then delivers all
+ * streams in the order of publication, within the subscriber's demand, until it has caught up with them. Live messages
+ * wait until then, unless they are critical.
+ *
+ * <p>Streams that are discovered later, and those of silent publishers, catch up one at a time and delay no other.
  */
 final class ReplaySession {
+
+    /** The position of a live stream with no deliveries yet, which may turn out to start earlier than advertised. */
+    static final long ANYWHERE = 0;
 
     private record Stream(Origin origin, String name) {}
 
     private final long subscription;
     private final String topic;
     private final ReplaySources sources;
+    private final long startedAt;
+    private final ReplaySurvey survey;
 
-    /**
-     * The streams that have caught up, with the next sequence at that time. The sequence prevents duplicates: a stream
-     * with no deliveries yet may turn out to start earlier than first advertised.
-     */
+    /** The streams that have caught up, with their next sequence, which reveals duplicates and holes. */
     private final Map<Stream, Long> live = new HashMap<>();
 
-    /** The streams that are catching up, in queue order; the first is being served. */
+    /** The streams that are catching up. After the merge, the first is being served. */
     private final Map<Stream, ReplayCursor> behind = new LinkedHashMap<>();
 
+    /** The publishers with history beyond {@link Limits#REPLAY_STREAMS}, and whether that was reported. */
+    private final Map<Origin, Boolean> overflowed = new LinkedHashMap<>();
+
+    private @Nullable ReplayMerge merge = new ReplayMerge(this);
     private int demand;
     private boolean awaitsDemand;
-    private boolean hasEndedHistory;
 
-    ReplaySession(long subscription, String topic, ReplaySources sources) {
+    ReplaySession(long subscription, String topic, ReplaySources sources, long now) {
         this.subscription = subscription;
         this.topic = topic;
         this.sources = sources;
+        this.startedAt = now;
+        this.survey = new ReplaySurvey(this, sources, now);
     }
 
     long subscription() {
@@ -60,37 +67,147 @@ final class ReplaySession {
         return topic;
     }
 
-    /** Queues a non-empty stream for replay; {@code startsNow} is where a live subscription would start. */
-    void begin(Origin origin, String name, long startsNow) {
-        behind.put(new Stream(origin, name), new ReplayCursor(this, origin, name, startsNow, sources));
+    ReplaySurvey survey() {
+        return survey;
+    }
+
+    long sinceStart(long time) {
+        return time - startedAt;
+    }
+
+    /** Queues a stream that has history; {@code startsNow} is where a live subscription would start. */
+    @Nullable ReplayCursor begin(Origin origin, String name, long startsNow) {
+        if (!mayReplay(name)) {
+            if (!StreamName.isCausal(name)) {
+                overflowed.putIfAbsent(origin, false);
+                sources.ready(this);
+            }
+            return null;
+        }
+        return add(new ReplayCursor(this, origin, name, startsNow, sources));
+    }
+
+    /** Queues a stream whose messages before a sequence have been delivered. */
+    private ReplayCursor resume(Stream stream, long next) {
+        live.remove(stream);
+        ReplayCursor cursor = new ReplayCursor(this, stream.origin, stream.name, next, sources);
+        cursor.skipHistory();
+        return add(cursor);
+    }
+
+    private ReplayCursor add(ReplayCursor cursor) {
+        behind.put(new Stream(cursor.origin(), cursor.name()), cursor);
+        if (merge != null) {
+            merge.add(cursor);
+        }
         sources.ready(this);
+        return cursor;
+    }
+
+    /** Handles a stream that its publisher reported. */
+    void found(Origin origin, StreamHistory history, @Nullable PublicationTimes times) {
+        Stream stream = new Stream(origin, history.topic());
+        ReplayCursor cursor = behind.get(stream);
+        if (cursor == null && isSubscribed(stream.name)) {
+            KnownStream known = sources.find(origin, stream.name);
+            long startsNow = (known != null ? known.last() : history.last()) + 1;
+            Long next = live.get(stream);
+            if (next == null && startsNow > 1) {
+                cursor = begin(origin, stream.name, startsNow);
+            } else if (next == null ? mayReplay(stream.name) : next != ANYWHERE && next < startsNow) {
+                cursor = resume(stream, next == null ? 1 : next);
+            }
+        }
+        if (cursor != null) {
+            cursor.found(history, times);
+        }
+    }
+
+    private boolean isSubscribed(String name) {
+        return StreamName.isPattern(topic)
+                ? StreamName.matches(topic, name)
+                : StreamName.topic(name).equals(topic);
+    }
+
+    /** Handles the end of a publisher's report. */
+    void foundAll(Origin origin) {
+        behind.values().stream()
+                .filter(cursor -> cursor.origin().equals(origin))
+                .forEach(ReplayCursor::foundAll);
+    }
+
+    /** Reports a member that did not say what it has published. Its known streams report for themselves. */
+    void silent(Origin member, Effects out) {
+        Stream stream = new Stream(member, topic);
+        if (merge != null) {
+            merge.skip(member);
+        }
+        if (!behind.containsKey(stream)) {
+            unheard(member, topic, 1, out);
+        }
+    }
+
+    boolean hasSeveralPublishers() {
+        return behind.keySet().stream().map(Stream::origin).distinct().limit(2).count() > 1;
     }
 
     /** Handles a live delivery. */
-    void delivered(Effect.Deliver messages, Effects out) {
+    void delivered(Effect.Deliver messages, long now, Effects out) {
         Stream stream = new Stream(messages.origin(), messages.topic());
-        if (isLive(stream, messages.first())) {
-            deliverLive(messages, Math.max(messages.first(), deliveredBefore(stream)), out);
+        long first = messages.first();
+        ReplayCursor cursor = cursorFor(stream, first);
+        if (cursor != null) {
+            cursor.delivered(messages, now);
             return;
         }
-        ReplayCursor served = served(stream);
-        if (served != null) {
-            served.delivered(messages);
-        }
-    }
-
-    private long deliveredBefore(Stream stream) {
-        return live.getOrDefault(stream, 1L);
-    }
-
-    private void deliverLive(Effect.Deliver messages, long from, Effects out) {
-        long first = messages.first();
-        Range rest = new Range(from, first + messages.payloads().size() - 1);
+        Range rest = takeLive(stream, first, first + messages.payloads().size() - 1);
         if (rest.count() > 0) {
             List<Bytes> payloads = rest.of(messages.payloads(), first);
             Effect.Deliver given = new Effect.Deliver(messages.topic(), messages.origin(), rest.from(), payloads);
             out.add(new Effect.Replayed(subscription, given));
         }
+    }
+
+    /** Handles a live gap. */
+    void lost(Effect.Gap gap, Effects out) {
+        Stream stream = new Stream(gap.origin(), gap.topic());
+        ReplayCursor cursor = cursorFor(stream, gap.from());
+        if (cursor != null) {
+            cursor.lost(gap);
+            return;
+        }
+        Range rest = takeLive(stream, gap.from(), gap.to());
+        if (rest.count() > 0) {
+            giveUp(new Effect.Gap(gap.topic(), gap.origin(), rest.from(), rest.to()), out);
+        }
+    }
+
+    /** Returns the cursor behind which a live sequence must wait, or null if it is passed on at once. */
+    private @Nullable ReplayCursor cursorFor(Stream stream, long first) {
+        Long next = live.get(stream);
+        if (next == null) {
+            ReplayCursor cursor = behind.get(stream);
+            if (cursor != null) {
+                sources.ready(this);
+                return cursor;
+            } else if (first > 1) {
+                return begin(stream.origin, stream.name, first);
+            } else if (!mayReplay(stream.name)) {
+                return null;
+            }
+            live.put(stream, first);
+        }
+        long from = next == null || next == ANYWHERE ? first : next;
+        return first > from || (merge != null && !StreamName.isCritical(stream.name)) ? resume(stream, from) : null;
+    }
+
+    /** Returns the part of a live range that is new to the subscriber, and moves past it. */
+    private Range takeLive(Stream stream, long first, long last) {
+        Long next = live.get(stream);
+        if (next != null && next <= last) {
+            live.put(stream, last + 1);
+        }
+        return new Range(next == null ? first : Math.max(first, next), last);
     }
 
     /** Reports a publisher's possible tail loss, or defers the report if the stream is still catching up. */
@@ -100,54 +217,15 @@ final class ReplaySession {
         if (cursor != null) {
             cursor.unheard();
         } else {
-            long from = live.containsKey(stream) || !mayReplay(name) ? Math.max(next, deliveredBefore(stream)) : 1;
+            long from =
+                    live.containsKey(stream) || !mayReplay(name) ? Math.max(next, live.getOrDefault(stream, 1L)) : 1;
             giveUp(new Effect.Gap(name, publisher, from, from - 1), out);
         }
-    }
-
-    /** Handles a live gap. */
-    void lost(Effect.Gap gap, Effects out) {
-        Stream stream = new Stream(gap.origin(), gap.topic());
-        if (isLive(stream, gap.from())) {
-            long from = Math.max(gap.from(), deliveredBefore(stream));
-            if (from <= gap.to()) {
-                giveUp(new Effect.Gap(gap.topic(), gap.origin(), from, gap.to()), out);
-            }
-        }
-    }
-
-    /** Returns whether a stream is delivered live. One that starts at sequence 1 has nothing to replay. */
-    private boolean isLive(Stream stream, long first) {
-        if (live.containsKey(stream)) {
-            return true;
-        }
-        if (behind.containsKey(stream)) {
-            return false;
-        }
-        if (!mayReplay(stream.name)) {
-            return true;
-        }
-        if (first == 1) {
-            live.put(stream, 1L);
-            return true;
-        }
-        begin(stream.origin, stream.name, first);
-        return false;
     }
 
     /** A causal stream that matches a pattern is delivered live only, and so is any stream beyond the limit. */
     private boolean mayReplay(String name) {
         return live.size() + behind.size() < Limits.REPLAY_STREAMS && !StreamName.isCausal(name);
-    }
-
-    private @Nullable ReplayCursor first() {
-        return behind.isEmpty() ? null : behind.values().iterator().next();
-    }
-
-    /** Returns the cursor of a stream if it is the one being served, or else null. */
-    private @Nullable ReplayCursor served(Stream stream) {
-        ReplayCursor cursor = behind.get(stream);
-        return cursor == first() ? cursor : null;
     }
 
     /** Returns how many more messages the subscriber accepts. */
@@ -185,8 +263,28 @@ final class ReplaySession {
         out.add(new Effect.ReplayGap(subscription, gap));
     }
 
+    void endHistory(Effects out) {
+        out.add(new Effect.ReplayCaughtUp(subscription));
+    }
+
     /** Advances as far as possible. */
     void proceed(long now, Effects out) {
+        boolean isSurveyed = survey.proceed(now, out);
+        overflowed.replaceAll((publisher, isReported) -> {
+            if (!isReported) {
+                giveUp(new Effect.Gap(topic, publisher, 1, 0), out);
+            }
+            return true;
+        });
+        if (merge != null && isSurveyed && merge.proceed(now, out)) {
+            merge = null;
+        }
+        if (merge == null) {
+            catchUpInTurn(now, out);
+        }
+    }
+
+    private void catchUpInTurn(long now, Effects out) {
         ReplayCursor cursor = first();
         for (int others = behind.size() - 1; others > 0 && cursor != null && cursor.isStuck(now); others--) {
             cursor.suspend(); // a stuck stream must not block the others
@@ -195,81 +293,50 @@ final class ReplaySession {
             behind.put(stream, cursor);
             cursor = first();
         }
-        while (cursor != null && cursor.hasCaughtUp(now, out)) {
-            Stream stream = new Stream(cursor.origin(), cursor.name());
-            cursor.suspend();
-            behind.remove(stream);
-            if (!cursor.isUnresolved()) {
-                live.put(stream, cursor.deliveredBefore());
-            } // else its publisher is gone, and is asked if it returns
-            cursor.reportUnheard(out);
+        while (cursor != null && cursor.advance(Long.MAX_VALUE, now, out) == Step.CAUGHT_UP) {
+            caughtUp(cursor, out);
             cursor = first();
-        }
-        if (cursor == null && !hasEndedHistory) {
-            hasEndedHistory = true;
-            out.add(new Effect.ReplayCaughtUp(subscription));
         }
     }
 
-    /** Returns whether all streams have caught up. */
+    private @Nullable ReplayCursor first() {
+        return behind.isEmpty() ? null : behind.values().iterator().next();
+    }
+
+    /** Delivers a stream live from here on. */
+    void caughtUp(ReplayCursor cursor, Effects out) {
+        Stream stream = new Stream(cursor.origin(), cursor.name());
+        cursor.end();
+        behind.remove(stream);
+        if (!cursor.isUnresolved()) {
+            live.put(stream, cursor.position());
+        } // else its publisher is gone, and is asked if it returns
+        cursor.reportUnheard(out);
+    }
+
+    /** Returns whether all members have answered, and all streams have caught up. */
     boolean hasCaughtUp() {
-        return behind.isEmpty();
+        return merge == null && behind.isEmpty() && !survey.isWaiting();
     }
 
     /** Returns whether a timeout is pending. */
     boolean isWaiting() {
         ReplayCursor served = first();
-        return served != null && served.isWaiting();
+        return survey.isWaiting() || (merge != null ? merge.isWaiting() : served != null && served.isWaiting());
     }
 
-    boolean answered(Neighbour by, Publications run, long now, Effects out) {
-        ReplayCursor cursor = served(new Stream(run.origin(), run.topic()));
-        boolean isAnswer = cursor != null && cursor.answered(by, run, now, out);
-        if (isAnswer) {
-            sources.ready(this);
-        }
-        return isAnswer;
-    }
-
-    /** Handles the announcement of a large message, and returns whether this session requested it. */
-    boolean announced(Neighbour by, Announcement announcement, long now) {
-        ReplayCursor cursor = served(new Stream(announcement.origin(), announcement.topic()));
-        return cursor != null && cursor.announced(by, announcement, now);
-    }
-
-    /** Handles a chunk of a large message, possibly the last. */
-    void fetched(Transfer transfer, long now, Effects out) {
-        ReplayCursor cursor =
-                served(new Stream(transfer.stream().origin(), transfer.stream().topic()));
+    /** Returns the cursor of a stream that is catching up, and schedules this session to follow up on it. */
+    @Nullable ReplayCursor wake(Origin origin, String name) {
+        ReplayCursor cursor = behind.get(new Stream(origin, name));
         if (cursor != null) {
-            cursor.fetched(transfer, now, out);
             sources.ready(this);
         }
-    }
-
-    void unavailable(Neighbour by, Unavailable answer, long now, Effects out) {
-        ReplayCursor cursor = served(new Stream(answer.origin(), answer.topic()));
-        if (cursor != null) {
-            cursor.unavailable(by, answer, now, out);
-            sources.ready(this);
-        }
-    }
-
-    void onDigest(Neighbour by, StreamState state, long now) {
-        Stream stream = new Stream(state.origin(), state.topic());
-        ReplayCursor cursor = behind.get(stream);
-        if (cursor != null) {
-            cursor.onDigest(by, state, now);
-            sources.ready(this);
-        } else {
-            discovered(stream.origin, stream.name);
-        }
+        return cursor;
     }
 
     /** Queues a stream for replay if it is new to this session and has earlier messages. */
     void discovered(Origin origin, String name) {
-        Stream stream = new Stream(origin, name);
-        if (!live.containsKey(stream) && !behind.containsKey(stream) && mayReplay(name)) {
+        if (wake(origin, name) == null && !live.containsKey(new Stream(origin, name))) {
             KnownStream known = sources.find(origin, name);
             if (known != null && known.last() > 0) {
                 begin(origin, name, known.last() + 1);
@@ -281,14 +348,16 @@ final class ReplaySession {
         behind.values().forEach(cursor -> cursor.linkDown(neighbour));
     }
 
-    /** Forgets the live streams of all publishers except the given ones. */
+    /** Forgets all publishers except the given ones. */
     void retainOnly(Set<Origin> known) {
         live.keySet().removeIf(stream -> !known.contains(stream.origin));
+        overflowed.keySet().retainAll(known);
     }
 
     /** Ends the subscription, and releases its resources. */
     void end() {
-        behind.values().forEach(ReplayCursor::suspend);
+        survey.end();
+        behind.values().forEach(ReplayCursor::end);
         behind.clear();
         sources.forget(this);
     }

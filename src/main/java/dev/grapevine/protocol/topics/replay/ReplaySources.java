@@ -2,7 +2,9 @@ package dev.grapevine.protocol.topics.replay;
 
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.StreamName;
+import dev.grapevine.protocol.step.Capability;
 import dev.grapevine.protocol.step.Effects;
+import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.topics.inbound.InboundSource;
 import dev.grapevine.protocol.topics.inbound.InboundStream;
 import dev.grapevine.protocol.topics.inbound.InboundStreams;
@@ -16,12 +18,12 @@ import dev.grapevine.protocol.topics.stream.Topology;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,15 +46,43 @@ public final class ReplaySources {
     private final NavigableSet<ReplaySession> deferred =
             new TreeSet<>(Comparator.comparingLong(ReplaySession::subscription));
 
+    private final PeerCapabilities capabilities;
+    private final HistoryRequests requests;
+    private BooleanSupplier isJoining = () -> false;
     private int inFlight;
 
-    public ReplaySources(Origin self, LocalStreams local, InboundStreams inbound, Topology topology, Pacer pacer) {
+    public ReplaySources(
+            Origin self,
+            LocalStreams local,
+            InboundStreams inbound,
+            Topology topology,
+            Pacer pacer,
+            PeerCapabilities capabilities) {
         this.self = self;
         this.local = local;
         this.inbound = inbound;
         this.topology = topology;
         this.neighbours = topology.neighbours();
         this.pacer = pacer;
+        this.capabilities = capabilities;
+        this.requests = new HistoryRequests(neighbours, pacer);
+    }
+
+    HistoryRequests requests() {
+        return requests;
+    }
+
+    boolean supports(Origin peer, Capability capability) {
+        return capabilities.supports(peer, capability);
+    }
+
+    void setJoiningCheck(BooleanSupplier check) {
+        isJoining = check;
+    }
+
+    /** Returns whether members may still be unknown. */
+    boolean isJoining() {
+        return isJoining.getAsBoolean();
     }
 
     Topology topology() {
@@ -88,7 +118,7 @@ public final class ReplaySources {
     /** Returns a local stream or a remote one that is open and not muted, or else null. */
     @Nullable KnownStream find(Origin origin, String name) {
         if (origin.equals(self)) {
-            return local.find(name);
+            return local.known(name);
         }
         InboundStream stream = inbound.table().find(origin, name);
         return stream != null && stream.isOpen() && !stream.isMuted() ? stream : null;
@@ -107,29 +137,39 @@ public final class ReplaySources {
         return begun;
     }
 
-    /** Reports the streams of a topic that were evicted as idle, of which nothing can be replayed. */
-    void reportIdle(ReplaySession replay, Effects out) {
-        for (String name : StreamName.priorities(replay.topic())) {
-            if (local.find(name) == null) {
-                reportIdle(replay, self, name, local.last(name), out);
-            }
-            for (InboundSource source : inbound.table().sources()) {
-                if (source.find(name) == null) {
-                    reportIdle(replay, source.origin(), name, source.idleLast(name), out);
-                }
-            }
-        }
+    /** Returns whether the local table has a remote stream, in whatever state. */
+    boolean isTracked(Origin publisher, String name) {
+        return inbound.table().find(publisher, name) != null;
     }
 
-    private static void reportIdle(ReplaySession replay, Origin publisher, String name, long last, Effects out) {
-        if (last > 0) {
-            replay.started(publisher, name, last + 1, last + 1, out);
+    /** Returns whether the positions of a publisher's streams of a topic or pattern are current. */
+    boolean isSettled(Origin publisher, String name) {
+        InboundSource source = inbound.table().source(publisher);
+        return source == null || source.select(name).stream().allMatch(stream -> stream.isOpen() && !stream.isMuted());
+    }
+
+    /** Returns the last known sequence of a stream that is not in the table, or 0. */
+    long idleLast(Origin publisher, String name) {
+        if (isOwn(publisher)) {
+            return local.forgottenLast(name);
+        }
+        InboundSource source = inbound.table().source(publisher);
+        return source == null || source.find(name) != null ? 0 : source.idleLast(name);
+    }
+
+    /** Reports the evicted streams of a publisher that cannot be asked for them. */
+    void reportIdle(ReplaySession replay, Origin publisher, Effects out) {
+        for (String name : StreamName.priorities(replay.topic())) {
+            long last = idleLast(publisher, name);
+            if (last > 0) {
+                replay.started(publisher, name, last + 1, last + 1, out);
+            }
         }
     }
 
     /** Returns a new set of all known publishers, including this member. */
     Set<Origin> publishers() {
-        Set<Origin> known = new HashSet<>();
+        Set<Origin> known = new LinkedHashSet<>();
         known.add(self);
         inbound.table().sources().forEach(source -> known.add(source.origin()));
         return known;
@@ -149,13 +189,19 @@ public final class ReplaySources {
         return isOwn(stream.origin()) ? new BitSet() : topology.repairSources(stream.origin());
     }
 
-    /** Returns whether no source of a stream is linked, although one may reconnect. */
-    boolean isAway(KnownStream stream) {
-        if (isOwn(stream.origin()) || topology.isPartial()) {
+    /**
+     * Returns whether a stream cannot be fetched for now: no source is linked, although one may reconnect, or it is
+     * being resumed, and would take what is fetched for live messages.
+     */
+    boolean isAway(Origin publisher, String name) {
+        if (isOwn(publisher) || topology.isPartial()) {
             return topology.isPartial() && neighbours.isEmpty();
+        } else if (!neighbours.contains(publisher)) {
+            InboundSource source = inbound.table().source(publisher);
+            return source != null && !source.isGone();
         }
-        InboundSource source = inbound.table().source(stream.origin());
-        return !neighbours.contains(stream.origin()) && source != null && !source.isGone();
+        InboundStream stream = inbound.table().find(publisher, name);
+        return stream != null && stream.isMuted();
     }
 
     /** Acquires a permit for a request, or else queues the session and returns false. */
@@ -180,6 +226,10 @@ public final class ReplaySources {
     /** Schedules a session that may be able to advance. */
     void ready(ReplaySession replay) {
         ready.add(replay);
+    }
+
+    boolean hasReady() {
+        return !ready.isEmpty();
     }
 
     /** Returns the next scheduled session, or null. */

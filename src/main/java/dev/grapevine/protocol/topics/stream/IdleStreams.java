@@ -4,7 +4,7 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The last sequences of one publisher's streams that were evicted as idle, so that single-use topic names cost almost
+ * The last sequences of one remote publisher's streams that were evicted as idle, so that single-use topic names cost almost
  * nothing. Two generations keep at least the newest {@code max} entries, and at most twice as many.
  */
 public final class IdleStreams {
@@ -12,7 +12,6 @@ public final class IdleStreams {
     private final int max;
     private Map<String, Long> young = new HashMap<>();
     private Map<String, Long> old = Map.of();
-    private long forgotten;
 
     public IdleStreams(int max) {
         this.max = max;
@@ -21,7 +20,6 @@ public final class IdleStreams {
     /** Records the last sequence of an evicted stream. */
     public void add(String topic, long last) {
         if (young.size() == max) {
-            old.values().forEach(sequence -> forgotten = Math.max(forgotten, sequence));
             old = young;
             young = new HashMap<>();
         }
@@ -32,10 +30,5 @@ public final class IdleStreams {
     public long last(String topic) {
         Long last = young.get(topic);
         return last != null ? last : old.getOrDefault(topic, 0L);
-    }
-
-    /** Returns the highest sequence among the entries that were dropped. */
-    public long forgotten() {
-        return forgotten;
     }
 }

@@ -17,7 +17,7 @@ public abstract class KnownStream {
     private final int index;
     private final long number;
     private final TreeEdges edges;
-    private final RetainedRuns runs = new RetainedRuns();
+    private final RetainedRuns runs;
 
     /** The slots of the neighbours that may not know the current position. */
     final BitSet awaitingDigest = new BitSet();
@@ -41,6 +41,12 @@ public abstract class KnownStream {
      * @param edges this member's links in the publisher's tree
      */
     protected KnownStream(StreamId id, TreeEdges edges) {
+        this(id, edges, new RetainedRuns());
+    }
+
+    /** Creates a stream that already retains messages. */
+    protected KnownStream(StreamId id, TreeEdges edges, RetainedRuns runs) {
+        this.runs = runs;
         this.origin = id.origin();
         this.topic = id.topic();
         this.index = id.index();

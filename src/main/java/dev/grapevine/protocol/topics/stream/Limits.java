@@ -5,7 +5,9 @@ import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.protocol.frame.DisseminationFrame.ChunkRequest;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
+import dev.grapevine.protocol.frame.DisseminationFrame.StreamHistory;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
+import dev.grapevine.protocol.frame.DisseminationFrame.TimeMark;
 import dev.grapevine.protocol.frame.PatternSyntax;
 import dev.grapevine.protocol.frame.StreamName;
 import java.util.List;
@@ -130,7 +132,7 @@ public final class Limits {
     /** The interval between sweeps for idle streams. */
     public static final long IDLE_SWEEP_NANOS = 1_000_000_000L;
 
-    /** A publisher remembers the positions of at least this many evicted streams, and a reader a quarter as many. */
+    /** A publisher keeps this many idle streams, and a reader the positions of at least a quarter as many. */
     public static final int IDLE_STREAMS = 32_768;
 
     /** How many digests repeat a publication before only idle digests do. */
@@ -198,10 +200,16 @@ public final class Limits {
     /** Maximum replay requests in flight; further ones wait. */
     public static final int REPLAY_REQUESTS = 16;
 
-    /** Maximum streams replayed to one subscription; further streams are delivered live only. */
+    /** Maximum queries for history per peer and tick, which stays below the rate at which a peer is banned. */
+    public static final int HISTORY_QUERIES_PER_TICK = 128;
+
+    /** How long a replay waits for a silent member before it reports a gap and goes on with the others. */
+    public static final long REPLAY_PATIENCE_NANOS = 4_000_000_000L;
+
+    /** Maximum streams replayed to one subscription; further streams are delivered live only, after a gap. */
     public static final int REPLAY_STREAMS = 65_536;
 
-    /** Bytes of live messages buffered for a subscription while it catches up with their stream. */
+    /** Bytes of live messages buffered for a subscription that catches up with their stream, and of those fetched ahead. */
     public static final int REPLAY_TAIL_BYTES = 256 << 10;
 
     /** The same limit for all subscriptions together. What does not fit is requested again. */
@@ -287,6 +295,17 @@ public final class Limits {
                 && within(state.start(), state.last() + 1)
                 && within(state.begin(), state.last() + 1)
                 && within(state.retained(), state.last() + 1);
+    }
+
+    public static boolean isHistory(StreamHistory stream) {
+        long previous = 0;
+        for (TimeMark mark : stream.times()) {
+            if (mark.last() <= previous || mark.last() > stream.last()) {
+                return false;
+            }
+            previous = mark.last();
+        }
+        return isName(stream.topic()) && isRange(1, stream.last()) && within(stream.retained(), stream.last() + 1);
     }
 
     private static boolean within(long sequence, long end) {

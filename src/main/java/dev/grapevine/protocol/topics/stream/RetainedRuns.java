@@ -74,6 +74,21 @@ public final class RetainedRuns {
         return low == size ? Long.MAX_VALUE : run(low).first();
     }
 
+    /** Returns whether a message is retained. */
+    public boolean contains(long sequence) {
+        return firstFrom(sequence) == sequence;
+    }
+
+    /** Returns the newest retained sequence, or 0 if there is none. */
+    public long last() {
+        return size == 0 ? 0 : run(size - 1).last();
+    }
+
+    /** Returns when a retained message was added. */
+    public long timeOf(long sequence) {
+        return addedAt(indexOf(sequence));
+    }
+
     /** Appends a run, which must follow all retained ones. */
     public void append(Publications run, long now) {
         if (size == ring.length) {
@@ -198,7 +213,7 @@ public final class RetainedRuns {
     }
 
     private void grow() {
-        Publications[] larger = new Publications[Math.max(8, ring.length * 2)];
+        Publications[] larger = new Publications[Math.max(2, ring.length * 2)];
         long[] times = new long[larger.length];
         for (int i = 0; i < size; i++) {
             larger[i] = run(i);

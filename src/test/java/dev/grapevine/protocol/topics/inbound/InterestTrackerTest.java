@@ -12,13 +12,14 @@ import static dev.grapevine.protocol.topics.Fixture.payloadsOfLength;
 import static dev.grapevine.protocol.topics.Fixture.run;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.protocol.frame.DisseminationFrame.History;
 import dev.grapevine.protocol.frame.DisseminationFrame.Interest;
 import dev.grapevine.protocol.frame.DisseminationFrame.Interest.Kind;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.frame.DisseminationFrame.Pull;
 import dev.grapevine.protocol.frame.DisseminationFrame.Resumed;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamClock;
-import dev.grapevine.protocol.frame.DisseminationFrame.StreamQuery;
+import dev.grapevine.protocol.frame.DisseminationFrame.StreamHistory;
 import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
 import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.Capability;
@@ -244,11 +245,11 @@ class InterestTrackerTest {
         beginResume();
         node.replay(7);
 
-        List<Effect> inFlight = node.receive(3, 3);
-        List<Effect> answered = resumed(2, 4, 3);
-
-        assertThat(List.of(inFlight, answered).stream().flatMap(List::stream))
-                .containsExactly(deliver(ANN, 3, 3), control(ANN, new StreamQuery(ANN, NEWS)));
+        assertThat(node.receive(3, 3)).containsExactly(deliver(ANN, 3, 3));
+        assertThat(node.receive(ANN, new History(1, 0, List.of(new StreamHistory(NEWS, 1, 3, List.of())), 0)))
+                .startsWith(new Effect.ReplayStarted(7, NEWS, ANN, 1, 3));
+        assertThat(node.room(7, 10)).isEmpty();
+        assertThat(resumed(2, 4, 3)).contains(control(ANN, new Pull(ANN, NEWS, 1, 2)));
     }
 
     @Test

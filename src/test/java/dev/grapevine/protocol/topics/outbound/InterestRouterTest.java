@@ -263,15 +263,15 @@ class InterestRouterTest {
     }
 
     @Test
-    void anEvictedStreamLeavesNoMuteBehindAndNoStartForAnEarlierTime() {
+    void anEvictedStreamLeavesNoMuteBehindAndResumesFromWhatItRetains() {
         long time = node.nanos();
         evictNews();
 
         assertThat(receivers(node.publish("new", payloadsOfLength(1, 1)))).containsExactly(ANN, BEN);
         assertThat(send(Kind.MUTE, 2)).containsExactly(critical(ANN, new StreamClock(NEWS, node.nanos())));
-        assertThat(resume(3, time)).containsExactly(resumed(3, 0, 1));
+        assertThat(resume(3, time)).containsExactly(resumed(3, 1, 1));
         node.publish(2, 2);
-        assertThat(resume(4, time)).containsExactly(resumed(4, 0, 2));
+        assertThat(resume(4, time)).containsExactly(resumed(4, 1, 2));
         assertThat(resume(5, time + 1)).containsExactly(resumed(5, 2, 2));
     }
 

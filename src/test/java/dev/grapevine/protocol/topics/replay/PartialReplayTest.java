@@ -6,6 +6,7 @@ import static dev.grapevine.protocol.topics.Fixture.CLE;
 import static dev.grapevine.protocol.topics.Fixture.NEWS;
 import static dev.grapevine.protocol.topics.Fixture.deliver;
 import static dev.grapevine.protocol.topics.Fixture.run;
+import static dev.grapevine.protocol.topics.replay.ReplayEffects.CAUGHT_UP;
 import static dev.grapevine.protocol.topics.replay.ReplayEffects.SUB;
 import static dev.grapevine.protocol.topics.replay.ReplayEffects.WAITS;
 import static dev.grapevine.protocol.topics.replay.ReplayEffects.pull;
@@ -57,7 +58,8 @@ class PartialReplayTest {
         assertThat(node.receive(BEN, told(3, 6))).doesNotContain(WAITS);
         assertThat(node.receive(CLE, told(2, 6))).contains(WAITS);
         assertThat(node.room(SUB, 9)).containsExactly(pull(BEN, 2, 4));
-        assertThat(node.receive(BEN, run(ANN, NEWS, 2, 4))).containsExactly(replayed(ANN, 2, 4), replayed(ANN, 5, 6));
+        assertThat(node.receive(BEN, run(ANN, NEWS, 2, 4)))
+                .containsExactly(replayed(ANN, 2, 4), replayed(ANN, 5, 6), CAUGHT_UP);
     }
 
     @Test
@@ -71,7 +73,8 @@ class PartialReplayTest {
         assertThat(node.receive(BEN, new Unavailable(ANN, NEWS, 2, 3))).containsExactly(pull(CLE, 2, 4));
         assertThat(node.receive(CLE, new Unavailable(ANN, NEWS, 2, 2)))
                 .containsExactly(replayGap(ANN, 2, 2), pull(BEN, 3, 4)[0], pull(BEN, 3, 4)[1]);
-        assertThat(node.receive(BEN, run(ANN, NEWS, 3, 4))).containsExactly(replayed(ANN, 3, 4), replayed(ANN, 5, 6));
+        assertThat(node.receive(BEN, run(ANN, NEWS, 3, 4)))
+                .containsExactly(replayed(ANN, 3, 4), replayed(ANN, 5, 6), CAUGHT_UP);
     }
 
     @Test
@@ -83,7 +86,7 @@ class PartialReplayTest {
         assertThat(node.after(Duration.ofMillis(500))).contains(query(CLE)).doesNotContain(query(BEN));
         assertThat(node.after(Duration.ofMillis(1000))).contains(WAITS).doesNotContain(query(CLE));
 
-        assertThat(node.room(SUB, 9)).containsExactly(replayed(ANN, 5, 6));
+        assertThat(node.room(SUB, 9)).containsExactly(replayed(ANN, 5, 6), CAUGHT_UP);
     }
 
     @Test
@@ -111,14 +114,14 @@ class PartialReplayTest {
         node.receive(BEN, told(5, 6));
         node.receive(CLE, told(5, 6));
 
-        assertThat(node.room(SUB, 9)).containsExactly(replayed(ANN, 5, 6), replayGap(ANN, 7, 6));
+        assertThat(node.room(SUB, 9)).containsExactly(replayed(ANN, 5, 6), replayGap(ANN, 7, 6), CAUGHT_UP);
     }
 
     @Test
     void aStreamThatBeginsEarlierThanWasToldAtFirstGivesNothingTwice() {
         Fixture node = replayingWhatOthersRetain();
         node.room(SUB, 9);
-        assertThat(node.receive(BEN, run(ANN, NEWS, 2, 4))).containsExactly(replayed(ANN, 2, 4));
+        assertThat(node.receive(BEN, run(ANN, NEWS, 2, 4))).containsExactly(replayed(ANN, 2, 4), CAUGHT_UP);
 
         assertThat(node.receive(BEN, run(ANN, NEWS, 1, 6)))
                 .contains(deliver(ANN, 1, 6), replayed(ANN, 5, 6))
@@ -132,7 +135,6 @@ class PartialReplayTest {
         assertThat(node.room(SUB, 9)).containsExactly(pull(BEN, 2, 4));
         assertThat(node.receive(CLE, run(ANN, NEWS, 1, 1))).contains(deliver(ANN, 1, 1));
 
-        assertThat(node.receive(BEN, run(ANN, NEWS, 2, 4))).contains(deliver(ANN, 2, 4));
-        assertThat(node.after(Duration.ofMillis(50))).contains(replayed(ANN, 2, 4));
+        assertThat(node.receive(BEN, run(ANN, NEWS, 2, 4))).contains(deliver(ANN, 2, 4), replayed(ANN, 2, 4));
     }
 }

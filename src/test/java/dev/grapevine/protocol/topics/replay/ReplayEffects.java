@@ -18,6 +18,7 @@ final class ReplayEffects {
 
     static final long SUB = 7;
     static final Effect WAITS = new Effect.ReplayAvailable(SUB);
+    static final Effect CAUGHT_UP = new Effect.ReplayCaughtUp(SUB);
 
     private ReplayEffects() {}
 

@@ -10,6 +10,7 @@ import static dev.grapevine.protocol.topics.Fixture.digest;
 import static dev.grapevine.protocol.topics.Fixture.gap;
 import static dev.grapevine.protocol.topics.Fixture.noted;
 import static dev.grapevine.protocol.topics.Fixture.run;
+import static dev.grapevine.protocol.topics.replay.ReplayEffects.CAUGHT_UP;
 import static dev.grapevine.protocol.topics.replay.ReplayEffects.SUB;
 import static dev.grapevine.protocol.topics.replay.ReplayEffects.WAITS;
 import static dev.grapevine.protocol.topics.replay.ReplayEffects.pull;
@@ -22,12 +23,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.protocol.frame.DisseminationFrame.Announcement;
 import dev.grapevine.protocol.frame.DisseminationFrame.Chunk;
+import dev.grapevine.protocol.frame.DisseminationFrame.History;
+import dev.grapevine.protocol.frame.DisseminationFrame.HistoryQuery;
+import dev.grapevine.protocol.frame.DisseminationFrame.Interest;
 import dev.grapevine.protocol.frame.DisseminationFrame.Publications;
 import dev.grapevine.protocol.frame.DisseminationFrame.Pull;
+import dev.grapevine.protocol.frame.DisseminationFrame.Resumed;
+import dev.grapevine.protocol.frame.DisseminationFrame.StreamHistory;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamQuery;
 import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
 import dev.grapevine.protocol.frame.PathMetrics;
 import dev.grapevine.protocol.frame.StreamName;
+import dev.grapevine.protocol.step.Capability;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.topics.Fixture;
@@ -64,7 +71,7 @@ class ReplayTest {
         assertThat(node.room(SUB, 5)).containsExactly(pull(ANN, 3, 7));
         assertThat(node.receive(3, 7)).containsExactly(replayed(ANN, 3, 7), WAITS);
         assertThat(node.room(SUB, 5)).containsExactly(pull(ANN, 8, 10));
-        assertThat(node.receive(8, 10)).containsExactly(replayed(ANN, 8, 10));
+        assertThat(node.receive(8, 10)).containsExactly(replayed(ANN, 8, 10), CAUGHT_UP);
     }
 
     @Test
@@ -84,14 +91,14 @@ class ReplayTest {
         begun();
 
         assertThat(node.receive(11, 12)).containsExactly(deliver(ANN, 11, 12));
-        assertThat(node.receive(3, 10)).containsExactly(replayed(ANN, 3, 10), replayed(ANN, 11, 12));
+        assertThat(node.receive(3, 10)).containsExactly(replayed(ANN, 3, 10), replayed(ANN, 11, 12), CAUGHT_UP);
     }
 
     @Test
     void itsAnswerIsForItAloneAndNoDuplicate() {
         begun();
 
-        assertThat(node.receive(3, 10)).containsExactly(replayed(ANN, 3, 10));
+        assertThat(node.receive(3, 10)).containsExactly(replayed(ANN, 3, 10), CAUGHT_UP);
         assertThat(node.receive(3, 10)).containsExactly(noted(ProtocolEvent.DUPLICATE_MESSAGE, 8));
     }
 
@@ -101,7 +108,7 @@ class ReplayTest {
 
         assertThat(node.receive(ANN, new Unavailable(ANN, NEWS, 3, 5)))
                 .containsExactly(replayGap(ANN, 3, 5), pull(ANN, 6, 10)[0], pull(ANN, 6, 10)[1]);
-        assertThat(node.receive(6, 10)).containsExactly(replayed(ANN, 6, 10));
+        assertThat(node.receive(6, 10)).containsExactly(replayed(ANN, 6, 10), CAUGHT_UP);
     }
 
     @Test
@@ -145,7 +152,7 @@ class ReplayTest {
             Effect.Deliver large = new Effect.Deliver(NEWS, SELF, sequence, three.subList(0, 1));
             assertThat(node.room(SUB, 9)).containsExactly(new Effect.Replayed(SUB, large), WAITS);
         }
-        assertThat(node.room(SUB, 9)).containsExactly(replayed(SELF, 4, 6));
+        assertThat(node.room(SUB, 9)).containsExactly(replayed(SELF, 4, 6), CAUGHT_UP);
     }
 
     @Test
@@ -174,7 +181,7 @@ class ReplayTest {
         assertThat(node.replay(SUB)).containsExactly(started(SELF, 1, 5), WAITS);
         assertThat(node.room(SUB, 3)).containsExactly(replayed(SELF, 1, 3), WAITS);
         assertThat(node.publish(5, 5)).containsExactly(deliver(SELF, 5, 5));
-        assertThat(node.room(SUB, 3)).containsExactly(replayed(SELF, 4, 5));
+        assertThat(node.room(SUB, 3)).containsExactly(replayed(SELF, 4, 5), CAUGHT_UP);
         assertThat(node.publish(6, 6)).containsExactly(deliver(SELF, 6, 6), replayed(SELF, 6, 6));
     }
 
@@ -203,13 +210,15 @@ class ReplayTest {
     }
 
     @Test
-    void aPublisherThatDoesNotAnswerHoldsUpNoOther() {
+    void aPublisherThatDoesNotAnswerBecomesAGapAndTheOthersGoOn() {
         met();
         node.linkUp(BEN);
         node.receive(BEN, digest(BEN, NEWS, 3, 1, 2));
         assertThat(node.replay(SUB)).containsExactly(query(ANN));
 
-        assertThat(node.after(Duration.ofMillis(500))).containsExactly(control(BEN, new StreamQuery(BEN, NEWS)));
+        assertThat(node.after(Duration.ofMillis(500))).containsExactly(query(ANN));
+        assertThat(node.after(Duration.ofSeconds(4)))
+                .containsExactly(query(ANN), replayGap(ANN, 1, 0), control(BEN, new StreamQuery(BEN, NEWS)));
     }
 
     @Test
@@ -225,7 +234,7 @@ class ReplayTest {
     }
 
     @Test
-    void whatEverybodyWasGivenSinceAndItsPublisherTookWithItIsAGap() {
+    void liveMessagesThatWaitedForTheHistoryOutliveTheirPublisher() {
         begun();
         node.linkUp(BEN);
         node.receive(BEN, digest(BEN, NEWS, 3, 1, 2));
@@ -233,7 +242,7 @@ class ReplayTest {
         node.linkDown(BEN);
         node.memberGone(BEN);
 
-        assertThat(node.receive(3, 10)).startsWith(replayed(ANN, 3, 10)).endsWith(replayGap(BEN, 3, 4));
+        assertThat(node.receive(3, 10)).startsWith(replayed(ANN, 3, 10)).endsWith(replayed(BEN, 3, 4), CAUGHT_UP);
     }
 
     @Test
@@ -244,7 +253,8 @@ class ReplayTest {
 
         Effect others = new Effect.TailLoss(ANN, Map.of(NEWS, 11L), false);
         assertThat(node.unheard(ANN)).containsExactly(others);
-        assertThat(node.after(Duration.ofMillis(50))).containsExactly(replayGap(ANN, 3, 10), replayGap(ANN, 11, 10));
+        assertThat(node.after(Duration.ofMillis(50)))
+                .containsExactly(replayGap(ANN, 3, 10), replayGap(ANN, 11, 10), CAUGHT_UP);
         assertThat(node.unheard(ANN)).containsExactly(others, replayGap(ANN, 11, 10));
     }
 
@@ -255,13 +265,55 @@ class ReplayTest {
         node.linkDown(ANN);
         node.memberGone(ANN);
         node.unheard(ANN);
-        assertThat(node.after(Duration.ofMillis(50))).containsExactly(started(ANN, 11, 11), replayGap(ANN, 1, 0));
+        assertThat(node.after(Duration.ofMillis(50)))
+                .containsExactly(started(ANN, 11, 11), replayGap(ANN, 1, 0), CAUGHT_UP);
 
         node.linkUp(ANN);
 
         assertThat(node.receive(ANN, digest(ANN, NEWS, 11, 3, 10))).containsExactly(query(ANN));
         node.receive(ANN, digest(ANN, NEWS, 11, 3, 10));
         assertThat(node.room(SUB, 100)).containsExactly(pull(ANN, 3, 10));
+    }
+
+    @Test
+    void aPeerOfTheLastReleaseIsProbedForStreamsThatAreNotInTheTable() {
+        String critical = StreamName.critical(NEWS);
+        node.linkUp(ANN, 5);
+
+        assertThat(node.replay(SUB)).containsExactly(probe(NEWS));
+        assertThat(node.receive(ANN, new Resumed(NEWS, 0, 0, 10))).containsExactly(probe(critical));
+        assertThat(node.receive(ANN, new Resumed(critical, 0, 1, 0))).containsExactly(started(ANN, 11, 11), CAUGHT_UP);
+    }
+
+    private static Effect[] probe(String stream) {
+        return new Effect[] {
+            control(ANN, new Interest(stream, Interest.Kind.RESUME, 0, 0)),
+            control(ANN, new Interest(stream, Interest.Kind.CAUGHT_UP, 0, 0))
+        };
+    }
+
+    @Test
+    void queriesForHistoryBeyondTheBudgetOfAPeerFollowOnTheNextTick() {
+        node.linkUp(ANN, Capability.LATEST_VERSION);
+        int asked = 0;
+        for (int subscription = 1; subscription <= 200; subscription++) {
+            asked += node.replay(subscription).size();
+        }
+
+        assertThat(asked).isEqualTo(Limits.HISTORY_QUERIES_PER_TICK);
+        assertThat(node.after(Duration.ofMillis(50))).hasSize(200 - Limits.HISTORY_QUERIES_PER_TICK);
+    }
+
+    @Test
+    void anInvalidHistoryIsRejectedAndOneFromAnotherPeerIsIgnored() {
+        node.linkUp(ANN, Capability.LATEST_VERSION);
+        assertThat(node.replay(SUB)).containsExactly(control(ANN, new HistoryQuery(1, NEWS, 0, 0)));
+        History invalid = new History(1, 0, List.of(new StreamHistory(NEWS, 12, 10, List.of())), 0);
+        History none = new History(1, 0, List.of(), 0);
+
+        assertThat(node.receive(ANN, invalid)).singleElement().isInstanceOf(Effect.Rejected.class);
+        assertThat(node.receive(BEN, none)).isEmpty();
+        assertThat(node.receive(ANN, none)).containsExactly(CAUGHT_UP);
     }
 
     @Test
@@ -324,7 +376,10 @@ class ReplayTest {
 
         assertThat(node.receive(3, 10))
                 .containsExactly(
-                        replayed(ANN, 3, 10), new Effect.Replayed(SUB + 1, (Effect.Deliver) deliver(ANN, 3, 10)));
+                        replayed(ANN, 3, 10),
+                        new Effect.Replayed(SUB + 1, (Effect.Deliver) deliver(ANN, 3, 10)),
+                        CAUGHT_UP,
+                        new Effect.ReplayCaughtUp(SUB + 1));
     }
 
     @Test
@@ -336,6 +391,6 @@ class ReplayTest {
         }
 
         assertThat(node.receive(3, 10))
-                .containsExactly(replayed(ANN, 3, 10), pull(ANN, 11, 13)[0], pull(ANN, 11, 13)[1]);
+                .containsExactly(replayed(ANN, 3, 10), pull(ANN, 11, 13)[0], pull(ANN, 11, 13)[1], CAUGHT_UP);
     }
 }

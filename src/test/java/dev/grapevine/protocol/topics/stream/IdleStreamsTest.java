@@ -16,7 +16,6 @@ import dev.grapevine.protocol.frame.DisseminationFrame.StreamDigest;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamQuery;
 import dev.grapevine.protocol.frame.DisseminationFrame.StreamState;
 import dev.grapevine.protocol.frame.DisseminationFrame.Unavailable;
-import dev.grapevine.protocol.frame.PathMetrics;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.ProtocolEvent;
 import dev.grapevine.protocol.topics.Fixture;
@@ -46,20 +45,32 @@ class IdleStreamsTest {
     }
 
     @Test
-    void whatRestsIsRetainedNoMoreAndGoesOnWhereItWas() {
+    void anIdleStreamKeepsItsMessagesAndItsNumbering() {
         node.linkUp(ANN);
         publishToMany();
         pass(20);
+        assertThat(isActive("t0")).isFalse();
         assertThat(node.receive(ANN, new Pull(SELF, "t0", 2, 3)))
-                .containsExactly(bulk(ANN, new Unavailable(SELF, "t0", 2, 3)));
-        assertThat(node.receive(ANN, new Pull(SELF, "t" + (MANY - 1), 2, 3)))
-                .containsExactly(bulk(ANN, run(SELF, "t" + (MANY - 1), 2, 3)), noted(ProtocolEvent.REPAIR_SERVED, 2));
+                .containsExactly(bulk(ANN, run(SELF, "t0", 2, 3)), noted(ProtocolEvent.REPAIR_SERVED, 2));
         assertThat(node.publish("t0", payloads(4, 4)))
                 .containsExactly(data(ANN, run(SELF, "t0", 4, 4)), new Effect.Deliver("t0", SELF, 4, payloads(4, 4)));
         // Whoever has forgotten it, or never knew it, begins with what came after it had rested.
         assertThat(node.receive(ANN, new StreamQuery(SELF, "t0")))
-                .containsExactly(data(
-                        ANN, new StreamDigest(List.of(new StreamState(SELF, "t0", 4, 4, 4, 4, PathMetrics.NONE)))));
+                .containsExactly(data(ANN, new StreamDigest(List.of(new StreamState(SELF, "t0", 4, 1, 4)))));
+    }
+
+    @Test
+    void aForgottenStreamIsUnavailableAndContinuesAboveItsPositionWhileANewOneStartsAtOne() {
+        node.linkUp(ANN);
+        for (int topic = 0; topic < Limits.IDLE_STREAMS + MANY; topic++) {
+            node.publish("t" + topic, payloads(1, 3));
+        }
+        pass(20);
+
+        assertThat(node.receive(ANN, new Pull(SELF, "t0", 2, 3)))
+                .containsExactly(bulk(ANN, new Unavailable(SELF, "t0", 2, 3)));
+        assertThat(node.publish("t0", payloads(4, 4))).contains(new Effect.Deliver("t0", SELF, 4, payloads(4, 4)));
+        assertThat(node.publish("new", payloads(1, 1))).contains(new Effect.Deliver("new", SELF, 1, payloads(1, 1)));
     }
 
     @Test
@@ -69,15 +80,15 @@ class IdleStreamsTest {
         publishToMany();
         node.linkDown(BEN);
         pass(20);
-        assertThat(isRetained("t0")).isTrue();
+        assertThat(isActive("t0")).isTrue();
         node.linkUp(BEN);
         for (int i = 0; i < 100; i++) {
             node.after(Duration.ofMillis(250));
             node.rest(i % 10 > 0);
         }
-        assertThat(isRetained("t0")).isTrue();
+        assertThat(isActive("t0")).isTrue();
         pass(20);
-        assertThat(isRetained("t1")).isFalse();
+        assertThat(isActive("t1")).isFalse();
     }
 
     @Test
@@ -92,8 +103,8 @@ class IdleStreamsTest {
         assertThat(node.receive(ANN, run(ANN, "t0", 2, 4))).contains(new Effect.Deliver("t0", ANN, 4, payloads(4, 4)));
     }
 
-    private boolean isRetained(String topic) {
-        List<Effect> answer = node.receive(ANN, new Pull(SELF, topic, 2, 3));
-        return answer.contains(bulk(ANN, run(SELF, topic, 2, 3)));
+    /** A reader is owed an active stream from its start, and nothing of an idle one. */
+    private boolean isActive(String topic) {
+        return node.receive(ANN, new StreamQuery(SELF, topic)).contains(data(ANN, digest(SELF, topic, 1, 1, 3)));
     }
 }

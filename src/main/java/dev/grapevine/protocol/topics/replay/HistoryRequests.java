@@ -1,0 +1,150 @@
+package dev.grapevine.protocol.topics.replay;
+
+import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.frame.DisseminationFrame;
+import dev.grapevine.protocol.frame.DisseminationFrame.History;
+import dev.grapevine.protocol.frame.DisseminationFrame.HistoryQuery;
+import dev.grapevine.protocol.frame.DisseminationFrame.Interest;
+import dev.grapevine.protocol.frame.Lane;
+import dev.grapevine.protocol.step.Capability;
+import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.Effects;
+import dev.grapevine.protocol.topics.stream.Limits;
+import dev.grapevine.protocol.topics.stream.Neighbours;
+import dev.grapevine.protocol.topics.stream.Pacer;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Sends the sessions' queries for history within a budget per peer and tick, and repeats them until they are answered. */
+final class HistoryRequests {
+
+    /** One query. Its session is scheduled when the answer arrives. */
+    static final class Request {
+
+        private final long number;
+        private final ReplaySession replay;
+        private final Origin peer;
+        private final List<DisseminationFrame> frames;
+        private int tries;
+        private long sentAt;
+        private long due;
+        private @Nullable History answer;
+        private long answeredAt;
+
+        private Request(long number, ReplaySession replay, Origin peer, List<DisseminationFrame> frames) {
+            this.number = number;
+            this.replay = replay;
+            this.peer = peer;
+            this.frames = frames;
+        }
+
+        @Nullable History answer() {
+            return answer;
+        }
+
+        /** Returns the time of the first attempt. */
+        long sentAt() {
+            return sentAt;
+        }
+
+        long answeredAt() {
+            return answeredAt;
+        }
+
+        boolean isQueued() {
+            return tries == 0;
+        }
+
+        boolean isRepeated() {
+            return tries > 1;
+        }
+
+        /** Returns whether the peer counts as silent. Time in the queue, or in a local pause, is not held against it. */
+        boolean isOverdue(long now) {
+            return tries > 2 && now - sentAt >= Limits.REPLAY_PATIENCE_NANOS;
+        }
+    }
+
+    /** No resume of a muted stream has this number. */
+    static final long PROBE_NUMBER = 0;
+
+    private final Neighbours neighbours;
+    private final Pacer pacer;
+    private final Map<Long, Request> open = new LinkedHashMap<>();
+    private final Map<Origin, Integer> sentInTick = new HashMap<>();
+    private long lastNumber;
+
+    HistoryRequests(Neighbours neighbours, Pacer pacer) {
+        this.neighbours = neighbours;
+        this.pacer = pacer;
+    }
+
+    /** Sends a {@link HistoryQuery}. */
+    Request ask(ReplaySession replay, Origin peer, String name, long page, long from, long now, Effects out) {
+        long number = ++lastNumber;
+        return add(new Request(number, replay, peer, List.of(new HistoryQuery(number, name, page, from))), now, out);
+    }
+
+    /**
+     * Asks a peer without {@link Capability#HISTORY} for the position of a stream. A resume is the only request that it
+     * answers for idle and unknown streams. The caller recognises the answer, and cancels the request.
+     */
+    Request probe(ReplaySession replay, Origin peer, String name, long now, Effects out) {
+        List<DisseminationFrame> frames = List.of(
+                new Interest(name, Interest.Kind.RESUME, PROBE_NUMBER, 0),
+                new Interest(name, Interest.Kind.CAUGHT_UP, PROBE_NUMBER, 0));
+        return add(new Request(++lastNumber, replay, peer, frames), now, out);
+    }
+
+    private Request add(Request request, long now, Effects out) {
+        open.put(request.number, request);
+        send(request, now, out);
+        return request;
+    }
+
+    private boolean send(Request request, long now, Effects out) {
+        if (neighbours.contains(request.peer)) { // otherwise the attempt counts as lost
+            if (sentInTick.merge(request.peer, 1, Integer::sum) > Limits.HISTORY_QUERIES_PER_TICK) {
+                return false;
+            }
+            request.frames.forEach(frame -> out.add(new Effect.Send(request.peer, Lane.CONTROL, frame)));
+        }
+        if (request.tries++ == 0) {
+            request.sentAt = now;
+        }
+        request.due = now + Math.min(request.tries * pacer.failoverNanos(), Limits.MAX_BACKOFF_NANOS);
+        return true;
+    }
+
+    /** Records an answer, and returns the session that awaits it, or null. */
+    @Nullable ReplaySession answered(Origin from, History answer, long now) {
+        Request request = open.get(answer.number());
+        if (request == null || !request.peer.equals(from)) {
+            return null;
+        }
+        open.remove(request.number);
+        request.answer = answer;
+        request.answeredAt = now;
+        return request.replay;
+    }
+
+    void cancel(@Nullable Request request) {
+        if (request != null) {
+            open.remove(request.number);
+        }
+    }
+
+    /** Renews the budgets, and sends what is queued or overdue, and passes on the sessions concerned. */
+    void tick(Consumer<ReplaySession> onSent, long now, Effects out) {
+        sentInTick.clear();
+        for (Request request : open.values()) {
+            if ((request.isQueued() || now - request.due >= 0) && send(request, now, out)) {
+                onSent.accept(request.replay);
+            }
+        }
+    }
+}
