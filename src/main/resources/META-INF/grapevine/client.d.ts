@@ -19,6 +19,8 @@ export interface Options {
   credentials?: RequestCredentials | undefined;
   /** The milliseconds without data after which an attempt is abandoned. Defaults to 40,000. */
   silence?: number | undefined;
+  /** The milliseconds to which the delay between failed attempts grows. Defaults to 30,000. */
+  maxBackoff?: number | undefined;
   /** Called on each change of state, and with `reconnecting` and the cause after each failed attempt. */
   onState?: ((state: State, cause?: unknown) => void) | undefined;
   /** Called when a response has closed the connection for good. By default, the reason is logged. */

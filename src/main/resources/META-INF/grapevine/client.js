@@ -2,7 +2,6 @@
 // It uses fetch, because an EventSource can neither send headers nor see the status of a response.
 
 const DEFAULT_RETRY = 1000;
-const MAX_BACKOFF = 30_000;
 const HEALTHY_AFTER = 5000;
 const MAX_TIMEOUT = 2 ** 31 - 1; // setTimeout fires immediately for a longer delay
 
@@ -48,11 +47,14 @@ class Connection {
   #openedAt;
   #timer; // the watchdog during an attempt, and the backoff between two
 
-  constructor(url, handlers, {cursor, headers, credentials, silence = 40_000, onState, onStop = logStop}) {
-    if (!(silence > 0)) throw new RangeError(`silence must be a positive number of milliseconds, but was ${silence}`);
+  constructor(url, handlers, options) {
+    const {cursor, headers, credentials, silence = 40_000, maxBackoff = 30_000, onState, onStop = logStop} = options;
+    for (const [name, value] of Object.entries({silence, maxBackoff})) {
+      if (!(value > 0)) throw new RangeError(`${name} must be a positive number of milliseconds, but was ${value}`);
+    }
     this.#url = new Request(url, {credentials}).url; // resolved once, since a page can change its location
     this.#handlers = new Map(Object.entries(handlers));
-    this.#options = {headers, credentials, silence, onState, onStop};
+    this.#options = {headers, credentials, silence, maxBackoff, onState, onStop};
     this.#cursor = cursor ?? '';
     globalThis.addEventListener('online', this.#skipBackoff);
     this.#connect();
@@ -133,7 +135,7 @@ class Connection {
     this.#attempt.abort();
     const wasHealthy = this.#state === 'open' && performance.now() - this.#openedAt >= HEALTHY_AFTER;
     this.#failures = wasHealthy ? 0 : this.#failures + 1;
-    this.#schedule(Math.max(this.#retry, backoff(this.#failures)), () => this.#connect());
+    this.#schedule(Math.max(this.#retry, backoff(this.#failures, this.#options.maxBackoff)), () => this.#connect());
     this.#setState('reconnecting', cause);
   }
 
@@ -202,8 +204,8 @@ function stopReason({type, status, ok, headers}) {
 }
 
 /** Zero after a healthy connection, since the server's retry has its own jitter. */
-function backoff(failures) {
-  return failures === 0 ? 0 : Math.min(1000 * 2 ** failures, MAX_BACKOFF) * (1 + Math.random()) / 2;
+function backoff(failures, max) {
+  return failures === 0 ? 0 : Math.min(1000 * 2 ** failures, max) * (1 + Math.random()) / 2;
 }
 
 /** An error of the page must not end the stream, or the reconnect could deliver the same event again. */

@@ -86,6 +86,7 @@ connect('/api/events', {
   })
 }, {
   silence: 5000,
+  maxBackoff: 3000, // so that a restarted instance is seen promptly
   onState: name => {
     if (name !== 'open') state('lost');
   }

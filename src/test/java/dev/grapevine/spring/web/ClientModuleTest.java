@@ -25,6 +25,7 @@ import org.springframework.web.reactive.config.EnableWebFlux;
 class ClientModuleTest {
 
     private static final Path SOURCE = Path.of("src/main/resources/META-INF/grapevine/client.js");
+    private static final HttpClient HTTP = HttpClient.newHttpClient();
 
     @EnableAutoConfiguration
     static class App {}
@@ -32,8 +33,6 @@ class ClientModuleTest {
     @EnableAutoConfiguration
     @EnableWebFlux
     static class CustomWebFluxApp {}
-
-    private final HttpClient http = HttpClient.newHttpClient();
 
     @Test
     void webFluxServesTheModuleBelowItsBasePath() throws Exception {
@@ -67,7 +66,7 @@ class ClientModuleTest {
                 .accepts(hints);
     }
 
-    private void assertServed(ConfigurableApplicationContext app, String path) throws Exception {
+    static void assertServed(ConfigurableApplicationContext app, String path) throws Exception {
         String etag = "W/\"" + DigestUtils.md5DigestAsHex(Files.readAllBytes(SOURCE)) + '"';
 
         HttpResponse<String> upgraded = get(app, path, "W/\"of-an-older-version\"");
@@ -80,14 +79,15 @@ class ClientModuleTest {
         assertThat(get(app, path, etag).statusCode()).isEqualTo(304);
     }
 
-    private HttpResponse<String> get(ConfigurableApplicationContext app, String path, String etag) throws Exception {
+    private static HttpResponse<String> get(ConfigurableApplicationContext app, String path, String etag)
+            throws Exception {
         URI uri = URI.create("http://127.0.0.1:" + app.getEnvironment().getProperty("local.server.port") + path);
-        return http.send(
+        return HTTP.send(
                 HttpRequest.newBuilder(uri).header("If-None-Match", etag).build(),
                 HttpResponse.BodyHandlers.ofString());
     }
 
-    private static ConfigurableApplicationContext start(Class<?> app, WebApplicationType type, String... properties) {
+    static ConfigurableApplicationContext start(Class<?> app, WebApplicationType type, String... properties) {
         return new SpringApplicationBuilder(app)
                 .web(type)
                 .properties(

@@ -8,9 +8,8 @@ import dev.grapevine.codec.Codecs;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.samples.live.ScriptedServer.Exchange;
 import dev.grapevine.spring.GrapevineJson;
-import dev.grapevine.spring.web.BrowserStream;
 import dev.grapevine.spring.web.BrowserStreams;
-import dev.grapevine.spring.web.MapEntry;
+import dev.grapevine.spring.web.MergedStream;
 import dev.grapevine.topic.Topic;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -91,27 +90,35 @@ class BrowserClientTest {
     }
 
     @Test
-    void aTopicAndAMapOfARealApplicationResumeFromTheCursorOfAnEarlierConnection() {
+    void mergedStreamsOfARealApplicationStartAtARenderedCursorAndResume() {
         App real = app.getBean(App.class);
         real.stock.put("apple", new Item(3)).block(TIMEOUT);
-        run("""
-                url = '/events';
-                window.handlers = {news: record('news'), ...mapHandlers(map => window.stock = JSON.stringify([...map]), 'stock')};
-                start(handlers)""");
-        awaitValue("window.stock", "[[\"apple\",{\"count\":3}]]");
-        awaitValue("connection.cursor !== ''", true);
+        String cursor = real.merged.cursor().block(TIMEOUT);
         real.news.publish(" 1\n\"é\"").block(TIMEOUT);
+        browser.executeScript("""
+                url = '/events';
+                window.handlers = {
+                  news: record('news'),
+                  orders: json(order => log.push(`order ${order.count}`)),
+                  ...mapHandlers(map => window.stock = JSON.stringify([...map]), 'stock')
+                };
+                start(handlers, {cursor: arguments[0]})""", cursor);
         expect("open", "news  1\n\"é\"");
+        awaitValue("window.stock", "[[\"apple\",{\"count\":3}]]");
+        real.orders.publish(new Item(1)).block(TIMEOUT);
+        expect("order 1");
         real.stock.remove("apple").block(TIMEOUT);
         awaitValue("stock", "[]");
 
         run("connection.close()");
-        real.news.publish("missed").block(TIMEOUT);
+        real.orders.publish(new Item(2)).block(TIMEOUT);
         real.stock.put("pear", new Item(4)).block(TIMEOUT);
         run("start(handlers, {cursor: connection.cursor})");
 
-        expect("closed", "open", "news missed");
+        expect("closed", "open", "order 2");
         awaitValue("stock", "[[\"pear\",{\"count\":4}]]");
+        real.news.publish("last").block(TIMEOUT);
+        expect("news last");
     }
 
     @Test
@@ -190,6 +197,18 @@ class BrowserClientTest {
 
         expect("reconnecting");
         assertThat(list("delays()")).containsExactly(22_500L);
+    }
+
+    @Test
+    void maxBackoffLimitsTheDelay() throws Exception {
+        run("start({}, {maxBackoff: 3000})");
+        server.accept().abort();
+        expect("reconnecting");
+
+        retry().abort();
+
+        expect("reconnecting");
+        assertThat(list("delays()")).containsExactly(1500L);
     }
 
     @Test
@@ -462,14 +481,17 @@ class BrowserClientTest {
     static class App {
         private final Topic<String> news;
         private final ReplicatedMap<String, Item> stock;
-        private final BrowserStream<String> newsStream;
-        private final BrowserStream<MapEntry<String, Item>> stockStream;
+        private final Topic<Item> orders;
+        private final MergedStream merged;
 
         App(Grapevine grapevine, GrapevineJson json, BrowserStreams streams) {
             news = grapevine.topic("news", Codecs.utf8());
             stock = grapevine.map("stock", json.codec(Item.class));
-            newsStream = streams.of(news).named("news");
-            stockStream = streams.of(stock).named("stock");
+            orders = grapevine.topic("orders", json.codec(Item.class));
+            merged = streams.merge(
+                    streams.of(news).named("news"),
+                    streams.of(orders).named("orders"),
+                    streams.of(stock).named("stock"));
         }
 
         @GetMapping(path = "/page", produces = MediaType.TEXT_HTML_VALUE)
@@ -484,7 +506,7 @@ class BrowserClientTest {
 
         @GetMapping("/events")
         Flux<ServerSentEvent<?>> events(ServerWebExchange exchange) {
-            return newsStream.events(exchange, stockStream.events(exchange));
+            return merged.events(exchange);
         }
     }
 }
