@@ -214,7 +214,7 @@ public final class BrowserStream<T> {
     Flux<StreamEvent<T>> openMerged(@Nullable String id, Supplier<ConnectionIds> ids) {
         return Flux.deferContextual(context -> {
             StreamMerger merger = context.getOrDefault(StreamMerger.class, null);
-            return open(id, merger == null ? ids.get() : merger.ids(), merger);
+            return open(id, merger == null ? ConnectionIds.of(context, ids) : merger.ids(), merger);
         });
     }
 

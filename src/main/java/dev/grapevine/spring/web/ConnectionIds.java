@@ -5,9 +5,11 @@ import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
+import reactor.util.context.ContextView;
 
 /**
  * Tells the cursors of one connection's topics apart in its event ids.
@@ -22,6 +24,11 @@ final class ConnectionIds {
 
     private final Set<String> tags = new HashSet<>();
     private volatile boolean isShared;
+
+    /** Returns the instance that a response of Spring MVC has put into the context, or else the given one. */
+    static ConnectionIds of(ContextView context, Supplier<ConnectionIds> otherwise) {
+        return context.<ConnectionIds>getOrEmpty(ConnectionIds.class).orElseGet(otherwise);
+    }
 
     /** Returns the tag of a stream that resumes from an id. Streams of the same name are numbered in order. */
     synchronized String claim(@Nullable String name, @Nullable String id) {

@@ -64,7 +64,8 @@ final class NonBlockingResponse extends HttpServletResponseWrapper
                 .<T>dematerialize()
                 .takeUntilOther(failed.asMono())
                 .takeUntilOther(deadline.asMono().flatMap(time -> time))
-                .contextWrite(context -> context.put(StalledResponseCloser.Response.class, this));
+                .contextWrite(Context.of(
+                        StalledResponseCloser.Response.class, this, ConnectionIds.class, new ConnectionIds()));
     }
 
     @Override

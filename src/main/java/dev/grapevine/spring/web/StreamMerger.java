@@ -58,7 +58,7 @@ final class StreamMerger {
             if (context.hasKey(StreamMerger.class)) { // the enclosing merge composes the ids
                 return context.get(StreamMerger.class).interleave(streams, others);
             }
-            StreamMerger merger = new StreamMerger(ids.get(), timer);
+            StreamMerger merger = new StreamMerger(ConnectionIds.of(context, ids), timer);
             return merger.interleave(streams, others)
                     .map(event -> {
                         String id = merger.advance(idOf.apply(event));

@@ -127,6 +127,24 @@ class BrowserStreamsTomcatTest {
         assertThat(get("/failing").statusCode()).isEqualTo(500);
     }
 
+    @Test
+    void aPlainMergeResetsTheStreamThatItsIdDoesNotCover() throws Exception {
+        start();
+        String id = get("/plain")
+                .body()
+                .filter(line -> line.startsWith("id:"))
+                .skip(1)
+                .findFirst()
+                .orElseThrow()
+                .replaceFirst("id: ?", "");
+
+        assertThat(get("/plain", "Last-Event-ID", id)
+                        .body()
+                        .filter(line -> line.startsWith("event:"))
+                        .limit(3))
+                .anyMatch(line -> line.endsWith("reset"));
+    }
+
     private void start(String... properties) {
         app = new SpringApplicationBuilder(App.class)
                 .web(WebApplicationType.SERVLET)
@@ -202,6 +220,12 @@ class BrowserStreamsTomcatTest {
         ResponseEntity<Flux<ServerSentEvent<?>>> both(
                 @RequestHeader(name = "Last-Event-ID", required = false) @Nullable String id) {
             return ResponseEntity.ok().header("X-Page", "both").body(both.events(id));
+        }
+
+        @GetMapping("/plain")
+        Flux<ServerSentEvent<String>> plain(
+                @RequestHeader(name = "Last-Event-ID", required = false) @Nullable String id) {
+            return Flux.merge(news.events(id), news.named("copy").events(id));
         }
 
         @GetMapping("/own")
