@@ -210,8 +210,7 @@ class InterestRoutingTest {
         cluster.advance(Duration.ofSeconds(1));
         cluster.await(toEachRoom(rooms, 1), PATIENCE);
         cluster.advance(Duration.ofSeconds(30));
-        assertThat(ObjectGraph.sizes(cluster.node(1)))
-                .containsEntry("InboundSource.streams", (long) Limits.ACTIVE_STREAMS);
+        assertThat(ObjectGraph.sizes(cluster.node(1))).containsEntry("new InboundStream", (long) Limits.ACTIVE_STREAMS);
 
         List<Object> received = collectRooms();
         cluster.await(toEachRoom(rooms, 1), PATIENCE);
