@@ -15,7 +15,7 @@ class ChurnTest {
     private static final Duration RETENTION = Duration.ofMinutes(15);
 
     /** Remembered by number and not by time: the 256 members that went last, and their streams. */
-    private static final String OF_THE_GONE = "Inbound[ST].*|DeadMembers.*|Departed.*"
+    private static final String OF_THE_GONE = "Inbound[ST].*|(new )?StreamIndex.*|DeadMembers.*|Departed.*"
             + "|new (InboundS.*|Holes|ReorderBuffer|RepairRound|RetainedRuns|TreeEdges|BitSet|Origin)";
 
     private final ChurnSimulation churn = new ChurnSimulation(
