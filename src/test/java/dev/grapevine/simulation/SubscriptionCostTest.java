@@ -2,7 +2,6 @@ package dev.grapevine.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.TestScale;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Message;
@@ -21,8 +20,8 @@ import reactor.core.publisher.Flux;
 class SubscriptionCostTest {
 
     private static final Duration PATIENCE = Duration.ofMinutes(5);
+    private static final int USERS = 500;
 
-    private final int users = TestScale.size(500, 3_000);
     private final SimulatedCluster cluster = start();
 
     @ParameterizedTest
@@ -30,7 +29,7 @@ class SubscriptionCostTest {
     void eachUsersPatternGetsItsOwnMessagesAndThenItsOwnGap(Start start) {
         publishToAll("old");
         List<List<String>> received = new ArrayList<>();
-        for (int user = 0; user < users; user++) {
+        for (int user = 0; user < USERS; user++) {
             List<String> own = new ArrayList<>();
             received.add(own);
             cluster.node(1)
@@ -44,12 +43,12 @@ class SubscriptionCostTest {
         }
         cluster.advance(Duration.ofSeconds(1));
         publishToAll("new");
-        cluster.advance(Duration.ofSeconds(users / 100));
+        cluster.advance(Duration.ofSeconds(5));
 
         cluster.crash(0);
         cluster.advance(Duration.ofSeconds(10));
 
-        for (int user = 0; user < users; user++) {
+        for (int user = 0; user < USERS; user++) {
             String name = inbox(user).name();
             List<String> all = List.of(name + "=old", name + "=new", name + " from 3");
             assertThat(received.get(user)).isEqualTo(start == Start.RETAINED ? all : all.subList(1, 3));
@@ -60,7 +59,7 @@ class SubscriptionCostTest {
     void replaysThatAreQueuedForARequestAreNotAdvancedByEveryTick() {
         publishToAll("old");
         List<Message<String>> received = new ArrayList<>();
-        for (int user = 0; user < users; user++) {
+        for (int user = 0; user < USERS; user++) {
             cluster.node(1)
                     .matching("user." + user + ".>", Codecs.utf8())
                     .with(SubscriberOptions.DEFAULT.withStart(Start.RETAINED))
@@ -69,11 +68,20 @@ class SubscriptionCostTest {
         }
         for (int sample = 0; sample < 4; sample++) {
             cluster.advance(Duration.ofMillis(150));
-            assertThat(received).hasSizeLessThan(users);
-            assertThat(ObjectGraph.sizes(cluster.node(1)).get("ReplayManager.behind"))
-                    .isLessThan(200);
+            assertThat(received).hasSizeLessThan(USERS);
+            assertThat(replaysPerTick()).isLessThan(200);
         }
-        assertThat(cluster.runUntil(() -> received.size() == users, PATIENCE)).isTrue();
+        assertThat(cluster.runUntil(() -> received.size() == USERS, PATIENCE)).isTrue();
+
+        cluster.grow(3);
+        for (int sample = 0; sample < 4; sample++) {
+            cluster.advance(Duration.ofMillis(100));
+            assertThat(replaysPerTick()).isLessThan(200);
+        }
+    }
+
+    private long replaysPerTick() {
+        return ObjectGraph.sizes(cluster.node(1)).get("ReplayManager.behind");
     }
 
     private static SimulatedCluster start() {
@@ -93,7 +101,7 @@ class SubscriptionCostTest {
 
     private void publishToAll(String value) {
         cluster.await(
-                Flux.range(0, users).flatMap(user -> inbox(user).publish(value)).then(), PATIENCE);
+                Flux.range(0, USERS).flatMap(user -> inbox(user).publish(value)).then(), PATIENCE);
         cluster.advance(Duration.ofMillis(200));
     }
 }

@@ -45,7 +45,7 @@ public final class ReplayManager {
     /** The other members, and the peers that are still linked after they left. */
     private final Set<Origin> members = new LinkedHashSet<>();
 
-    /** The sessions that a tick advances: those that have not caught up, unless they wait for the request budget. */
+    /** The sessions that a tick advances: those that have not caught up, unless they are queued for a request. */
     private final Set<ReplaySession> behind = new LinkedHashSet<>();
 
     /** The sessions that wait for a response, rather than for their subscriber. */
@@ -289,7 +289,7 @@ public final class ReplayManager {
     public void proceed(long now, Effects out) {
         for (ReplaySession next = sources.nextReady(); next != null; next = sources.nextReady()) {
             next.proceed(now, out);
-            if (next.hasCaughtUp() || sources.isDeferred(next) || next.survey().isQueued()) {
+            if (next.hasCaughtUp() || sources.isDeferred(next) || next.isQueued()) {
                 behind.remove(next);
             } else {
                 behind.add(next);

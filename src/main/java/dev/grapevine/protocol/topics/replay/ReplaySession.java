@@ -314,6 +314,11 @@ final class ReplaySession {
         cursor.reportUnheard(out);
     }
 
+    /** Returns whether nothing can advance before a queued query is sent, which schedules this session. */
+    boolean isQueued() {
+        return survey.isQueued() || (merge == null && behind.isEmpty() && survey.isOnlyQueued());
+    }
+
     /** Returns whether all members have answered, and all streams have caught up. */
     boolean hasCaughtUp() {
         return merge == null && behind.isEmpty() && !survey.isWaiting();

@@ -106,9 +106,9 @@ public final class ReplaySources {
         return isTaken;
     }
 
-    /** Returns whether a session is scheduled as soon as there is a request budget. */
+    /** Returns whether a session is scheduled as soon as there is a request budget or a permit, and needs no tick. */
     boolean isDeferred(ReplaySession replay) {
-        return deferred.contains(replay);
+        return deferred.contains(replay) || (waiting.contains(replay) && !replay.isWaiting());
     }
 
     long retryNanos() {
@@ -216,7 +216,11 @@ public final class ReplaySources {
 
     void releasePermit() {
         inFlight--;
-        if (!waiting.isEmpty()) {
+        offerPermit();
+    }
+
+    private void offerPermit() {
+        if (inFlight < Limits.REPLAY_REQUESTS && !waiting.isEmpty()) {
             ReplaySession next = waiting.iterator().next();
             waiting.remove(next);
             ready.add(next);
@@ -234,6 +238,9 @@ public final class ReplaySources {
 
     /** Returns the next scheduled session, or null. */
     @Nullable ReplaySession nextReady() {
+        if (ready.isEmpty()) {
+            offerPermit(); // the session that was offered it last may not have needed it
+        }
         if (ready.isEmpty()) {
             return inbound.allowance().isEmpty() ? null : deferred.pollFirst();
         }

@@ -85,6 +85,11 @@ final class ReplaySurvey {
         return awaited.stream().anyMatch(MemberInquiry::isQueued);
     }
 
+    /** Returns whether nothing remains but queries that have yet to be sent, as after a member has joined. */
+    boolean isOnlyQueued() {
+        return !isGathering && awaited.isEmpty() && open.values().stream().allMatch(MemberInquiry::isQueued);
+    }
+
     boolean isWaiting() {
         return isGathering || !open.isEmpty() || !awaited.isEmpty();
     }
