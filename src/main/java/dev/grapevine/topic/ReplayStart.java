@@ -7,7 +7,8 @@ import dev.grapevine.membership.Origin;
  *
  * @param publisher the publisher
  * @param priority the priority
- * @param first the sequence number of the first replayed message; earlier ones are no longer retained
+ * @param first the sequence number of the first replayed message; earlier ones are no longer retained. If the
+ *     publisher has forgotten the topic, some of those numbers may never have been used
  * @param live the sequence number at which a subscription from {@link Start#NOW} would have started. It equals
  *     {@code first} if nothing is replayed
  */

@@ -151,8 +151,8 @@ public interface Topic<T> {
     /**
      * Returns a view of this topic with the given start position: {@code topic.from(Start.RETAINED).messages()}.
      *
-     * <p>With {@link Start#RETAINED}, a subscriber first receives the messages that each publisher still retains. A
-     * subscriber that is slower than the publishers never catches up, and receives gaps. See
+     * <p>With {@link Start#RETAINED}, a subscriber first receives the messages that the publishers still retain, in the
+     * order of publication. A subscriber that is slower than the publishers never catches up, and receives gaps. See
      * {@code docs/topics.md#replay-retained-messages}.
      *
      * @param start the start position of subscriptions

@@ -48,7 +48,6 @@ final class ReplayCursor {
     private final String name;
     private final ReplaySources sources;
     private final ReplayFetcher pull;
-    private final long startsNow;
 
     /** The newest live messages, so that the last step needs no request. */
     private final ReplayCache tail;
@@ -60,6 +59,8 @@ final class ReplayCursor {
     private @Nullable ReplayStartFinder seek;
 
     private @Nullable PublicationTimes times;
+
+    private long startsNow;
 
     /** The first sequence of the replay; 0 until it is known. */
     private long begin;
@@ -125,6 +126,11 @@ final class ReplayCursor {
         reportedLast = history.last();
         if (times == null) {
             times = published;
+        }
+        Long oldest = published == null ? null : published.earliest(1);
+        if (next == 1 && startsNow == 1 && oldest != null && replay.isHistory(oldest)) {
+            startsNow = reportedLast + 1; // it only looked new, because the local table had refused or forgotten it
+            next = 0;
         }
     }
 

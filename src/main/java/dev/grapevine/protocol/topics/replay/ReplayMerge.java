@@ -41,7 +41,6 @@ final class ReplayMerge {
     private final Set<Origin> silent = new HashSet<>();
     private @Nullable Turn current;
     private long arrivals;
-    private boolean hasEndedHistory;
 
     ReplayMerge(ReplaySession replay) {
         this.replay = replay;
@@ -49,7 +48,7 @@ final class ReplayMerge {
 
     void add(ReplayCursor cursor) {
         turns.add(new Turn(cursor, ReplayCursor.UNTIMED, arrivals++));
-        if (!hasEndedHistory) {
+        if (!replay.hasEndedHistory()) {
             withHistory.add(cursor); // its publisher may have yet to report some
         }
     }
@@ -66,8 +65,7 @@ final class ReplayMerge {
         while (canProceed) {
             current = current != null ? current : turns.poll();
             canProceed = current != null && serve(current, now, out);
-            if (withHistory.isEmpty() && !hasEndedHistory) {
-                hasEndedHistory = true;
+            if (withHistory.isEmpty() && !replay.hasEndedHistory()) {
                 replay.endHistory(out);
             }
         }

@@ -50,6 +50,7 @@ final class ReplaySession {
     private @Nullable ReplayMerge merge = new ReplayMerge(this);
     private int demand;
     private boolean awaitsDemand;
+    private boolean hasEndedHistory;
 
     ReplaySession(long subscription, String topic, ReplaySources sources, long now) {
         this.subscription = subscription;
@@ -73,6 +74,11 @@ final class ReplaySession {
 
     long sinceStart(long time) {
         return time - startedAt;
+    }
+
+    /** Returns whether a message of this publication time can still be reported as history. */
+    boolean isHistory(long time) {
+        return !hasEndedHistory && sinceStart(time) < 0;
     }
 
     /** Queues a stream that has history; {@code startsNow} is where a live subscription would start. */
@@ -263,7 +269,12 @@ final class ReplaySession {
         out.add(new Effect.ReplayGap(subscription, gap));
     }
 
+    boolean hasEndedHistory() {
+        return hasEndedHistory;
+    }
+
     void endHistory(Effects out) {
+        hasEndedHistory = true;
         out.add(new Effect.ReplayCaughtUp(subscription));
     }
 
