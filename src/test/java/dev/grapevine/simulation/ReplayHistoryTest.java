@@ -18,12 +18,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** What a replay delivers and reports across publishers, idle topics and full tables. */
@@ -180,6 +182,26 @@ class ReplayHistoryTest {
                 .endsWith(CAUGHT_UP);
         cluster.advance(SOON);
         assertThat(seen).endsWith(CAUGHT_UP, start(cluster, 1, 2), "early");
+    }
+
+    @Test
+    void backpressureHoldsPublishersBackWhileASilentMemberDelaysTheHistory() {
+        SimulatedCluster cluster = start(builder(3, 1)
+                .settings(NodeSettings.DEFAULT.withDissemination(topics -> topics.withRetainedBytes(8 << 20))));
+        cluster.partition(Set.of(0), Set.of(2));
+        List<Long> sequences = new ArrayList<>();
+        topic(cluster, 2, "room")
+                .with(SubscriberOptions.DEFAULT.withStart(Start.RETAINED).withBackpressure(Duration.ofSeconds(30)))
+                .messages()
+                .subscribe(message -> sequences.add(message.sequence()));
+        cluster.advance(Duration.ofMillis(100));
+
+        topic(cluster, 1, "room")
+                .publishAll(Flux.just("x".repeat(20_000)).repeat(599))
+                .subscribe();
+        cluster.advance(Duration.ofSeconds(15));
+
+        assertThat(sequences).hasSize(600).isSorted();
     }
 
     @Test

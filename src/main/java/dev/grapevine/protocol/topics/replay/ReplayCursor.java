@@ -142,11 +142,12 @@ final class ReplayCursor {
         }
     }
 
-    /** Buffers a live delivery. */
-    void delivered(Effect.Deliver messages, long now) {
+    /** Buffers a live delivery, and returns whether all that wait are still buffered. */
+    boolean delivered(Effect.Deliver messages, long now) {
         Publications run = new Publications(origin, name, messages.first(), messages.payloads());
         tail.push(run, now);
         liveLast = run.last();
+        return tail.runs().first() <= Math.max(next, startsNow);
     }
 
     /** Records a live gap. Its messages are requested like any others. */

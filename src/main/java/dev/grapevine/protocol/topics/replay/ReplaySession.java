@@ -163,7 +163,9 @@ final class ReplaySession {
         long first = messages.first();
         ReplayCursor cursor = cursorFor(stream, first);
         if (cursor != null) {
-            cursor.delivered(messages, now);
+            if (!cursor.delivered(messages, now)) {
+                awaitDemand(out); // makes a subscriber with backpressure pause the publishers
+            }
             return;
         }
         Range rest = takeLive(stream, first, first + messages.payloads().size() - 1);
