@@ -349,14 +349,14 @@ class BrowserStreamsTest {
     }
 
     @Test
-    void aMessageOfATopicThatBecameIdleIsNotLostSilently() {
+    void aMessageOfATopicThatBecameIdleIsReplayed() {
         Browser<String> browser = site.open(room(0));
         browser.disconnect();
         site.publish(site.topic(2, "room"), "a");
         makeRoomIdle();
         site.connect(browser, room(1));
         cluster.advance(LONG);
-        assertThat(browser.seen()).containsExactly(RESET);
+        assertThat(browser.seen()).containsExactly("a");
     }
 
     @Test
