@@ -237,9 +237,7 @@ class LivePageTest {
         await("its own line and the missed one", () -> lines().containsAll(
                         List.of("Here again.", "Said while the second was down.")));
         assertThat(lines()).hasSize(5).doesNotHaveDuplicates();
-        assertThat(texts("#lines .gap"))
-                .as("the instance is younger than the page")
-                .isNotEmpty();
+        await("the reset for the killed publisher", () -> !texts("#lines .gap").isEmpty());
         shoot("own-instance-back", "light");
     }
 
