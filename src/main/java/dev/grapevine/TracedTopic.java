@@ -88,6 +88,11 @@ record TracedTopic<T>(Topic<T> topic, GrapevineTracing tracing, Function<T, Enve
     }
 
     @Override
+    public <U> Topic<U> withCodec(Codec<U> codec) {
+        return of(topic.withCodec(codec), tracing);
+    }
+
+    @Override
     public Topic<Envelope<T>> envelopes() {
         return new TracedTopic<>(topic.envelopes(), tracing, outer -> {
             Envelope<T> inner = split.apply(outer.value());

@@ -90,6 +90,18 @@ public interface Topic<T> {
     }
 
     /**
+     * Returns a view of this topic with another codec, such as {@code Codecs.bytes()} to forward payloads unchanged.
+     *
+     * @param codec the codec, which must understand the topic's payloads
+     * @param <U> its value type
+     * @return a view of the same topic, with the same subscriber options
+     * @throws UnsupportedOperationException if this is a third-party implementation that does not override this method
+     */
+    default <U> Topic<U> withCodec(Codec<U> codec) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support other codecs");
+    }
+
+    /**
      * Publishes all values of a source in order, with backpressure.
      *
      * <p>Values are requested only as capacity becomes available, so a fast source is slowed to the rate that the

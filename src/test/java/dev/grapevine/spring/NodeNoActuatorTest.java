@@ -71,6 +71,7 @@ class NodeNoActuatorTest {
                             "grapevineSharedEvents",
                             "grapevineSharedTypes",
                             "grapevineStreamsLifecycle",
+                            "grapevineStreamsReadiness",
                             "grapevineStreamThreads",
                             "grapevineTracing",
                             "grapevineTransportLifecycle",

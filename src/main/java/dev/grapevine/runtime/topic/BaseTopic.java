@@ -49,6 +49,11 @@ public interface BaseTopic<T> extends Topic<T> {
     }
 
     @Override
+    default <U> Topic<U> withCodec(Codec<U> codec) {
+        return channel().view(Objects.requireNonNull(codec, "codec"), options());
+    }
+
+    @Override
     default Mono<Void> publish(T value, Priority priority) {
         return channel().publish(codec(), value, priority);
     }

@@ -66,6 +66,11 @@ record RestartableTopic<T>(NodeScoped<Topic<T>> topic) implements Topic<T> {
     }
 
     @Override
+    public <U> Topic<U> withCodec(Codec<U> codec) {
+        return new RestartableTopic<>(topic.then(now -> now.withCodec(codec)));
+    }
+
+    @Override
     public Topic<Envelope<T>> envelopes() {
         return new RestartableTopic<>(topic.then(Topic::envelopes));
     }

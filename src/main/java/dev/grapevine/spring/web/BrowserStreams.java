@@ -227,6 +227,11 @@ public final class BrowserStreams {
         formatter.leaveLineBreaksToEncoder();
     }
 
+    /** Completes once the declared topics have their history, or the streams have stopped. */
+    synchronized Mono<Void> filled() {
+        return running.isDisposed() ? Mono.empty() : feeds.asMono().flatMap(FeedRegistry::filled);
+    }
+
     StreamCounts counts() {
         return counts;
     }

@@ -1,5 +1,6 @@
 package dev.grapevine.spring.web;
 
+import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.topic.Priority;
 import java.util.List;
@@ -10,15 +11,15 @@ import org.jspecify.annotations.Nullable;
  *
  * @param items in the buffer's order
  */
-record BufferCopy<T>(ReplayBuffer.Lineage lineage, long horizon, List<Stream> streams, List<Item<T>> items) {
+record BufferCopy(ReplayBuffer.Lineage lineage, long horizon, List<Stream> streams, List<Item> items) {
 
     /** The state of a {@link ReplayBuffer.Stream}. */
     record Stream(Origin publisher, Priority priority, long evicted, long departedAt, long lostAt) {}
 
-    /** A message, or a gap if there is no value. It names its stream by the position in the copy. */
-    record Item<T>(
+    /** A message, or a gap if there is no payload. It names its stream by the position in the copy. */
+    record Item(
             int stream,
             long sequence,
             long arrival,
-            @Nullable T value) {}
+            @Nullable Bytes payload) {}
 }

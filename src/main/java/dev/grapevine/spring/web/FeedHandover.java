@@ -17,6 +17,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -34,10 +35,10 @@ final class FeedHandover {
     private static final String SERVICE = "grapevine.streams";
 
     /** How long a peer may be silent. */
-    private static final Duration PEER_TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration PEER_TIMEOUT = Duration.ofSeconds(5);
 
     /** How long clients wait for a copy. */
-    private static final Duration COPY_TIMEOUT = Duration.ofSeconds(15);
+    private static final Duration COPY_TIMEOUT = Duration.ofSeconds(30);
 
     /** A member that left before this one joined still publishes to the others, for as long as its shutdown lasts. */
     private static final Duration FOLLOW_UP = Duration.ofSeconds(90);
@@ -54,19 +55,19 @@ final class FeedHandover {
         this.scheduler = scheduler;
     }
 
-    /** Answers other instances until it is disposed. The reply is empty if there is no open feed of that name. */
+    /** Answers other instances until it is disposed. The reply is empty if there is no open feed of the topic. */
     Disposable serve(Function<String, @Nullable TopicFeed<?>> feeds) {
         return service.serve(call -> {
                     HandoverFormat.Request request = HandoverFormat.decodeRequest(call.value());
-                    TopicFeed<?> feed = feeds.apply(request.feed());
+                    TopicFeed<?> feed = feeds.apply(request.topic());
                     return feed == null || !feed.isOpen() ? Flux.empty() : reply(feed, request);
                 })
                 .flatMap(serving -> Mono.<Serving>never().doOnCancel(serving::dispose))
                 .subscribe(null, error -> log.debug("Not handing browser streams over to other instances", error));
     }
 
-    private <T> Flux<byte[]> reply(TopicFeed<T> feed, HandoverFormat.Request request) {
-        return HandoverFormat.encode(feed.copy(request.known()), feed.codec(), now());
+    private Flux<byte[]> reply(TopicFeed<?> feed, HandoverFormat.Request request) {
+        return HandoverFormat.encode(feed.copy(request.known()), now());
     }
 
     /**
@@ -74,8 +75,8 @@ final class FeedHandover {
      *
      * @param horizon returns the feed's horizon if it subscribes now and no peer helps
      */
-    <T> Mono<Void> start(TopicFeed<T> feed, LongSupplier horizon) {
-        // The youngest first, since an older version of the application may have dropped fields of a message.
+    Mono<Void> start(TopicFeed<?> feed, LongSupplier horizon) {
+        // The youngest first, since a deploy stops the oldest next.
         Deque<Member> peers = service.responders().stream()
                 .filter(peer -> !peer.origin().equals(grapevine.self().origin()))
                 .sorted(Comparator.comparingLong(peer -> -peer.origin().epoch()))
@@ -96,7 +97,7 @@ final class FeedHandover {
     }
 
     /** Emits whether a peer has provided a copy. Peers that fail are removed. */
-    private <T> Mono<Boolean> pull(TopicFeed<T> feed, Deque<Member> peers, boolean isInitial) {
+    private Mono<Boolean> pull(TopicFeed<?> feed, Deque<Member> peers, boolean isInitial) {
         return Flux.fromIterable(peers)
                 .concatMap(
                         peer -> copyFrom(peer, feed, isInitial)
@@ -108,15 +109,20 @@ final class FeedHandover {
                 .hasElement();
     }
 
-    private <T> Mono<BufferCopy<T>> copyFrom(Member peer, TopicFeed<T> feed, boolean isInitial) {
+    private Mono<BufferCopy> copyFrom(Member peer, TopicFeed<?> feed, boolean isInitial) {
         long askedAt = now();
         return service.with(CallOptions.defaults().withMember(peer)).stream(
                         HandoverFormat.encode(new HandoverFormat.Request(feed.name(), feed.known(isInitial))))
                 .timeout(PEER_TIMEOUT, scheduler)
                 .collectList()
                 .filter(chunks -> !chunks.isEmpty())
-                .map(chunks -> HandoverFormat.decode(chunks, feed.codec(), askedAt))
-                .doOnError(error -> log.debug("No copy of the browser stream {} from {}", feed.name(), peer, error))
+                .map(chunks -> HandoverFormat.decode(chunks, askedAt))
+                .doOnError(error -> log.atLevel(isInitial ? Level.WARN : Level.DEBUG)
+                        .log(
+                                "Could not copy the browser stream of topic '{}' from {}. Its pages may be reset, unless another instance has it: {}",
+                                feed.name(),
+                                peer.origin(),
+                                error.toString()))
                 .onErrorComplete();
     }
 

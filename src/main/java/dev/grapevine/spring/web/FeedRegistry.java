@@ -1,15 +1,21 @@
 package dev.grapevine.spring.web;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.membership.MemberId;
+import dev.grapevine.membership.MembershipEvent;
+import dev.grapevine.membership.Origin;
 import dev.grapevine.topic.Topic;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -25,6 +31,9 @@ import reactor.core.scheduler.Scheduler;
 final class FeedRegistry {
 
     private static final Duration SWEEP_INTERVAL = Duration.ofSeconds(10);
+
+    /** Lets a subscription report a crash itself, after the last messages, so that clients are reset once. */
+    private static final Duration CRASH_DELAY = Duration.ofSeconds(1);
 
     /** Messages this young are evicted last, since prompt clients may still be reading them. */
     private static final long UNREAD_MILLIS = 1_000;
@@ -50,7 +59,7 @@ final class FeedRegistry {
     private final AtomicLong bytes;
     private final Map<Key, TopicFeed<?>> feeds = new ConcurrentHashMap<>();
     private final Set<Key> permanent = new HashSet<>();
-    /** The feeds that new instances may copy, by name. */
+    /** The feeds that new instances may copy, by topic. */
     private final Map<String, TopicFeed<?>> shared = new ConcurrentHashMap<>();
 
     private final FeedHandover handover;
@@ -78,6 +87,26 @@ final class FeedRegistry {
     /** Called before the join, since a member that leaves before the feeds are open takes its messages along. */
     void followMembers() {
         tasks.add(grapevine.views().subscribe(view -> onView()));
+        Map<MemberId, Origin> running = new HashMap<>();
+        tasks.add(grapevine.membership().subscribe(event -> {
+            Origin member = event.member().origin();
+            Origin before = running.put(member.id(), member);
+            if (before != null && !before.equals(member)) { // it restarted without leaving
+                onCrash(before);
+            }
+            if (event.type() == MembershipEvent.Type.DIED) {
+                onCrash(member);
+            }
+            if (event.type() == MembershipEvent.Type.DIED || event.type() == MembershipEvent.Type.LEFT) {
+                running.remove(member.id());
+            }
+        }));
+    }
+
+    private void onCrash(Origin member) {
+        Mono.delay(CRASH_DELAY, scheduler)
+                .onErrorComplete(RejectedExecutionException.class)
+                .subscribe(due -> feeds.values().forEach(feed -> feed.crashed(member)));
     }
 
     /** Opens the feeds that stay open without clients. */
@@ -170,7 +199,7 @@ final class FeedRegistry {
         }
         long margin = settings.retention().toMillis() / 2;
         long afterDeparture = lastDeparture == 0 ? 0 : Math.min(now(), lastDeparture + margin);
-        // A node remembers only so many of a publisher's idle topics.
+        // A publisher of 0.3.0 does not answer for topics that it has forgotten.
         return permanent.contains(key) ? afterDeparture : Math.max(afterDeparture, now() - margin);
     }
 
@@ -204,6 +233,15 @@ final class FeedRegistry {
             rest -= sizes[i];
         }
         return budget;
+    }
+
+    /** Completes once the declared topics have their history. */
+    synchronized Mono<Void> filled() {
+        return Mono.when(permanent.stream()
+                .map(feeds::get)
+                .filter(Objects::nonNull)
+                .map(TopicFeed::opened)
+                .toList());
     }
 
     Mono<Void> onClose() {

@@ -5,8 +5,11 @@ import dev.grapevine.spring.GrapevineAutoConfiguration;
 import dev.grapevine.spring.GrapevineJson;
 import dev.grapevine.spring.GrapevineLifecycle;
 import dev.grapevine.spring.support.OnEnabled;
+import java.time.Duration;
+import java.util.Objects;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Qualifier;
+import org.springframework.boot.ApplicationRunner;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -17,6 +20,8 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.core.Ordered;
+import org.springframework.core.annotation.Order;
 import org.springframework.http.codec.ServerSentEvent;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
@@ -32,6 +37,8 @@ import reactor.core.scheduler.Schedulers;
 public class GrapevineStreamsAutoConfiguration {
 
     private static final String THREADS = "grapevineStreamThreads";
+
+    private static final Duration MAX_READINESS_DELAY = Duration.ofSeconds(60);
 
     /** Creates the configuration; Spring calls this. */
     public GrapevineStreamsAutoConfiguration() {}
@@ -61,6 +68,18 @@ public class GrapevineStreamsAutoConfiguration {
     GrapevineLifecycle grapevineStreamsLifecycle(BrowserStreams streams) {
         return GrapevineLifecycle.companion(
                 "browser streams", Mono.fromRunnable(streams::start), Mono.fromRunnable(streams::stop));
+    }
+
+    /** Delays readiness, or a deploy could stop the last instance from which this one can copy its buffers. */
+    @Bean
+    @Order(Ordered.HIGHEST_PRECEDENCE + 1)
+    ApplicationRunner grapevineStreamsReadiness(BrowserStreams streams) {
+        return arguments -> {
+            Mono<Void> filled = streams.filled();
+            if (Objects.nonNull(filled)) { // the bean may be a mock
+                filled.take(MAX_READINESS_DELAY).block();
+            }
+        };
     }
 
     /** Enabled under the same conditions as the node's own meters. */

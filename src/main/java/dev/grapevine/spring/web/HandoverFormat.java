@@ -1,16 +1,14 @@
 package dev.grapevine.spring.web;
 
 import dev.grapevine.bytes.Bytes;
-import dev.grapevine.codec.Codec;
-import dev.grapevine.header.Headers;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
-import dev.grapevine.topic.Envelope;
 import dev.grapevine.topic.Priority;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.SequenceInputStream;
 import java.io.UncheckedIOException;
@@ -34,10 +32,10 @@ final class HandoverFormat {
     /**
      * Asks for a copy.
      *
-     * @param feed the topic and its codec
+     * @param topic the name of the topic
      * @param known the last sequence number that the caller has of each stream
      */
-    record Request(String feed, Map<Long, Long> known) {}
+    record Request(String topic, Map<Long, Long> known) {}
 
     private interface Writer {
         void write(DataOutputStream out) throws IOException;
@@ -47,7 +45,7 @@ final class HandoverFormat {
 
     static byte[] encode(Request request) {
         return bytes(out -> {
-            out.writeUTF(request.feed());
+            out.writeUTF(request.topic());
             out.writeInt(request.known().size());
             for (Map.Entry<Long, Long> stream : request.known().entrySet()) {
                 out.writeLong(stream.getKey());
@@ -69,19 +67,19 @@ final class HandoverFormat {
     }
 
     /** Encodes a copy on demand. */
-    static <T> Flux<byte[]> encode(BufferCopy<T> copy, Codec<T> codec, long now) {
+    static Flux<byte[]> encode(BufferCopy copy, long now) {
         return Flux.fromIterable(copy.items())
                 .buffer(ITEMS_PER_BATCH)
                 .map(items -> bytes(out -> {
-                    for (BufferCopy.Item<T> item : items) {
-                        write(item, codec, now, out);
+                    for (BufferCopy.Item item : items) {
+                        write(item, now, out);
                     }
                 }))
                 .startWith(List.of(bytes(out -> writeHeader(copy, now, out))))
                 .concatMapIterable(HandoverFormat::split, 1);
     }
 
-    private static void writeHeader(BufferCopy<?> copy, long now, DataOutputStream out) throws IOException {
+    private static void writeHeader(BufferCopy copy, long now, DataOutputStream out) throws IOException {
         out.writeInt(copy.lineage().members().size());
         for (int member : copy.lineage().members()) {
             out.writeInt(member);
@@ -101,25 +99,18 @@ final class HandoverFormat {
         out.writeInt(copy.items().size());
     }
 
-    private static <T> void write(BufferCopy.Item<T> item, Codec<T> codec, long now, DataOutputStream out)
-            throws IOException {
+    private static void write(BufferCopy.Item item, long now, DataOutputStream out) throws IOException {
         out.writeInt(item.stream());
         out.writeLong(item.sequence());
         out.writeLong(age(item.arrival(), now));
-        T value = item.value();
-        out.writeBoolean(value != null);
-        if (value != null) {
-            write(codec.encode(value), out);
-            write(value instanceof Envelope<?> envelope ? envelope.headers().toBytes() : Bytes.EMPTY, out);
+        Bytes payload = item.payload();
+        out.writeInt(payload == null ? -1 : payload.length());
+        if (payload != null) {
+            out.write(payload.toArray());
         }
     }
 
-    private static void write(Bytes bytes, DataOutputStream out) throws IOException {
-        out.writeInt(bytes.length());
-        out.write(bytes.toArray());
-    }
-
-    static <T> BufferCopy<T> decode(List<byte[]> chunks, Codec<T> codec, long now) {
+    static BufferCopy decode(List<byte[]> chunks, long now) {
         try (DataInputStream in = new DataInputStream(new SequenceInputStream(Collections.enumeration(
                 chunks.stream().map(ByteArrayInputStream::new).toList())))) {
             List<Integer> members = new ArrayList<>();
@@ -127,7 +118,7 @@ final class HandoverFormat {
                 members.add(in.readInt());
             }
             ReplayBuffer.Lineage lineage = new ReplayBuffer.Lineage(members, time(in, now));
-            BufferCopy<T> copy = new BufferCopy<>(lineage, time(in, now), new ArrayList<>(), new ArrayList<>());
+            BufferCopy copy = new BufferCopy(lineage, time(in, now), new ArrayList<>(), new ArrayList<>());
             for (int count = in.readInt(); count > 0; count--) {
                 Origin publisher = new Origin(new MemberId(in.readLong(), in.readLong()), in.readLong());
                 Priority priority = in.readBoolean() ? Priority.CRITICAL : Priority.NORMAL;
@@ -135,7 +126,7 @@ final class HandoverFormat {
                         .add(new BufferCopy.Stream(publisher, priority, in.readLong(), time(in, now), time(in, now)));
             }
             for (int count = in.readInt(); count > 0; count--) {
-                copy.items().add(new BufferCopy.Item<>(in.readInt(), in.readLong(), time(in, now), value(in, codec)));
+                copy.items().add(new BufferCopy.Item(in.readInt(), in.readLong(), time(in, now), payload(in)));
             }
             return copy;
         } catch (IOException truncated) {
@@ -143,22 +134,16 @@ final class HandoverFormat {
         }
     }
 
-    /** A value that this version of the application cannot decode becomes a gap, as it does in a subscription. */
-    @SuppressWarnings("unchecked") // an envelope is replaced by one of the same type
-    private static <T> @Nullable T value(DataInputStream in, Codec<T> codec) throws IOException {
-        if (!in.readBoolean()) {
+    private static @Nullable Bytes payload(DataInputStream in) throws IOException {
+        int length = in.readInt();
+        if (length < 0) {
             return null;
         }
-        Bytes payload = Bytes.wrap(in.readNBytes(in.readInt()));
-        Bytes headers = Bytes.wrap(in.readNBytes(in.readInt()));
-        try {
-            T value = codec.decode(payload);
-            return value instanceof Envelope<?> envelope
-                    ? (T) new Envelope<>(envelope.value(), Headers.fromBytes(headers))
-                    : value;
-        } catch (RuntimeException undecodable) {
-            return null;
+        byte[] payload = in.readNBytes(length);
+        if (payload.length < length) {
+            throw new EOFException();
         }
+        return Bytes.wrap(payload);
     }
 
     private static long age(long time, long now) {

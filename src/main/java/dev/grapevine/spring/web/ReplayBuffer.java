@@ -1,8 +1,8 @@
 package dev.grapevine.spring.web;
 
+import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.topic.Gap;
-import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Priority;
 import dev.grapevine.topic.ReplayStart;
 import java.util.ArrayList;
@@ -37,7 +37,29 @@ final class ReplayBuffer<T> {
      * @param key where the entry is indexed; null for a message without a key
      */
     record Entry<T>(
-            Stream stream, long sequence, @Nullable T value, KeyIndex.@Nullable Key key, long arrival, int weight) {}
+            Stream stream,
+            long sequence,
+            @Nullable T value,
+            @Nullable Bytes payload,
+            KeyIndex.@Nullable Key key,
+            long arrival) {
+
+        int weight() {
+            return ENTRY_OVERHEAD + (payload == null ? 0 : payload.length());
+        }
+    }
+
+    /**
+     * What is known of a message.
+     *
+     * @param value null if the message is missing, or this instance cannot tell its value or key
+     * @param payload see {@link Payloads}; null if the message is missing
+     * @param key null unless the topic is keyed
+     */
+    record Content<T>(
+            @Nullable T value,
+            @Nullable Bytes payload,
+            @Nullable String key) {}
 
     /**
      * The instances that have followed the topic for this buffer, one after another without a break.
@@ -170,22 +192,23 @@ final class ReplayBuffer<T> {
         appendGap(stream, unseen, now);
     }
 
-    /** Adds a message. Its key is null unless the topic is keyed. */
-    void add(Message<T> message, @Nullable String key, int size, long now) {
-        Stream stream = stream(message.publisher(), message.priority(), now);
-        long sequence = message.sequence();
-        if (stream.head == 0 && sequence > 1) { // a causal topic, which has no replay
-            stream.memberSince = members.joinedAt(message.publisher(), now);
+    /** Adds a message, and a gap for any that it skips. */
+    void add(Origin publisher, Priority priority, long sequence, Content<T> content, long now) {
+        Stream stream = stream(publisher, priority, now);
+        if (content.payload() != null) {
+            if (stream.head == 0 && sequence > 1) { // a causal topic, which has no replay
+                stream.memberSince = members.joinedAt(publisher, now);
+            }
+            begin(stream, sequence - 1, now);
         }
-        begin(stream, sequence - 1, now);
-        append(stream, sequence, message.value(), key, size, now);
+        append(stream, sequence, content, now);
         if (stream.departedAt != 0) { // a member publishes until it stops, which is after it has left
             returned(stream, now);
             stream.departedAt = members.contains(stream.publisher) ? 0 : now;
         }
     }
 
-    void add(Gap<T> gap, long now) {
+    void add(Gap<?> gap, long now) {
         Stream stream = stream(gap.publisher(), gap.priority(), now);
         if (gap.isOpenEnded()) {
             lose(stream, now);
@@ -209,26 +232,39 @@ final class ReplayBuffer<T> {
     }
 
     private void appendGap(Stream stream, long sequence, long now) {
-        append(stream, sequence, null, null, 0, now);
+        if (sequence > stream.head) {
+            append(stream, sequence, new Content<>(null, null, null), now);
+        }
     }
 
-    private void append(Stream stream, long sequence, @Nullable T value, @Nullable String key, int size, long now) {
+    private void append(Stream stream, long sequence, Content<T> content, long now) {
         if (sequence <= stream.head) {
             return;
         }
-        KeyIndex.Key indexed = value == null || key != null ? keys.add(value == null ? null : key, end()) : null;
+        boolean isGap = content.value() == null;
+        KeyIndex.Key key = isGap || content.key() != null ? keys.add(content.key(), end()) : null;
+        Entry<T> entry = new Entry<>(stream, sequence, content.value(), content.payload(), key, now);
         stream.head = sequence;
         stream.entries.add(end());
-        entries.add(new Entry<>(stream, sequence, value, indexed, now, size + ENTRY_OVERHEAD));
-        bytes += size + ENTRY_OVERHEAD;
-        if (value == null) {
+        entries.add(entry);
+        bytes += entry.weight();
+        if (isGap) {
             version++;
         }
     }
 
+    /** Records a crash that the subscription has not reported. The first message of a stream may have been in flight. */
+    void crashed(Origin member, long now) {
+        if (!members.contains(member)
+                && streams.values().stream()
+                        .noneMatch(stream -> stream.publisher.equals(member) && stream.lostAt != 0)) {
+            lose(stream(member, Priority.NORMAL, now), now);
+        }
+    }
+
     /** Returns the entries after the given sequence numbers, which are by the key of a stream. */
-    BufferCopy<T> copy(Map<Long, Long> known) {
-        BufferCopy<T> copy = new BufferCopy<>(lineage, horizon, new ArrayList<>(), new ArrayList<>());
+    BufferCopy copy(Map<Long, Long> known) {
+        BufferCopy copy = new BufferCopy(lineage, horizon, new ArrayList<>(), new ArrayList<>());
         Map<Stream, Integer> positions = new HashMap<>();
         long from = end();
         for (Stream stream : streams.values()) {
@@ -242,7 +278,7 @@ final class ReplayBuffer<T> {
             Entry<T> entry = get(index);
             if (entry.sequence() > known.getOrDefault(entry.stream().key, 0L)) {
                 int position = Objects.requireNonNull(positions.get(entry.stream()));
-                copy.items().add(new BufferCopy.Item<>(position, entry.sequence(), entry.arrival(), entry.value()));
+                copy.items().add(new BufferCopy.Item(position, entry.sequence(), entry.arrival(), entry.payload()));
             }
         }
         return copy;
@@ -296,7 +332,8 @@ final class ReplayBuffer<T> {
             } else if (!isMember && stream.departedAt == 0) {
                 stream.departedAt = now;
                 version++;
-            } else if (!isMember && stream.departedAt <= now - retention && stream.entries.isEmpty()) {
+            } else if (!isMember && stream.departedAt <= now - retention * 3 / 2 && stream.entries.isEmpty()) {
+                // This late, the horizon excludes only the cursors that are older than the retention.
                 horizon = Math.max(horizon, stream.departedAt + retention / 2);
                 all.remove();
                 remember(stream);

@@ -54,10 +54,10 @@ final class StreamCounts {
         }
     }
 
-    void keyFailed(String topic, RuntimeException error) {
-        if (isDue("key " + error.getClass().getName())) {
+    void unreadable(String topic, RuntimeException error) {
+        if (isDue("topic " + error.getClass().getName())) {
             log.warn(
-                    "The key function of topic '{}' failed, so all clients of its browser stream are reset",
+                    "The codec or key function of topic '{}' failed on a message, so all clients of its browser stream are reset",
                     topic,
                     error);
         }

@@ -1,8 +1,11 @@
 package dev.grapevine.spring.web;
 
+import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
+import dev.grapevine.codec.Codecs;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.topic.Delivery;
+import dev.grapevine.topic.Envelope;
 import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Priority;
@@ -27,16 +30,14 @@ import reactor.core.Disposable;
 import reactor.core.Disposables;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
 
 /** Fills the {@link ReplayBuffer} of one topic from a single subscription, and wakes its clients. It guards the buffer. */
 final class TopicFeed<T> {
 
     private static final Logger log = LoggerFactory.getLogger(TopicFeed.class);
 
-    /** The size assumed for a value whose codec only decodes. */
-    private static final int UNKNOWN_SIZE = 1024;
-
-    private final Topic<T> topic;
+    private final Topic<Envelope<Bytes>> topic;
     private final @Nullable Function<? super T, @Nullable String> keyOf;
     private final Codec<T> codec;
     private final byte[] scope;
@@ -47,6 +48,7 @@ final class TopicFeed<T> {
     private final Map<String, Set<TopicClient<T, ?>>> clientsByKey = new ConcurrentHashMap<>();
     private final Disposable.Swap subscription = Disposables.swap();
     private final ReplayBuffer<T> buffer;
+    private final Sinks.Empty<Void> opened = Sinks.empty();
     private boolean isOpen;
     private volatile long idleSince;
     private volatile boolean isClosed;
@@ -62,7 +64,9 @@ final class TopicFeed<T> {
     /** Creates a feed that is not subscribed yet. The key function is null unless the topic is keyed. */
     TopicFeed(
             Topic<T> topic, @Nullable Function<? super T, @Nullable String> keyOf, ReplayBuffer<T> buffer, Host host) {
-        this.topic = topic.with(SubscriberOptions.DEFAULT); // a cursor needs every message
+        // The default options, since a cursor needs every message.
+        this.topic =
+                topic.with(SubscriberOptions.DEFAULT).withCodec(Codecs.bytes()).envelopes();
         this.keyOf = keyOf;
         this.codec = topic.codec();
         this.scope = Cursor.scope(host.cluster(), topic.name());
@@ -88,7 +92,7 @@ final class TopicFeed<T> {
     Mono<Void> subscribe() {
         return Mono.create(caughtUp -> {
             boolean isCausal = isCausal(topic);
-            Flux<Delivery<T>> deliveries = isCausal
+            Flux<Delivery<Envelope<Bytes>>> deliveries = isCausal
                     ? topic.deliveries()
                     : topic.replay(start -> change(null, () -> buffer.start(start, now())), caughtUp::success);
             subscription.update(deliveries.subscribe(this::add, this::fail, this::close));
@@ -105,43 +109,43 @@ final class TopicFeed<T> {
             isOpen = true;
         }
         clients.keySet().forEach(TopicClient::wake);
+        Sinks.EmitResult unused = opened.tryEmitEmpty();
     }
 
-    private void add(Delivery<T> delivery) {
-        if (delivery instanceof Message<T> message) {
-            add(message.publisher(), message.priority(), message.sequence(), message.value(), now());
-        } else if (delivery instanceof Gap<T> gap) {
+    /** Completes when the feed is opened or closed. */
+    Mono<Void> opened() {
+        return opened.asMono();
+    }
+
+    private void add(Delivery<Envelope<Bytes>> delivery) {
+        if (delivery instanceof Message<Envelope<Bytes>> message) {
+            add(message.publisher(), message.priority(), message.sequence(), Payloads.pack(message.value()), now());
+        } else if (delivery instanceof Gap<?> gap) {
             change(null, () -> buffer.add(gap, now()));
         }
     }
 
-    /** Adds a message, or a gap up to its sequence number if it has no value or its key is unknown. */
-    private void add(Origin publisher, Priority priority, long sequence, @Nullable T value, long arrival) {
-        String key;
+    /** Adds a message, or a gap up to the sequence number if there is no payload. */
+    private void add(Origin publisher, Priority priority, long sequence, @Nullable Bytes payload, long arrival) {
+        ReplayBuffer.Content<T> content = read(payload);
+        change(content.key(), () -> buffer.add(publisher, priority, sequence, content, arrival));
+    }
+
+    /** Keeps the payload of a message that fails, since the next version of the application may understand it. */
+    private ReplayBuffer.Content<T> read(@Nullable Bytes payload) {
         try {
-            key = keyOf == null || value == null ? null : keyOf.apply(value);
+            if (payload != null) {
+                T value = Objects.requireNonNull(Payloads.decode(payload, codec), "The codec returned null");
+                return new ReplayBuffer.Content<>(value, payload, keyOf == null ? null : keyOf.apply(value));
+            }
         } catch (RuntimeException error) {
-            host.counts().keyFailed(topic.name(), error);
-            add(publisher, priority, sequence, null, arrival);
-            return;
+            host.counts().unreadable(topic.name(), error);
         }
-        if (value == null) {
-            Gap<T> gap = new Gap<>(topic.name(), publisher, priority, sequence, sequence, Gap.Reason.LOST);
-            change(null, () -> buffer.add(gap, arrival));
-        } else {
-            Message<T> message = new Message<>(topic.name(), publisher, priority, sequence, value);
-            int size = size(value);
-            change(key, () -> buffer.add(message, key, size, arrival));
-        }
+        return new ReplayBuffer.Content<>(null, payload, null);
     }
 
-    /** Returns a name that the feed has on every instance, whatever its key function. */
     String name() {
-        return topic.name() + " " + codec.name() + " " + codec.getClass().getName();
-    }
-
-    Codec<T> codec() {
-        return codec;
+        return topic.name();
     }
 
     synchronized boolean isOpen() {
@@ -162,12 +166,12 @@ final class TopicFeed<T> {
         return known;
     }
 
-    synchronized BufferCopy<T> copy(Map<Long, Long> known) {
+    synchronized BufferCopy copy(Map<Long, Long> known) {
         return buffer.copy(known);
     }
 
     /** Adds a copy of another instance's buffer. Later copies add only to publishers that have just departed. */
-    void inherit(BufferCopy<T> copy, boolean isInitial) {
+    void inherit(BufferCopy copy, boolean isInitial) {
         long now = now();
         Set<BufferCopy.Stream> wanted = new LinkedHashSet<>(copy.streams());
         change(null, () -> {
@@ -181,26 +185,22 @@ final class TopicFeed<T> {
                 buffer.start(new ReplayStart(stream.publisher(), stream.priority(), first, first), now);
             }
         });
-        for (BufferCopy.Item<T> item : copy.items()) {
+        for (BufferCopy.Item item : copy.items()) {
             BufferCopy.Stream stream = copy.streams().get(item.stream());
             if (wanted.contains(stream)) {
                 add(
                         stream.publisher(),
                         stream.priority(),
                         item.sequence(),
-                        item.value(),
+                        item.payload(),
                         isInitial ? item.arrival() : now);
             }
         }
         change(null, () -> wanted.forEach(stream -> buffer.inheritDeparture(stream, now)));
     }
 
-    private int size(T value) {
-        try {
-            return codec.encode(value).length();
-        } catch (RuntimeException cannotEncode) {
-            return UNKNOWN_SIZE;
-        }
+    void crashed(Origin member) {
+        change(null, () -> buffer.crashed(member, now()));
     }
 
     void update(MemberHistory members) {
@@ -309,6 +309,7 @@ final class TopicFeed<T> {
         isClosed = true;
         subscription.dispose();
         trim(0, Long.MAX_VALUE);
+        Sinks.EmitResult unused = opened.tryEmitEmpty();
         clients.keySet().forEach(TopicClient::wake);
     }
 

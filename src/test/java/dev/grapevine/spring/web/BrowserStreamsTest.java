@@ -91,7 +91,7 @@ class BrowserStreamsTest {
             published.addAll(List.of("last" + step, "meanwhile" + step));
         }
         assertThat(browser.cursor).hasSizeGreaterThan(90);
-        cluster.advance(Duration.ofMinutes(6));
+        cluster.advance(Duration.ofMinutes(8));
         site.connect(browser, site.news(1));
         cluster.advance(LONG);
 
@@ -304,7 +304,7 @@ class BrowserStreamsTest {
         Topic<String> room = site.topic(2, "room");
         site.publish(room, "a", "b");
         Partition partition = cluster.partition(Set.of(2), Set.of(0, 1));
-        cluster.advance(Duration.ofMinutes(7));
+        cluster.advance(Duration.ofMinutes(9));
         partition.heal();
         cluster.awaitMembership(LONG);
         cluster.advance(Duration.ofMinutes(4));

@@ -1,19 +1,22 @@
 package dev.grapevine.spring.web;
 
 import static dev.grapevine.spring.web.StreamCluster.LONG;
+import static dev.grapevine.spring.web.StreamCluster.SOON;
 import static dev.grapevine.spring.web.StreamEvent.Kind.RESET;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.codec.Codec;
 import dev.grapevine.header.Headers;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.simulation.SimulatedCluster;
-import dev.grapevine.topic.Envelope;
 import dev.grapevine.topic.Priority;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.LongFunction;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class FeedHandoverTest {
@@ -63,6 +66,24 @@ class FeedHandoverTest {
     }
 
     @Test
+    void anInstanceIsFilledOnlyOnceTheLastOldOneMayStop() {
+        Browser<String> browser = site.open(site.select(0, "ann"));
+        browser.disconnect();
+        site.notify(
+                0, Stream.generate(() -> "bob:" + "x".repeat(10_000)).limit(300).toArray(String[]::new));
+        site.notify(0, "ann:1");
+        site.stop(1);
+        site.stop(2);
+
+        cluster.restart(2);
+        cluster.await(site.streams(2).filled(), LONG);
+        site.stop(0);
+        site.connect(browser, site.select(2, "ann"));
+
+        assertThat(browser.seen()).containsExactly("ann:1");
+    }
+
+    @Test
     void aCrashIsStillReportedAfterADeploy() {
         Browser<String> browser = site.open(site.select(0, "ann"));
         browser.disconnect();
@@ -109,21 +130,68 @@ class FeedHandoverTest {
     }
 
     @Test
-    void aCopyKeepsHeadersGapsLargeValuesAndAgesOnAnotherClock() {
-        var codec = site.topic(0, "news").envelopes().codec();
-        Envelope<String> large = new Envelope<>("x".repeat(100_000), Headers.of("tenant", "acme"));
+    void aPageThatReturnsWithinTheRetentionIsNotResetByAnEarlierDeploy() {
+        site.notify(0, "ann:1");
+        deploy();
+        Browser<String> browser = site.open(site.select(0, "ann"));
+        cluster.advance(Duration.ofSeconds(60));
+        browser.disconnect();
+        cluster.advance(Duration.ofSeconds(280));
+
+        site.connect(browser, site.select(1, "ann"));
+        cluster.advance(LONG);
+
+        assertThat(browser.seen()).isEmpty();
+    }
+
+    @Test
+    void aCopyHasThePayloadsAndHeadersThatTheOldVersionDidNotUnderstand() {
+        Codec<String> oldVersion = new Codec<>() {
+            @Override
+            public String name() {
+                return "old";
+            }
+
+            @Override
+            public Bytes encode(String value) {
+                return Bytes.utf8(value);
+            }
+
+            @Override
+            public String decode(Bytes bytes) {
+                return bytes.utf8().substring(0, 3);
+            }
+        };
+        KeyedBrowserStream<String> unused =
+                site.streams(0).keyed(cluster.node(0).topic("orders", oldVersion), text -> "ann");
+        cluster.advance(SOON);
+        cluster.await(site.topic(1, "orders").publish("new field", Headers.of("tenant", "acme")), LONG);
+        site.publish(site.topic(1, "orders"), "?");
+        site.stop(1);
+
+        Browser<String> browser = site.open(site.streams(2)
+                .keyed(site.topic(2, "orders").envelopes(), envelope -> "ann")
+                .select("ann")
+                .map(envelope -> envelope.headers().get("tenant") + "/" + envelope.value())
+                .withRecent(2));
+
+        assertThat(browser.seen()).containsExactly("acme/new field", "null/?");
+    }
+
+    @Test
+    void aCopyKeepsGapsLargePayloadsAndAgesOnAnotherClock() {
+        Bytes large = Bytes.utf8("x".repeat(100_000));
         Origin publisher = new Origin(new MemberId(1, 2), 3);
-        LongFunction<BufferCopy<Envelope<String>>> at = now -> new BufferCopy<>(
+        LongFunction<BufferCopy> at = now -> new BufferCopy(
                 new ReplayBuffer.Lineage(List.of(7, 8), now - 900),
                 0,
                 List.of(new BufferCopy.Stream(publisher, Priority.CRITICAL, 4, now - 20, 0)),
-                List.of(new BufferCopy.Item<>(0, 5, now - 50, large), new BufferCopy.Item<>(0, 9, now, null)));
+                List.of(new BufferCopy.Item(0, 5, now - 50, large), new BufferCopy.Item(0, 9, now, null)));
 
-        List<byte[]> chunks = Objects.requireNonNull(HandoverFormat.encode(at.apply(1_000), codec, 1_000)
-                .collectList()
-                .block());
+        List<byte[]> chunks = Objects.requireNonNull(
+                HandoverFormat.encode(at.apply(1_000), 1_000).collectList().block());
 
         assertThat(chunks).allMatch(chunk -> chunk.length <= 32 << 10);
-        assertThat(HandoverFormat.decode(chunks, codec, 77_000)).isEqualTo(at.apply(77_000));
+        assertThat(HandoverFormat.decode(chunks, 77_000)).isEqualTo(at.apply(77_000));
     }
 }

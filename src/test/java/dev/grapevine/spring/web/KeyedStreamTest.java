@@ -122,6 +122,16 @@ class KeyedStreamTest {
     }
 
     @Test
+    void aCrashCausesOneResetEvenIfNoMessageOfThatMemberHasArrived() {
+        Browser<String> browser = site.open(site.select(0, "ann"));
+        site.crash(2);
+        cluster.advance(Duration.ofSeconds(30));
+        site.connect(browser, site.select(1, "ann"));
+
+        assertThat(browser.seen()).containsExactly(RESET);
+    }
+
+    @Test
     void aFailingKeyFunctionResetsEveryClient() {
         Browser<String> browser = site.open(site.select(0, "ann"));
 

@@ -2,10 +2,10 @@ package dev.grapevine.spring.web;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.bytes.Bytes;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.topic.Gap;
-import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Priority;
 import dev.grapevine.topic.ReplayStart;
 import java.util.ArrayList;
@@ -30,7 +30,7 @@ class ReplayReaderTest {
             new MemberHistory(Map.of(ANN, 0L)));
 
     private void receive(long sequence, long now) {
-        buffer.add(new Message<>("news", ANN, Priority.NORMAL, sequence, "m" + sequence), null, 2, now);
+        buffer.add(ANN, Priority.NORMAL, sequence, new ReplayBuffer.Content<>("m" + sequence, Bytes.EMPTY, null), now);
     }
 
     private static List<Object> read(ReplayReader<String> reader, long now) {
@@ -70,10 +70,10 @@ class ReplayReaderTest {
         assertThat(resume(witness, LEFT)).isEmpty();
         receive(1, LEFT - 1);
         buffer.update(NOBODY, LEFT);
-        buffer.update(NOBODY, LEFT + RETENTION);
+        buffer.update(NOBODY, LEFT + RETENTION * 3 / 2);
 
         assertThat(buffer.streams()).isEmpty();
-        assertThat(resume(new Cursor(START), LEFT + RETENTION)).containsExactly(ResetReason.UNKNOWN_HISTORY);
+        assertThat(resume(new Cursor(START), LEFT + RETENTION * 3 / 2)).containsExactly(ResetReason.UNKNOWN_HISTORY);
     }
 
     @Test

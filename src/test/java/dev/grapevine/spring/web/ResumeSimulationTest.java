@@ -2,7 +2,6 @@ package dev.grapevine.spring.web;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.grapevine.membership.Origin;
 import dev.grapevine.simulation.Partition;
 import dev.grapevine.simulation.Seeds;
 import dev.grapevine.simulation.SimulatedCluster;
@@ -52,7 +51,7 @@ class ResumeSimulationTest {
         }
     }
 
-    private record Published(String topic, String value, Origin publisher) {}
+    private record Published(String topic, String value) {}
 
     private static final class Run {
         private static final List<String> TOPICS = List.of("news", "room", "notices/ann", "notices/bob");
@@ -60,7 +59,6 @@ class ResumeSimulationTest {
         private final StreamCluster site;
         private final SimulatedCluster cluster;
         private final List<Published> published = new ArrayList<>();
-        private final Set<Origin> crashed = new HashSet<>();
         private final List<Client> clients = new ArrayList<>();
         private final Map<String, Topic<String>> inUse = new HashMap<>();
 
@@ -106,7 +104,6 @@ class ResumeSimulationTest {
                 clients.stream()
                         .filter(client -> client.instance == node)
                         .forEach(client -> client.browser.disconnect());
-                crashed.add(cluster.origin(node));
                 site.crash(node);
             } else if (action == 99) {
                 isolate(node);
@@ -132,7 +129,7 @@ class ResumeSimulationTest {
         private void publish(int node, String topic) {
             String[] nameAndKey = topic.split("/", -1);
             String value = nameAndKey[nameAndKey.length - 1] + ":" + cluster.origin(node) + "#" + published.size();
-            published.add(new Published(topic, value, cluster.origin(node)));
+            published.add(new Published(topic, value));
             inUse.computeIfAbsent(cluster.origin(node) + topic, key -> site.topic(node, nameAndKey[0]))
                     .publish(value, random.nextInt(10) == 0 ? Priority.CRITICAL : Priority.NORMAL)
                     .subscribe();
@@ -159,12 +156,9 @@ class ResumeSimulationTest {
             connect(client, random.nextInt(cluster.size()));
             cluster.advance(Duration.ofSeconds(20));
             assertThat(client.repeated).as("repeated at %s", cluster.time()).isEmpty();
-            // A publisher that crashes quickly is reported only to the instances that have heard from it.
             assertThat(published.subList(Math.max(client.opened, client.reset), published.size()))
                     .filteredOn(message ->
                             message.topic().equals(client.topic) && !client.received.contains(message.value()))
-                    .filteredOn(message -> !crashed.contains(message.publisher())
-                            || clients.stream().anyMatch(other -> other.received.contains(message.value())))
                     .as("missing at %s on instance %d after %s", cluster.time(), client.instance, client.browser.seen())
                     .isEmpty();
         }

@@ -1,0 +1,36 @@
+package dev.grapevine.spring.web;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.codec.Codec;
+import dev.grapevine.header.Headers;
+import dev.grapevine.topic.Envelope;
+import java.nio.ByteBuffer;
+
+/**
+ * Keeps a message as it was published, in one array: the length of its headers, the headers and the value. Encoding a
+ * decoded value again would drop the fields that this version of the application does not know.
+ */
+final class Payloads {
+
+    private Payloads() {}
+
+    static Bytes pack(Envelope<Bytes> message) {
+        Bytes headers = message.headers().toBytes();
+        return Bytes.wrap(ByteBuffer.allocate(
+                        Short.BYTES + headers.length() + message.value().length())
+                .putShort((short) headers.length())
+                .put(headers.asByteBuffer())
+                .put(message.value().asByteBuffer())
+                .array());
+    }
+
+    @SuppressWarnings("unchecked") // an envelope is replaced by one of the same type
+    static <T> T decode(Bytes payload, Codec<T> codec) {
+        int headers = payload.asByteBuffer().getShort();
+        int start = Short.BYTES + headers;
+        T value = codec.decode(payload.slice(start, payload.length() - start));
+        return value instanceof Envelope<?> envelope && headers > 0
+                ? (T) new Envelope<>(envelope.value(), Headers.fromBytes(payload.slice(Short.BYTES, headers)))
+                : value;
+    }
+}
