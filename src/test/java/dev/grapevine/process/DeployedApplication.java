@@ -10,10 +10,14 @@ import dev.grapevine.request.Service;
 import dev.grapevine.spring.GrapevineJson;
 import dev.grapevine.spring.handler.GrapevineResponder;
 import dev.grapevine.spring.handler.GrapevineWorker;
+import dev.grapevine.spring.web.BrowserStreams;
+import dev.grapevine.spring.web.KeyedBrowserStream;
+import dev.grapevine.topic.Topic;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.springframework.beans.factory.annotation.Value;
@@ -27,6 +31,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.http.ResponseEntity;
+import org.springframework.http.codec.ServerSentEvent;
 import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
@@ -34,6 +39,8 @@ import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.bind.annotation.RestControllerAdvice;
+import org.springframework.web.server.ServerWebExchange;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** The WebFlux application of a {@link Deployment}, written as the manual recommends. Each feature has a controller. */
@@ -41,6 +48,7 @@ import reactor.core.publisher.Mono;
 @EnableAutoConfiguration
 @Import({
     DeployedApplication.MailController.class,
+    DeployedApplication.NoticeController.class,
     DeployedApplication.OrderController.class,
     DeployedApplication.PriceController.class,
     DeployedApplication.SettingController.class,
@@ -55,6 +63,8 @@ class DeployedApplication {
     static final String JOINING = "joining";
 
     record Mail(String id) {}
+
+    record Notice(String key, String id) {}
 
     record Price(String item) {}
 
@@ -89,6 +99,16 @@ class DeployedApplication {
     @Bean
     WorkQueue<Mail> mails(Grapevine grapevine, GrapevineJson json) {
         return grapevine.queue("mails", json.codec(Mail.class));
+    }
+
+    @Bean
+    Topic<Notice> notices(Grapevine grapevine, GrapevineJson json) {
+        return grapevine.topic("notices", json.codec(Notice.class));
+    }
+
+    @Bean
+    KeyedBrowserStream<Notice> noticeStreams(BrowserStreams streams, Topic<Notice> notices) {
+        return streams.keyed(notices, Notice::key);
     }
 
     @Bean
@@ -142,6 +162,20 @@ class DeployedApplication {
             effects.record(JobWorkload.STARTED, mail.id());
             return Mono.delay(Duration.ofSeconds(1))
                     .then(Mono.fromRunnable(() -> effects.record(JobWorkload.FINISHED, mail.id())));
+        }
+    }
+
+    @RestController
+    record NoticeController(Topic<Notice> topic, KeyedBrowserStream<Notice> streams) {
+
+        @PostMapping("/notices/{key}/{id}")
+        Mono<Void> publish(@PathVariable("key") String key, @PathVariable("id") String id) {
+            return topic.publish(new Notice(key, id));
+        }
+
+        @GetMapping("/notices")
+        Flux<ServerSentEvent<String>> follow(@RequestParam("keys") List<String> keys, ServerWebExchange exchange) {
+            return streams.select(keys).map(Notice::id).events(exchange);
         }
     }
 

@@ -20,6 +20,7 @@ final class DeployedInstance {
 
     final MemberProcess process;
     final Path directory;
+    final String url;
 
     /** The size of the cluster in its own view when it became ready. */
     final int membersWhenReady;
@@ -31,7 +32,6 @@ final class DeployedInstance {
     volatile boolean wasPaused;
 
     private final HttpClient client;
-    private final String url;
 
     /** Waits until the process is ready. */
     DeployedInstance(MemberProcess process, Path directory, HttpClient client) {

@@ -3,6 +3,7 @@ package dev.grapevine.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.process.DeployedInstance.Disruption;
+import dev.grapevine.process.MemberProcess.Told;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.nio.file.Path;
@@ -150,6 +151,22 @@ final class Deployment implements AutoCloseable {
         // The default name of a member is its address.
         List<String> names = addressesOf(serving).toList();
         serving.forEach(instance -> instance.process.awaitView(TIMEOUT, names));
+    }
+
+    /** The times at which an instance was declared dead and later returned, as happens when it is starved of processor time. */
+    List<Long> falseDeaths() {
+        List<Long> times = new ArrayList<>();
+        for (MemberProcess observer : cluster.members.values()) {
+            Map<String, Long> deaths = new HashMap<>();
+            for (Told told : observer.told()) {
+                if (told.what().equals("DIED")) {
+                    deaths.put(told.about(), told.millis());
+                } else if (told.what().equals("JOINED") && deaths.containsKey(told.about())) {
+                    times.add(deaths.remove(told.about()));
+                }
+            }
+        }
+        return times;
     }
 
     private static Stream<String> addressesOf(List<DeployedInstance> instances) {

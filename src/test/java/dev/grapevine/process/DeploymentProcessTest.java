@@ -38,6 +38,7 @@ class DeploymentProcessTest {
     private Deployment deployment;
     private JobWorkload jobs;
     private MajorityWorkload majorities;
+    private PageWorkload pages;
     private DeploymentLoad load;
     private DeploymentAuditor auditor;
 
@@ -46,8 +47,9 @@ class DeploymentProcessTest {
         deployment = new Deployment(folder, ledger.effects.file(), instances);
         jobs = new JobWorkload(ledger, method);
         majorities = new MajorityWorkload(ledger);
+        pages = new PageWorkload(ledger, deployment);
         List<DeploymentWorkload> workloads =
-                List.of(jobs, majorities, new RequestWorkload(ledger), new WriteWorkload(ledger));
+                List.of(jobs, majorities, new RequestWorkload(ledger), new WriteWorkload(ledger), pages);
         auditor = new DeploymentAuditor(deployment, ledger, workloads);
         load = new DeploymentLoad(deployment, ledger, workloads);
         majorities.suspend();
@@ -61,12 +63,13 @@ class DeploymentProcessTest {
         try {
             load.stop();
         } finally {
+            pages.close();
             deployment.close();
         }
     }
 
     @Test
-    void acceptedJobsWritesAndRequestsSurviveDeploysAndFaults() throws Exception {
+    void jobsWritesRequestsAndPagesSurviveDeploysAndFaults() throws Exception {
         deploy(INSTANCES, Method.ENQUEUE);
         Path stale = deployment.serving().get(0).directory;
         call(deployment.serving().get(0), "/settings/colour/write?value=red");
