@@ -56,7 +56,7 @@ class Connection {
     this.#handlers = new Map(Object.entries(handlers));
     this.#options = {headers, credentials, silence, maxBackoff, onState, onStop};
     this.#cursor = cursor ?? '';
-    globalThis.addEventListener('online', this.#skipBackoff);
+    globalThis.addEventListener?.('online', this.#skipBackoff);
     this.#connect();
   }
 
@@ -70,7 +70,7 @@ class Connection {
 
   close() {
     if (this.#state === 'closed') return;
-    globalThis.removeEventListener('online', this.#skipBackoff);
+    globalThis.removeEventListener?.('online', this.#skipBackoff);
     clearTimeout(this.#timer);
     this.#attempt.abort();
     this.#setState('closed');
