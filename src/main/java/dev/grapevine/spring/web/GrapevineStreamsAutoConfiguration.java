@@ -73,11 +73,11 @@ public class GrapevineStreamsAutoConfiguration {
     /** Delays readiness, or a deploy could stop the last instance from which this one can copy its buffers. */
     @Bean
     @Order(Ordered.HIGHEST_PRECEDENCE + 1)
-    ApplicationRunner grapevineStreamsReadiness(BrowserStreams streams) {
+    ApplicationRunner grapevineStreamsReadiness(BrowserStreams streams, @Qualifier(THREADS) Scheduler threads) {
         return arguments -> {
             Mono<Void> filled = streams.filled();
             if (Objects.nonNull(filled)) { // the bean may be a mock
-                filled.take(MAX_READINESS_DELAY).block();
+                filled.take(MAX_READINESS_DELAY, threads).block();
             }
         };
     }

@@ -2,6 +2,8 @@ package dev.grapevine.spring.web;
 
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
 
@@ -43,7 +45,7 @@ public final class KeyedBrowserStream<T> {
      * @throws IllegalArgumentException if there are too many keys
      */
     public BrowserStream<T> select(Collection<String> keys) {
-        Set<String> distinct = Set.copyOf(keys);
+        Set<String> distinct = new LinkedHashSet<>(List.copyOf(keys)); // the list rejects null
         if (distinct.size() > MAX_KEYS) {
             throw new IllegalArgumentException(
                     "A client can select at most " + MAX_KEYS + " keys, but there were " + distinct.size());
