@@ -135,7 +135,7 @@ class StreamFailoverTest {
     @Test
     @Order(1)
     void lineBreaksAndLeadingSpacesArriveAsDataAndForgeNoEvent() {
-        assertEveryNumberArrivesOnce();
+        assertEveryNumberArrivesOnce(0);
     }
 
     @Test
@@ -144,17 +144,18 @@ class StreamFailoverTest {
         failOver("first", "second", process -> process.toHandle().destroy());
 
         assertThat(log("first")).content().contains("Graceful shutdown complete");
-        assertEveryNumberArrivesOnce();
+        assertEveryNumberArrivesOnce(0);
         assertEveryTickArrivesOnce(List.of("second", "third"), 0);
     }
 
+    /** Nobody can tell whether the instance had just published its first number. */
     @Test
     @Order(3)
-    void aKillLosesNothingAndResetsOnlyTheTopicToWhichTheInstancePublished() throws InterruptedException {
+    void aKillLosesNothingAndResetsEachTopicOnce() throws InterruptedException {
         failOver("second", "third", Process::destroyForcibly);
 
         assertEveryTickArrivesOnce(List.of("third"), 1);
-        assertEveryNumberArrivesOnce();
+        assertEveryNumberArrivesOnce(1);
     }
 
     /** Ends an instance, and lets the pages reach the next only after they have missed every kind of payload. */
@@ -179,8 +180,9 @@ class StreamFailoverTest {
         return count;
     }
 
-    private void assertEveryNumberArrivesOnce() {
+    private void assertEveryNumberArrivesOnce(int resets) {
         for (Page page : List.of(plain, module)) {
+            await().until(() -> page.received("numbers", "reset").size() >= resets);
             page.awaitNumbers(published.get()); // the replay
             page.awaitNumbers(awaitMoreNumbers()); // and what follows it
             List<String> received = page.received("numbers", "message");
@@ -189,7 +191,7 @@ class StreamFailoverTest {
                     .containsExactlyElementsOf(IntStream.range(0, received.size())
                             .mapToObj(number -> payload(number).replaceAll("\r\n?", "\n"))
                             .toList());
-            assertThat(page.received("numbers", "reset")).as(page.name).isEmpty();
+            assertThat(page.received("numbers", "reset")).as(page.name).hasSize(resets);
             assertThat(page.received("numbers", "x")).as(page.name).isEmpty();
         }
     }
@@ -214,7 +216,6 @@ class StreamFailoverTest {
         return PAYLOADS.get(number % PAYLOADS.size()).replace("#", Integer.toString(number));
     }
 
-    /** An instance that starts later than a page would reset it. */
     private void awaitServing(String name) {
         await().atMost(STARTUP).alias(name + " to start; see " + log(name)).until(() -> port(name)
                 .isPresent());
