@@ -82,7 +82,11 @@ final class ReplayRecord {
         } else if (effect instanceof Effect.ReplayGap given) {
             Effect.Gap gap = given.gap();
             Subscription subscription = subscriptions.get(given.subscription());
-            follows(subscription, new Stream(gap.origin(), gap.topic()), gap.from(), gap.to());
+            Stream stream = new Stream(gap.origin(), gap.topic());
+            // An open-ended gap from 1 reports a silent source, and does not say where the replay will begin.
+            if (gap.to() > 0 || subscription.next.containsKey(stream)) {
+                follows(subscription, stream, gap.from(), gap.to());
+            }
             assertThat(gap.origin().equals(ended) || isLost(subscription, gap.origin(), gap.topic(), gap.to()))
                     .as("a gap %s that its publisher retains", given)
                     .isTrue();
