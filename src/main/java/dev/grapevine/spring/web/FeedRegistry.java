@@ -62,7 +62,6 @@ final class FeedRegistry {
     /** The feeds that new instances may copy, by topic. */
     private final Map<String, TopicFeed<?>> shared = new ConcurrentHashMap<>();
 
-    private final FeedHandover handover;
     private final AtomicBoolean isTrimming = new AtomicBoolean();
     private final Disposable.Composite tasks = Disposables.composite();
     private final Sinks.Empty<Void> closed = Sinks.empty();
@@ -75,7 +74,6 @@ final class FeedRegistry {
         this.grapevine = grapevine;
         this.settings = settings;
         this.scheduler = scheduler;
-        this.handover = new FeedHandover(grapevine, scheduler);
         this.counts = counts;
         this.bytes = counts.bufferedBytes;
     }
@@ -185,6 +183,7 @@ final class FeedRegistry {
             feed.subscribe().doOnSuccess(caughtUp -> feed.open(horizon)).subscribe();
             return;
         }
+        FeedHandover handover = new FeedHandover(grapevine, scheduler);
         if (shared.isEmpty()) {
             tasks.add(handover.serve(shared::get));
         }
