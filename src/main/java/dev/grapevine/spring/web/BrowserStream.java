@@ -135,7 +135,7 @@ public final class BrowserStream<T> {
             response.set("X-Accel-Buffering", "no");
             response.setCacheControl("no-store, no-transform");
         } catch (UnsupportedOperationException committed) {
-            // The stream joins a response that is under way.
+            // The stream joins a response that is in flight.
         }
         ServerHttpRequest request = exchange.getRequest();
         String header = request.getHeaders().getFirst("Last-Event-ID");
