@@ -197,7 +197,7 @@ public final class BrowserStream<T> {
                 .next()
                 .map(first -> Objects.requireNonNullElse(first.cursor(), ""))
                 .onErrorComplete(RejectedExecutionException.class)
-                .defaultIfEmpty(Cursor.OVERFLOW);
+                .defaultIfEmpty(Cursor.UNREADABLE);
     }
 
     /**

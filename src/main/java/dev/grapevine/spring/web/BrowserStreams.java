@@ -18,7 +18,6 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.Disposable;
 import reactor.core.Disposables;
 import reactor.core.publisher.Flux;
-import reactor.core.publisher.FluxSink;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Scheduler;
@@ -132,22 +131,7 @@ public final class BrowserStreams {
     }
 
     private <T> BrowserStream<T> stream(FeedRegistry.Source<T> source, @Nullable Set<String> keys) {
-        return new BrowserStream<>(
-                new BrowserStream.Source<>() {
-                    @Override
-                    public <R> Flux<StreamEvent<R>> open(
-                            @Nullable String cursor, int recent, Function<T, @Nullable R> select) {
-                        TopicClient.Query<T, R> query = new TopicClient.Query<>(keys, cursor, recent, select);
-                        return admit(registry -> Flux.create(
-                                sink -> new TopicClient<>(registry.feed(source), query, sink, scheduler, counts)
-                                        .start(settings.heartbeat()),
-                                FluxSink.OverflowStrategy.ERROR));
-                    }
-                },
-                formatter,
-                scheduler,
-                null,
-                0);
+        return new BrowserStream<>(new TopicSource<>(source, keys, host()), formatter, scheduler, null, 0);
     }
 
     /**
@@ -159,8 +143,11 @@ public final class BrowserStreams {
      * @return the stream, which any number of clients can share. A slow client receives only the latest value of a key
      */
     public <K, V> BrowserStream<MapEntry<K, V>> of(ReplicatedMap<K, V> map) {
-        MapSource.Host host = new MapSource.Host(this::admit, settings.heartbeat(), scheduler, counts);
-        return new BrowserStream<>(MapSource.of(map, host), formatter, scheduler, null, 0);
+        return new BrowserStream<>(MapSource.of(map, host()), formatter, scheduler, null, 0);
+    }
+
+    private SourceHost host() {
+        return new SourceHost(this::admit, settings.heartbeat(), scheduler, counts);
     }
 
     /**
@@ -218,6 +205,19 @@ public final class BrowserStreams {
                 .subscribe();
     }
 
+    /**
+     * Waits until the topics that were named at startup have their history. A deployment must not stop the last old instance earlier, since this one copies its buffers. Spring Boot delays the application's readiness for this.
+     *
+     * @return a {@code Mono} that completes then, or when the streams have stopped. Subscribe after {@link #start}, or it completes immediately
+     */
+    public Mono<Void> ready() {
+        return Mono.defer(this::registry).flatMap(FeedRegistry::ready);
+    }
+
+    private synchronized Mono<FeedRegistry> registry() {
+        return running.isDisposed() ? Mono.empty() : feeds.asMono();
+    }
+
     /** Completes all streams, which also happens when the node leaves. Spring Boot calls this. */
     public synchronized void stop() {
         running.dispose();
@@ -225,11 +225,6 @@ public final class BrowserStreams {
 
     void leaveLineBreaksToEncoder() {
         formatter.leaveLineBreaksToEncoder();
-    }
-
-    /** Completes once the declared topics have their history, or the streams have stopped. */
-    synchronized Mono<Void> filled() {
-        return running.isDisposed() ? Mono.empty() : feeds.asMono().flatMap(FeedRegistry::filled);
     }
 
     StreamCounts counts() {

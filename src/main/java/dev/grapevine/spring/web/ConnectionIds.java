@@ -76,7 +76,7 @@ final class ConnectionIds {
             int end = id.indexOf('.', part + 1);
             cursor = id.substring(part + TAG_LENGTH, end < 0 ? id.length() : end);
         }
-        return CURSOR.matcher(cursor).matches() ? cursor : Cursor.OVERFLOW;
+        return CURSOR.matcher(cursor).matches() ? cursor : Cursor.UNREADABLE;
     }
 
     /** Returns the id of cursors by tag. It omits those that are empty or do not fit. */
@@ -87,6 +87,6 @@ final class ConnectionIds {
                 id.append(tag).append(cursor);
             }
         });
-        return id.isEmpty() ? Cursor.OVERFLOW : id.toString();
+        return id.isEmpty() ? Cursor.UNREADABLE : id.toString();
     }
 }

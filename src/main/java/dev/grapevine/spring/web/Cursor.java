@@ -26,8 +26,8 @@ final class Cursor {
     /** Fits into the 4 KiB request line of Reactor Netty, and holds the 257 publishers of a full mesh. */
     static final int MAX_LENGTH = 3_800;
 
-    /** Stands in for a cursor that is too long. It is unreadable, so resuming from it gives a reset. */
-    static final String OVERFLOW = "overflow";
+    /** Stands in for a cursor that is too long or unknown. Resuming from it gives a reset. */
+    static final String UNREADABLE = "unreadable";
 
     /** Marks a loss that was reported on an earlier connection. */
     static final long REPORTED = -1;
@@ -100,7 +100,7 @@ final class Cursor {
         out.putInt(checksum(scope, out.array(), out.position()));
         String text =
                 Base64.getUrlEncoder().withoutPadding().encodeToString(Arrays.copyOf(out.array(), out.position()));
-        return text.length() <= MAX_LENGTH ? text : OVERFLOW;
+        return text.length() <= MAX_LENGTH ? text : UNREADABLE;
     }
 
     /** Reads untrusted text. Returns null unless it is a cursor of this scope. */

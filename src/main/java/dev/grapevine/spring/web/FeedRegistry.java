@@ -235,7 +235,7 @@ final class FeedRegistry {
     }
 
     /** Completes once the declared topics have their history. */
-    synchronized Mono<Void> filled() {
+    synchronized Mono<Void> ready() {
         return Mono.when(permanent.stream()
                 .map(feeds::get)
                 .filter(Objects::nonNull)

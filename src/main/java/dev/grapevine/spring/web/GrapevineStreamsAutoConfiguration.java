@@ -75,9 +75,9 @@ public class GrapevineStreamsAutoConfiguration {
     @Order(Ordered.HIGHEST_PRECEDENCE + 1)
     ApplicationRunner grapevineStreamsReadiness(BrowserStreams streams, @Qualifier(THREADS) Scheduler threads) {
         return arguments -> {
-            Mono<Void> filled = streams.filled();
-            if (Objects.nonNull(filled)) { // the bean may be a mock
-                filled.take(MAX_READINESS_DELAY, threads).block();
+            Mono<Void> ready = streams.ready();
+            if (Objects.nonNull(ready)) { // the bean may be a mock
+                ready.take(MAX_READINESS_DELAY, threads).block();
             }
         };
     }

@@ -14,24 +14,15 @@ import reactor.core.Exceptions;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
-import reactor.core.scheduler.Scheduler;
 
 /** Streams a map: a snapshot and then the changes. A client learns of a removal only if it has seen the entry. */
 final class MapSource<K, V, T> implements BrowserStream.Source<T> {
-
-    /** Opens a client's stream, or refuses it. */
-    interface Admission {
-        <R> Flux<R> admit(Function<FeedRegistry, Flux<R>> open);
-    }
-
-    /** What the sources of all maps have in common. */
-    record Host(Admission admission, Duration heartbeat, Scheduler scheduler, StreamCounts counts) {}
 
     /** Removals within this time share one new snapshot. */
     private static final Duration SNAPSHOT_DELAY = Duration.ofSeconds(1);
 
     private final ReplicatedMap<K, V> map;
-    private final Host host;
+    private final SourceHost host;
 
     /** The filters and mappers. */
     private final Function<MapEntry<K, V>, @Nullable T> select;
@@ -41,7 +32,7 @@ final class MapSource<K, V, T> implements BrowserStream.Source<T> {
 
     private MapSource(
             ReplicatedMap<K, V> map,
-            Host host,
+            SourceHost host,
             Function<MapEntry<K, V>, @Nullable T> select,
             @Nullable Function<MapEntry<K, V>, T> convert) {
         this.map = map;
@@ -50,7 +41,7 @@ final class MapSource<K, V, T> implements BrowserStream.Source<T> {
         this.convert = convert;
     }
 
-    static <K, V> MapSource<K, V, MapEntry<K, V>> of(ReplicatedMap<K, V> map, Host host) {
+    static <K, V> MapSource<K, V, MapEntry<K, V>> of(ReplicatedMap<K, V> map, SourceHost host) {
         return new MapSource<>(map, host, entry -> entry, null);
     }
 

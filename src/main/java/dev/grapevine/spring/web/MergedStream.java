@@ -95,6 +95,6 @@ public final class MergedStream {
                 .mapNotNull(Event::cursor)
                 .next()
                 .onErrorComplete(RejectedExecutionException.class)
-                .defaultIfEmpty(topics.isEmpty() ? "" : Cursor.OVERFLOW);
+                .defaultIfEmpty(topics.isEmpty() ? "" : Cursor.UNREADABLE);
     }
 }

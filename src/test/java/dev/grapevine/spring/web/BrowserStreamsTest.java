@@ -138,7 +138,7 @@ class BrowserStreamsTest {
         String valid = Objects.requireNonNull(site.open(site.news(0)).cursor);
         site.publish(1, "old");
         for (String cursor : Arrays.asList(
-                foreign, valid.substring(1), "42", "\n\u00e4 %", "A".repeat(1_000_000), Cursor.OVERFLOW)) {
+                foreign, valid.substring(1), "42", "\n\u00e4 %", "A".repeat(1_000_000), Cursor.UNREADABLE)) {
             Browser<String> browser = new Browser<>();
             browser.cursor = cursor;
             site.connect(browser, site.news(0));

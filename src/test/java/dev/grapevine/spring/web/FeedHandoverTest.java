@@ -66,7 +66,7 @@ class FeedHandoverTest {
     }
 
     @Test
-    void anInstanceIsFilledOnlyOnceTheLastOldOneMayStop() {
+    void anInstanceIsReadyOnlyOnceTheLastOldOneMayStop() {
         Browser<String> browser = site.open(site.select(0, "ann"));
         browser.disconnect();
         site.notify(
@@ -76,7 +76,7 @@ class FeedHandoverTest {
         site.stop(2);
 
         cluster.restart(2);
-        cluster.await(site.streams(2).filled(), LONG);
+        cluster.await(site.streams(2).ready(), LONG);
         site.stop(0);
         site.connect(browser, site.select(2, "ann"));
 

@@ -199,7 +199,7 @@ class MergedStreamTest {
 
         assertThat(joined).hasSizeLessThanOrEqualTo(Cursor.MAX_LENGTH);
         assertThat(ConnectionIds.cursorOf(".000001", joined)).hasSize(1500);
-        assertThat(ConnectionIds.cursorOf(".000002", joined)).isEqualTo(Cursor.OVERFLOW);
+        assertThat(ConnectionIds.cursorOf(".000002", joined)).isEqualTo(Cursor.UNREADABLE);
     }
 
     private Flux<ServerSentEvent<?>> roomAndInbox(ServerWebExchange exchange) {
