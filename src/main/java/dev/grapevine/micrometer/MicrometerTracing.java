@@ -8,6 +8,7 @@ import io.micrometer.observation.NullObservation;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationConvention;
 import io.micrometer.observation.ObservationRegistry;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -37,7 +38,7 @@ public final class MicrometerTracing implements GrapevineTracing {
     private static final String KEY = "micrometer.observation";
 
     private static final String INTERNAL_TOPICS = "grapevine.cache.";
-    private static final String INTERNAL_SERVICE = "grapevine.streams";
+    private static final List<String> INTERNAL_SERVICES = List.of("grapevine.streams", "grapevine.streams.keys");
     private static final PublishConvention PUBLISH = new PublishConvention();
     private static final ProcessConvention PROCESS = new ProcessConvention();
     private static final Logger log = LoggerFactory.getLogger(MicrometerTracing.class);
@@ -161,7 +162,7 @@ public final class MicrometerTracing implements GrapevineTracing {
     private static boolean isInternal(Destination destination) {
         return destination.kind() == Destination.Kind.TOPIC
                 ? destination.name().startsWith(INTERNAL_TOPICS)
-                : destination.name().equals(INTERNAL_SERVICE);
+                : INTERNAL_SERVICES.contains(destination.name());
     }
 
     /** The warning names only the class, because the message may quote a received header. */

@@ -9,16 +9,15 @@ import dev.grapevine.request.Serving;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.Deque;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
-import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
@@ -55,15 +54,12 @@ final class FeedHandover {
         this.scheduler = scheduler;
     }
 
-    /** Answers other instances until it is disposed. The reply is empty if there is no open feed of the topic. */
-    Disposable serve(Function<String, @Nullable TopicFeed<?>> feeds) {
+    /** Answers other instances. The reply is empty if there is no open feed of the topic. */
+    Mono<Serving> serve(Function<String, Optional<TopicFeed<?>>> openFeeds) {
         return service.serve(call -> {
-                    HandoverFormat.Request request = HandoverFormat.decodeRequest(call.value());
-                    TopicFeed<?> feed = feeds.apply(request.topic());
-                    return feed == null || !feed.isOpen() ? Flux.empty() : reply(feed, request);
-                })
-                .flatMap(serving -> Mono.<Serving>never().doOnCancel(serving::dispose))
-                .subscribe(null, error -> log.debug("Not handing browser streams over to other instances", error));
+            HandoverFormat.Request request = HandoverFormat.decodeRequest(call.value());
+            return Mono.justOrEmpty(openFeeds.apply(request.topic())).flatMapMany(feed -> reply(feed, request));
+        });
     }
 
     private Flux<byte[]> reply(TopicFeed<?> feed, HandoverFormat.Request request) {
@@ -105,7 +101,7 @@ final class FeedHandover {
                         0)
                 .next()
                 .timeout(COPY_TIMEOUT, Mono.fromRunnable(peers::clear), scheduler)
-                .doOnNext(copy -> feed.inherit(copy, isInitial))
+                .delayUntil(copy -> feed.inherit(copy, isInitial))
                 .hasElement();
     }
 

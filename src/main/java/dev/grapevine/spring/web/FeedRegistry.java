@@ -4,6 +4,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.request.Serving;
 import dev.grapevine.topic.Topic;
 import java.time.Duration;
 import java.util.Arrays;
@@ -13,14 +14,18 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import reactor.core.Disposable;
 import reactor.core.Disposables;
 import reactor.core.publisher.Mono;
@@ -29,6 +34,8 @@ import reactor.core.scheduler.Scheduler;
 
 /** The topic feeds of a node, from its initial sync until it leaves. They share one memory budget. */
 final class FeedRegistry {
+
+    private static final Logger log = LoggerFactory.getLogger(BrowserStreams.class);
 
     private static final Duration SWEEP_INTERVAL = Duration.ofSeconds(10);
 
@@ -50,17 +57,22 @@ final class FeedRegistry {
         Key key() {
             return new Key(topic.name(), topic.codec().name(), topic.codec().getClass(), keyOf);
         }
+
+        @Nullable String keyOf(T value) {
+            return keyOf == null ? null : keyOf.apply(value);
+        }
     }
 
     private final Grapevine grapevine;
     private final GrapevineStreamsProperties settings;
     private final Scheduler scheduler;
-    private final StreamCounts counts;
     private final AtomicLong bytes;
+    private final TopicFeed.Host host;
     private final Map<Key, TopicFeed<?>> feeds = new ConcurrentHashMap<>();
+    /** The sources whose feeds stay open without clients. */
     private final Set<Key> permanent = new HashSet<>();
-    /** The feeds that new instances may copy, by topic. */
-    private final Map<String, TopicFeed<?>> shared = new ConcurrentHashMap<>();
+    /** The same by topic, for the requests of other instances. */
+    private final Map<String, List<Source<?>>> shared = new ConcurrentHashMap<>();
 
     private final AtomicBoolean isTrimming = new AtomicBoolean();
     private final Disposable.Composite tasks = Disposables.composite();
@@ -69,21 +81,56 @@ final class FeedRegistry {
     private MemberHistory members = new MemberHistory(Map.of());
 
     private long lastDeparture;
+    private boolean servesCopies;
+    private boolean servesKeys;
 
     FeedRegistry(Grapevine grapevine, GrapevineStreamsProperties settings, Scheduler scheduler, StreamCounts counts) {
         this.grapevine = grapevine;
         this.settings = settings;
         this.scheduler = scheduler;
-        this.counts = counts;
         this.bytes = counts.bufferedBytes;
+        this.host = new TopicFeed.Host(
+                grapevine.cluster(), this::now, this::resized, counts, new KeyLookup(grapevine, scheduler));
     }
 
     private long now() {
         return scheduler.now(TimeUnit.MILLISECONDS);
     }
 
-    /** Called before the join, since a member that leaves before the feeds are open takes its messages along. */
-    void followMembers() {
+    /** Called before the join, since this instance may publish, and others may leave, before the feeds are open. */
+    synchronized void start(Collection<Source<?>> declared) {
+        declared.forEach(this::register);
+        followMembers();
+    }
+
+    private void register(Source<?> source) {
+        if (permanent.add(source.key())) {
+            shared.computeIfAbsent(source.topic().name(), topic -> new CopyOnWriteArrayList<>())
+                    .add(source);
+        }
+        if (source.keyOf() != null && !servesKeys) {
+            servesKeys = true;
+            serve(host.keys().serve(this::sourcesOf));
+        }
+    }
+
+    private List<Source<?>> sourcesOf(String topic) {
+        return shared.getOrDefault(topic, List.of());
+    }
+
+    private Optional<TopicFeed<?>> openFeedOf(String topic) {
+        return sourcesOf(topic).stream()
+                .<TopicFeed<?>>map(source -> feeds.get(source.key()))
+                .filter(feed -> feed != null && feed.isOpen())
+                .findFirst();
+    }
+
+    private void serve(Mono<Serving> service) {
+        tasks.add(service.flatMap(serving -> Mono.never().doOnCancel(serving::dispose))
+                .subscribe(null, error -> log.debug("Not answering the browser streams of other instances", error)));
+    }
+
+    private void followMembers() {
         tasks.add(grapevine.views().subscribe(view -> onView()));
         Map<MemberId, Origin> running = new HashMap<>();
         tasks.add(grapevine.membership().subscribe(event -> {
@@ -111,7 +158,7 @@ final class FeedRegistry {
     synchronized void open(Collection<Source<?>> declared) {
         members = members.next(grapevine.members(), now());
         openedAt = now();
-        declared.forEach(this::declare);
+        declared.forEach(this::feed);
         long interval = SWEEP_INTERVAL.toMillis();
         tasks.add(scheduler.schedulePeriodically(this::sweep, interval, interval, TimeUnit.MILLISECONDS));
     }
@@ -143,9 +190,8 @@ final class FeedRegistry {
 
     /** Opens a feed that stays open without clients. */
     synchronized void declare(Source<?> source) {
-        if (permanent.add(source.key())) {
-            feed(source);
-        }
+        register(source);
+        feed(source);
     }
 
     /** Returns the feed of a topic, which is opened if necessary. */
@@ -160,11 +206,7 @@ final class FeedRegistry {
             int self = Cursor.fingerprint(grapevine.self().origin());
             ReplayBuffer<T> buffer = new ReplayBuffer<>(
                     settings.retention().toMillis(), new ReplayBuffer.Lineage(List.of(self), openedAt), members);
-            feed = new TopicFeed<>(
-                    source.topic(),
-                    source.keyOf(),
-                    buffer,
-                    new TopicFeed.Host(grapevine.cluster(), this::now, this::resized, counts));
+            feed = new TopicFeed<>(source, buffer, host);
             if (tasks.isDisposed()) {
                 feed.close();
             } else {
@@ -184,16 +226,16 @@ final class FeedRegistry {
             return;
         }
         FeedHandover handover = new FeedHandover(grapevine, scheduler);
-        if (shared.isEmpty()) {
-            tasks.add(handover.serve(shared::get));
+        if (!servesCopies) {
+            servesCopies = true;
+            serve(handover.serve(this::openFeedOf));
         }
-        shared.putIfAbsent(feed.name(), feed);
         tasks.add(handover.start(feed, () -> horizon(source.topic(), key)).subscribe());
     }
 
-    /** A new feed can replay only what the present members retain. */
+    /** A new feed can replay only what the present members retain, and nothing of a causal topic. */
     private synchronized long horizon(Topic<?> topic, Key key) {
-        if (TopicFeed.isCausal(topic) && !permanent.contains(key)) {
+        if (TopicFeed.isCausal(topic)) {
             return now();
         }
         long margin = settings.retention().toMillis() / 2;

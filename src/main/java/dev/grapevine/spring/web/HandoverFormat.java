@@ -18,10 +18,12 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 
-/** Encodes the requests and replies of a {@link FeedHandover}. Times travel as ages, so clocks need not agree. */
+/** Encodes the requests and replies of a {@link FeedHandover} and a {@link KeyLookup}. Times travel as ages, so clocks need not agree. */
 final class HandoverFormat {
 
     /** Far below any payload limit. A copy may have any size, and so may one of its messages. */
@@ -41,6 +43,10 @@ final class HandoverFormat {
         void write(DataOutputStream out) throws IOException;
     }
 
+    private interface Reader<R> {
+        R read(DataInputStream in) throws IOException;
+    }
+
     private HandoverFormat() {}
 
     static byte[] encode(Request request) {
@@ -55,15 +61,46 @@ final class HandoverFormat {
     }
 
     static Request decodeRequest(byte[] bytes) {
-        try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes))) {
+        return read(List.of(bytes), in -> {
             Request request = new Request(in.readUTF(), new HashMap<>());
             for (int count = in.readInt(); count > 0; count--) {
                 request.known().put(in.readLong(), in.readLong());
             }
             return request;
-        } catch (IOException truncated) {
-            throw new UncheckedIOException(truncated);
-        }
+        });
+    }
+
+    static byte[] encode(KeyLookup.Request request) {
+        return bytes(out -> {
+            out.writeUTF(request.topic());
+            write(request.payload(), out);
+            KeyLookup.Sample sample = request.sample();
+            write(sample == null ? null : sample.payload(), out);
+            if (sample != null) {
+                out.writeUTF(sample.key());
+            }
+        });
+    }
+
+    static KeyLookup.Request decodeKeyRequest(byte[] bytes) {
+        return read(List.of(bytes), in -> {
+            String topic = in.readUTF();
+            Bytes payload = Objects.requireNonNull(payload(in), "The request has no payload");
+            Bytes sample = payload(in);
+            return new KeyLookup.Request(
+                    topic, payload, sample == null ? null : new KeyLookup.Sample(sample, in.readUTF()));
+        });
+    }
+
+    static byte[] encodeKey(Optional<String> key) {
+        return bytes(out -> {
+            out.writeBoolean(key.isPresent());
+            out.writeUTF(key.orElse(""));
+        });
+    }
+
+    static Optional<String> decodeKey(byte[] bytes) {
+        return read(List.of(bytes), in -> in.readBoolean() ? Optional.of(in.readUTF()) : Optional.empty());
     }
 
     /** Encodes a copy on demand. */
@@ -103,7 +140,10 @@ final class HandoverFormat {
         out.writeInt(item.stream());
         out.writeLong(item.sequence());
         out.writeLong(age(item.arrival(), now));
-        Bytes payload = item.payload();
+        write(item.payload(), out);
+    }
+
+    private static void write(@Nullable Bytes payload, DataOutputStream out) throws IOException {
         out.writeInt(payload == null ? -1 : payload.length());
         if (payload != null) {
             out.write(payload.toArray());
@@ -111,8 +151,7 @@ final class HandoverFormat {
     }
 
     static BufferCopy decode(List<byte[]> chunks, long now) {
-        try (DataInputStream in = new DataInputStream(new SequenceInputStream(Collections.enumeration(
-                chunks.stream().map(ByteArrayInputStream::new).toList())))) {
+        return read(chunks, in -> {
             List<Integer> members = new ArrayList<>();
             for (int count = in.readInt(); count > 0; count--) {
                 members.add(in.readInt());
@@ -129,6 +168,13 @@ final class HandoverFormat {
                 copy.items().add(new BufferCopy.Item(in.readInt(), in.readLong(), time(in, now), payload(in)));
             }
             return copy;
+        });
+    }
+
+    private static <R> R read(List<byte[]> chunks, Reader<R> reader) {
+        try (DataInputStream in = new DataInputStream(new SequenceInputStream(Collections.enumeration(
+                chunks.stream().map(ByteArrayInputStream::new).toList())))) {
+            return reader.read(in);
         } catch (IOException truncated) {
             throw new UncheckedIOException(truncated);
         }

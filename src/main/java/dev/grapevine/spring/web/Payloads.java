@@ -5,6 +5,7 @@ import dev.grapevine.codec.Codec;
 import dev.grapevine.header.Headers;
 import dev.grapevine.topic.Envelope;
 import java.nio.ByteBuffer;
+import java.util.Objects;
 
 /**
  * Keeps a message as it was published, in one array: the length of its headers, the headers and the value. Encoding a
@@ -28,7 +29,8 @@ final class Payloads {
     static <T> T decode(Bytes payload, Codec<T> codec) {
         int headers = payload.asByteBuffer().getShort();
         int start = Short.BYTES + headers;
-        T value = codec.decode(payload.slice(start, payload.length() - start));
+        T value = Objects.requireNonNull(
+                codec.decode(payload.slice(start, payload.length() - start)), "The codec returned null");
         return value instanceof Envelope<?> envelope && headers > 0
                 ? (T) new Envelope<>(envelope.value(), Headers.fromBytes(payload.slice(Short.BYTES, headers)))
                 : value;

@@ -52,14 +52,21 @@ final class ReplayBuffer<T> {
     /**
      * What is known of a message.
      *
-     * @param value null if the message is missing, or this instance cannot tell its value or key
+     * @param value null if the message is missing, or the codec or key function of this instance fails on it
      * @param payload see {@link Payloads}; null if the message is missing
      * @param key null unless the topic is keyed
+     * @param isKeyKnown false if the clients of any key may be missing the message
      */
     record Content<T>(
             @Nullable T value,
             @Nullable Bytes payload,
-            @Nullable String key) {}
+            @Nullable String key,
+            boolean isKeyKnown) {
+
+        static <T> Content<T> gap(@Nullable Bytes payload) {
+            return new Content<>(null, payload, null, false);
+        }
+    }
 
     /**
      * The instances that have followed the topic for this buffer, one after another without a break.
@@ -233,7 +240,7 @@ final class ReplayBuffer<T> {
 
     private void appendGap(Stream stream, long sequence, long now) {
         if (sequence > stream.head) {
-            append(stream, sequence, new Content<>(null, null, null), now);
+            append(stream, sequence, Content.gap(null), now);
         }
     }
 
@@ -241,14 +248,14 @@ final class ReplayBuffer<T> {
         if (sequence <= stream.head) {
             return;
         }
-        boolean isGap = content.value() == null;
-        KeyIndex.Key key = isGap || content.key() != null ? keys.add(content.key(), end()) : null;
+        boolean concernsAll = !content.isKeyKnown();
+        KeyIndex.Key key = concernsAll || content.key() != null ? keys.add(content.key(), end()) : null;
         Entry<T> entry = new Entry<>(stream, sequence, content.value(), content.payload(), key, now);
         stream.head = sequence;
         stream.entries.add(end());
         entries.add(entry);
         bytes += entry.weight();
-        if (isGap) {
+        if (concernsAll) {
             version++;
         }
     }

@@ -48,16 +48,16 @@ final class StreamCounts {
         }
     }
 
-    void failed(RuntimeException error) {
+    void failed(Throwable error) {
         if (isDue(error.getClass().getName())) {
             log.warn("The filter or mapper of a browser stream failed, so its client misses a value", error);
         }
     }
 
-    void unreadable(String topic, RuntimeException error) {
+    void unreadable(String topic, Throwable error) {
         if (isDue("topic " + error.getClass().getName())) {
             log.warn(
-                    "The codec or key function of topic '{}' failed on a message, so all clients of its browser stream are reset",
+                    "The codec or key function of topic '{}' failed on a message, so the clients of its browser stream are reset: those of its key if another instance can tell it, and otherwise all",
                     topic,
                     error);
         }

@@ -142,6 +142,9 @@ final class TopicClient<T, R> {
             return true;
         }
         ReplayBuffer.Entry<T> entry = feed.peek(reader, now);
+        if (feed.isClosed()) {
+            return false; // the buffer may just have been emptied, but another instance still has the messages
+        }
         ResetReason reset = reader.takeReset();
         if (reset != null) { // first, because the cursor has already passed its cause
             counts.reset(reset);
@@ -174,7 +177,7 @@ final class TopicClient<T, R> {
                 reader.rewind(entry);
                 recent--;
             }
-        } catch (RuntimeException error) {
+        } catch (Throwable error) {
             counts.failed(error);
             recent = 0;
         }
@@ -185,7 +188,7 @@ final class TopicClient<T, R> {
         R selected;
         try {
             selected = query.select().apply(value);
-        } catch (RuntimeException error) {
+        } catch (Throwable error) { // also a LinkageError, or a checked exception of Kotlin
             counts.failed(error);
             reader.reset(ResetReason.GAP);
             return;

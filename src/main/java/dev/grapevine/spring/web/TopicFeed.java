@@ -1,7 +1,6 @@
 package dev.grapevine.spring.web;
 
 import dev.grapevine.bytes.Bytes;
-import dev.grapevine.codec.Codec;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.topic.Delivery;
@@ -20,7 +19,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -38,8 +36,8 @@ final class TopicFeed<T> {
     private static final Logger log = LoggerFactory.getLogger(TopicFeed.class);
 
     private final Topic<Envelope<Bytes>> topic;
-    private final @Nullable Function<? super T, @Nullable String> keyOf;
-    private final Codec<T> codec;
+    private final FeedRegistry.Source<T> source;
+    private final MessageDecoder<T> decoder;
     private final byte[] scope;
     private final Host host;
     /** With the selection of each client of a keyed topic. */
@@ -59,16 +57,17 @@ final class TopicFeed<T> {
      *
      * @param onResize called without a lock with each change of a buffer's size
      */
-    record Host(String cluster, LongSupplier clock, LongConsumer onResize, StreamCounts counts) {}
+    record Host(String cluster, LongSupplier clock, LongConsumer onResize, StreamCounts counts, KeyLookup keys) {}
 
-    /** Creates a feed that is not subscribed yet. The key function is null unless the topic is keyed. */
-    TopicFeed(
-            Topic<T> topic, @Nullable Function<? super T, @Nullable String> keyOf, ReplayBuffer<T> buffer, Host host) {
+    /** Creates a feed that is not subscribed yet. */
+    TopicFeed(FeedRegistry.Source<T> source, ReplayBuffer<T> buffer, Host host) {
         // The default options, since a cursor needs every message.
-        this.topic =
-                topic.with(SubscriberOptions.DEFAULT).withCodec(Codecs.bytes()).envelopes();
-        this.keyOf = keyOf;
-        this.codec = topic.codec();
+        this.topic = source.topic()
+                .with(SubscriberOptions.DEFAULT)
+                .withCodec(Codecs.bytes())
+                .envelopes();
+        this.source = source;
+        this.decoder = new MessageDecoder<>(source, host);
         this.scope = Cursor.scope(host.cluster(), topic.name());
         this.buffer = buffer;
         this.host = host;
@@ -95,7 +94,9 @@ final class TopicFeed<T> {
             Flux<Delivery<Envelope<Bytes>>> deliveries = isCausal
                     ? topic.deliveries()
                     : topic.replay(start -> change(null, () -> buffer.start(start, now())), caughtUp::success);
-            subscription.update(deliveries.subscribe(this::add, this::fail, this::close));
+            subscription.update(deliveries
+                    .flatMapSequential(this::prepare, MessageDecoder.MAX_WAITING, 1)
+                    .subscribe(Runnable::run, this::fail, this::close));
             if (isCausal) {
                 caughtUp.success();
             }
@@ -117,31 +118,25 @@ final class TopicFeed<T> {
         return opened.asMono();
     }
 
-    private void add(Delivery<Envelope<Bytes>> delivery) {
+    /** Emits the change that adds a delivery. It is delayed if another instance has to find the key. */
+    private Mono<Runnable> prepare(Delivery<Envelope<Bytes>> delivery) {
         if (delivery instanceof Message<Envelope<Bytes>> message) {
-            add(message.publisher(), message.priority(), message.sequence(), Payloads.pack(message.value()), now());
-        } else if (delivery instanceof Gap<?> gap) {
-            change(null, () -> buffer.add(gap, now()));
+            return prepare(
+                    message.publisher(),
+                    message.priority(),
+                    message.sequence(),
+                    Payloads.pack(message.value()),
+                    host.clock());
         }
+        return Mono.just(() -> change(null, () -> buffer.add((Gap<?>) delivery, now())));
     }
 
-    /** Adds a message, or a gap up to the sequence number if there is no payload. */
-    private void add(Origin publisher, Priority priority, long sequence, @Nullable Bytes payload, long arrival) {
-        ReplayBuffer.Content<T> content = read(payload);
-        change(content.key(), () -> buffer.add(publisher, priority, sequence, content, arrival));
-    }
-
-    /** Keeps the payload of a message that fails, since the next version of the application may understand it. */
-    private ReplayBuffer.Content<T> read(@Nullable Bytes payload) {
-        try {
-            if (payload != null) {
-                T value = Objects.requireNonNull(Payloads.decode(payload, codec), "The codec returned null");
-                return new ReplayBuffer.Content<>(value, payload, keyOf == null ? null : keyOf.apply(value));
-            }
-        } catch (RuntimeException error) {
-            host.counts().unreadable(topic.name(), error);
-        }
-        return new ReplayBuffer.Content<>(null, payload, null);
+    /** Emits the change that adds a message, or a gap up to the sequence number if there is no payload. */
+    private Mono<Runnable> prepare(
+            Origin publisher, Priority priority, long sequence, @Nullable Bytes payload, LongSupplier arrival) {
+        return decoder.decode(publisher, payload)
+                .map(content -> () -> change(
+                        content.key(), () -> buffer.add(publisher, priority, sequence, content, arrival.getAsLong())));
     }
 
     String name() {
@@ -171,7 +166,7 @@ final class TopicFeed<T> {
     }
 
     /** Adds a copy of another instance's buffer. Later copies add only to publishers that have just departed. */
-    void inherit(BufferCopy copy, boolean isInitial) {
+    Mono<Void> inherit(BufferCopy copy, boolean isInitial) {
         long now = now();
         Set<BufferCopy.Stream> wanted = new LinkedHashSet<>(copy.streams());
         change(null, () -> {
@@ -185,18 +180,21 @@ final class TopicFeed<T> {
                 buffer.start(new ReplayStart(stream.publisher(), stream.priority(), first, first), now);
             }
         });
-        for (BufferCopy.Item item : copy.items()) {
-            BufferCopy.Stream stream = copy.streams().get(item.stream());
-            if (wanted.contains(stream)) {
-                add(
-                        stream.publisher(),
-                        stream.priority(),
-                        item.sequence(),
-                        item.payload(),
-                        isInitial ? item.arrival() : now);
-            }
-        }
-        change(null, () -> wanted.forEach(stream -> buffer.inheritDeparture(stream, now)));
+        return Flux.fromIterable(copy.items())
+                .filter(item -> wanted.contains(copy.streams().get(item.stream())))
+                .flatMapSequential(
+                        item -> {
+                            BufferCopy.Stream stream = copy.streams().get(item.stream());
+                            LongSupplier arrival = isInitial ? item::arrival : host.clock();
+                            return prepare(
+                                    stream.publisher(), stream.priority(), item.sequence(), item.payload(), arrival);
+                        },
+                        MessageDecoder.MAX_WAITING,
+                        1)
+                .doOnNext(Runnable::run)
+                .doOnComplete(
+                        () -> change(null, () -> wanted.forEach(stream -> buffer.inheritDeparture(stream, now()))))
+                .then();
     }
 
     void crashed(Origin member) {
@@ -226,7 +224,7 @@ final class TopicFeed<T> {
             }
             growth = buffer.bytes() - bytes;
             hasGrown = buffer.end() != end;
-            concernsAll = buffer.version() != version || (hasGrown && keyOf == null);
+            concernsAll = buffer.version() != version || (hasGrown && source.keyOf() == null);
         }
         if (concernsAll) {
             clients.keySet().forEach(TopicClient::wake);

@@ -161,6 +161,55 @@ class BrowserStreamsTest {
     }
 
     @Test
+    void aMapperThatThrowsAnErrorCausesAReset() {
+        Browser<String> browser = site.open(site.news(0).map(text -> {
+            if (text.equals("b")) {
+                throw new NoClassDefFoundError("Formatter");
+            }
+            return text;
+        }));
+
+        site.publish(1, "a", "b", "c");
+
+        assertThat(browser.seen()).containsExactly("a", RESET, "c");
+    }
+
+    @Test
+    void aClientThatIsReadingWhileItsInstanceStopsIsNotReset() {
+        Browser<String> browser = new Browser<>(event -> {
+            if ("a".equals(event.value())) {
+                site.streams(0).stop();
+            }
+        });
+        site.connect(browser, site.news(0));
+        browser.disconnect();
+        site.publish(1, "a", "b", "c");
+
+        site.connect(browser, site.news(0));
+        assertThat(browser.isConnected()).isFalse();
+        site.connect(browser, site.news(2));
+
+        assertThat(browser.seen()).containsExactly("a", "b", "c");
+    }
+
+    @Test
+    void aCausalTopicResetsACursorFromBetweenTheJoinOfAnInstanceAndItsSubscription() {
+        IntFunction<Topic<String>> chat = node -> cluster.node(node).causalTopic("chat", Codecs.utf8());
+        site.streams(1).stop();
+        BrowserStreams late = site.newStreams(1);
+        BrowserStream<String> declared = late.of(chat.apply(1));
+        Browser<String> browser = site.open(site.streams(0).of(chat.apply(0)));
+        browser.disconnect();
+        site.publish(chat.apply(2), "missed");
+        late.start();
+
+        site.connect(browser, declared);
+        cluster.advance(LONG);
+
+        assertThat(browser.seen()).containsExactly(RESET);
+    }
+
+    @Test
     void heartbeatsMoveTheCursorPastFilteredMessages() {
         Browser<String> browser = site.open(site.news(0).filter("mine"::equals));
         for (int minute = 0; minute < 7; minute++) {

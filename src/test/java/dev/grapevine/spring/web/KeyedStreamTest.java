@@ -141,6 +141,21 @@ class KeyedStreamTest {
     }
 
     @Test
+    void aKeyFunctionThatThrowsAnErrorDoesNotEndTheStream() {
+        KeyedBrowserStream<String> orders = site.streams(0).keyed(site.topic(0, "orders"), text -> {
+            if (text.equals("b")) {
+                throw new AssertionError("not implemented");
+            }
+            return "ann";
+        });
+        Browser<String> browser = site.open(orders.select("ann"));
+
+        site.publish(site.topic(1, "orders"), "a", "b", "c");
+
+        assertThat(browser.seen()).containsExactly("a", RESET, "c");
+    }
+
+    @Test
     void aKeyWithoutClientsOrEntriesTakesNoMemory() {
         KeyIndex index = new KeyIndex();
         KeyIndex.Selection selection = index.select(List.of("ann", "bob"));

@@ -1,5 +1,6 @@
 package dev.grapevine.spring.web;
 
+import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.simulation.SimulatedCluster;
 import dev.grapevine.topic.Topic;
@@ -20,6 +21,7 @@ final class StreamCluster {
     static final Duration LONG = Duration.ofMinutes(2);
 
     final SimulatedCluster cluster;
+    private final IntToLongFunction skewMillis;
     private final Map<Integer, BrowserStreams> streams = new HashMap<>();
     private final Map<Integer, KeyedBrowserStream<String>> notices = new HashMap<>();
 
@@ -32,13 +34,9 @@ final class StreamCluster {
 
     StreamCluster(SimulatedCluster cluster, IntToLongFunction skewMillis) {
         this.cluster = cluster;
+        this.skewMillis = skewMillis;
         cluster.onStart((index, node) -> {
-            BrowserStreams instance = new BrowserStreams(
-                    node,
-                    GrapevineStreamsProperties.DEFAULT,
-                    new WallClock(
-                            cluster.scheduler(), 1_800_000_000_000L + skewMillis.applyAsLong(index), () -> wakeUps++),
-                    null);
+            BrowserStreams instance = newStreams(index, node);
             streams.put(index, instance);
             BrowserStream<String> unused = instance.of(node.topic("news", Codecs.utf8()));
             notices.put(index, instance.keyed(node.topic("notices", Codecs.utf8()), StreamCluster::keyOf));
@@ -46,6 +44,20 @@ final class StreamCluster {
         });
         cluster.awaitMembership(LONG);
         cluster.advance(Duration.ofSeconds(10));
+    }
+
+    /** Returns further streams of an instance, which are not started. */
+    BrowserStreams newStreams(int node) {
+        return newStreams(node, cluster.node(node));
+    }
+
+    private BrowserStreams newStreams(int index, Grapevine node) {
+        long offset = 1_800_000_000_000L + skewMillis.applyAsLong(index);
+        return new BrowserStreams(
+                node,
+                GrapevineStreamsProperties.DEFAULT,
+                new WallClock(cluster.scheduler(), offset, () -> wakeUps++),
+                null);
     }
 
     BrowserStreams streams(int node) {
@@ -61,7 +73,7 @@ final class StreamCluster {
     }
 
     /** The key of a notice precedes its colon. */
-    private static @Nullable String keyOf(String notice) {
+    static @Nullable String keyOf(String notice) {
         return notice.startsWith(":") ? null : notice.substring(0, notice.indexOf(':'));
     }
 
