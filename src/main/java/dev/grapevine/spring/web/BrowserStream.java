@@ -66,7 +66,7 @@ public final class BrowserStream<T> {
     /**
      * Returns a stream of the values that match a predicate. It also applies to the messages that are replayed.
      *
-     * <p>For a map, the predicate sees only entries with a value. A client receives a removal when an entry that it has seen is removed or stops matching.
+     * <p>For a map, a client always receives a removal when an entry that it has seen is removed or stops matching. It receives the removal of another key only if the predicate accepts that removal, whose value is null. A predicate may throw for a removal, which counts as false.
      *
      * @param predicate a function that does not block. If it throws, the client gets a reset in place of the value
      * @return the filtered stream
@@ -145,8 +145,8 @@ public final class BrowserStream<T> {
     }
 
     static ConnectionIds ids(ServerWebExchange exchange) {
-        return (ConnectionIds)
-                exchange.getAttributes().computeIfAbsent(ConnectionIds.class.getName(), key -> new ConnectionIds());
+        return (ConnectionIds) exchange.getAttributes()
+                .computeIfAbsent(ConnectionIds.class.getName(), key -> ConnectionIds.ofConnection());
     }
 
     /**
@@ -162,7 +162,8 @@ public final class BrowserStream<T> {
     }
 
     private Flux<ServerSentEvent<T>> format(Flux<StreamEvent<T>> events) {
-        return events.index((index, event) -> formatter.format(event, name, index == 0))
+        return formatter
+                .format(events, name)
                 .switchIfEmpty(Mono.fromSupplier(formatter::leaving))
                 .onErrorResume(RejectedExecutionException.class, full -> Mono.just(formatter.refusal()));
     }
@@ -226,7 +227,8 @@ public final class BrowserStream<T> {
                 () -> ids.claim(name, id),
                 tag -> {
                     String cursor = ConnectionIds.cursorOf(tag, id);
-                    Flux<StreamEvent<T>> events = source.<T>open(cursor, recent, value -> value);
+                    Flux<StreamEvent<T>> events =
+                            SharedCursorGuard.open(cursor, ids, from -> source.<T>open(from, recent, value -> value));
                     return (merger == null ? events : merger.add(tag, cursor, events))
                             .map(event -> merger != null || ids.isShared()
                                     ? new StreamEvent<>(event.kind(), tag + event.cursor(), event.value())

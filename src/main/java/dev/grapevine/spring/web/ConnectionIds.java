@@ -24,6 +24,25 @@ final class ConnectionIds {
 
     private final Set<String> tags = new HashSet<>();
     private volatile boolean isShared;
+    private final boolean knowsAllStreams;
+
+    /** Creates the ids of streams that may share their connection with unknown others. */
+    ConnectionIds() {
+        this(false);
+    }
+
+    private ConnectionIds(boolean knowsAllStreams) {
+        this.knowsAllStreams = knowsAllStreams;
+    }
+
+    /** Returns ids that every stream of a connection will use. */
+    static ConnectionIds ofConnection() {
+        return new ConnectionIds(true);
+    }
+
+    boolean knowsAllStreams() {
+        return knowsAllStreams;
+    }
 
     /** Returns the instance that a response of Spring MVC has put into the context, or else the given one. */
     static ConnectionIds of(ContextView context, Supplier<ConnectionIds> otherwise) {

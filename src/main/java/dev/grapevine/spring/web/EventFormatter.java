@@ -11,9 +11,15 @@ import java.util.Random;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.springframework.http.codec.ServerSentEvent;
+import reactor.core.publisher.Flux;
+import reactor.util.context.Context;
+import reactor.util.context.ContextView;
 
 /** Builds server-sent events that a browser reads as they were meant. */
 final class EventFormatter {
+
+    /** The context of a subscriber that encodes the values itself, so that none may be turned into text here. */
+    static final ContextView ENCODED_DOWNSTREAM = Context.of(EventFormatter.class, true);
 
     /** True from Spring Framework 7.1 on. */
     private static final boolean SPRING_ADDS_SPACE =
@@ -33,9 +39,17 @@ final class EventFormatter {
         this.json = json;
     }
 
+    <T> Flux<ServerSentEvent<T>> format(Flux<StreamEvent<T>> events, @Nullable String name) {
+        return Flux.deferContextual(context -> {
+            Codec<Object> codec = context.hasKey(EventFormatter.class) ? null : json;
+            return events.index((index, event) -> format(event, name, index == 0, codec));
+        });
+    }
+
     @SuppressWarnings("unchecked") // Spring writes a string as it is, for any T
-    <T> ServerSentEvent<T> format(StreamEvent<T> event, @Nullable String name, boolean isFirst) {
-        Object data = event.value() == null ? "null" : asTextIfMultiline(event.value());
+    private <T> ServerSentEvent<T> format(
+            StreamEvent<T> event, @Nullable String name, boolean isFirst, @Nullable Codec<Object> codec) {
+        Object data = event.value() == null ? "null" : asTextIfMultiline(event.value(), codec);
         if (!SPRING_ADDS_SPACE && data instanceof String text) {
             data = padLines(text);
         }
@@ -56,8 +70,7 @@ final class EventFormatter {
     }
 
     /** Spring escapes line breaks in strings, but not those that a raw value puts into JSON. */
-    private Object asTextIfMultiline(Object value) {
-        Codec<Object> codec = json;
+    private static Object asTextIfMultiline(Object value, @Nullable Codec<Object> codec) {
         if (codec == null || value instanceof String) {
             return value;
         }
@@ -91,11 +104,16 @@ final class EventFormatter {
     }
 
     static ServerSentEvent<?> withId(ServerSentEvent<?> event, String id) {
-        ServerSentEvent.Builder<Object> copy = ServerSentEvent.builder().id(id).data(event.data());
+        return copy(event).id(id).build();
+    }
+
+    static ServerSentEvent.Builder<Object> copy(ServerSentEvent<?> event) {
+        ServerSentEvent.Builder<Object> copy = ServerSentEvent.builder().data(event.data());
+        Optional.ofNullable(event.id()).ifPresent(copy::id);
         Optional.ofNullable(event.event()).ifPresent(copy::event);
         Optional.ofNullable(event.retry()).ifPresent(copy::retry);
         Optional.ofNullable(event.comment()).ifPresent(copy::comment);
-        return copy.build();
+        return copy;
     }
 
     static boolean isRefusal(ServerSentEvent<?> event) {

@@ -20,8 +20,10 @@ import reactor.core.publisher.Flux;
 final class EventReturnValueHandler implements HandlerMethodReturnValueHandler {
 
     private final HandlerMethodReturnValueHandlerComposite handlers = new HandlerMethodReturnValueHandlerComposite();
+    private final JsonViewEncoder views;
 
-    EventReturnValueHandler(List<HandlerMethodReturnValueHandler> handlers) {
+    EventReturnValueHandler(List<HandlerMethodReturnValueHandler> handlers, JsonViewEncoder views) {
+        this.views = views;
         this.handlers.addHandlers(handlers);
     }
 
@@ -29,7 +31,8 @@ final class EventReturnValueHandler implements HandlerMethodReturnValueHandler {
     public boolean supportsReturnType(MethodParameter returnType) {
         ResolvableType type = ResolvableType.forMethodParameter(returnType);
         ResolvableType body = type.toClass() == ResponseEntity.class ? type.getGeneric() : type;
-        return body.toClass() == Flux.class && body.getGeneric().toClass().isAssignableFrom(ServerSentEvent.class);
+        return body.toClass().isAssignableFrom(Flux.class)
+                && body.getGeneric().toClass().isAssignableFrom(ServerSentEvent.class);
     }
 
     @Override
@@ -44,7 +47,7 @@ final class EventReturnValueHandler implements HandlerMethodReturnValueHandler {
         HttpServletRequest request = Objects.requireNonNull(original.getNativeRequest(HttpServletRequest.class));
         NonBlockingResponse response = new NonBlockingResponse(
                 request, Objects.requireNonNull(original.getNativeResponse(HttpServletResponse.class)));
-        Flux<?> paced = response.pace(events);
+        Flux<?> paced = response.pace(views.apply(events, type));
         handlers.handleReturnValue(
                 value instanceof ResponseEntity<?> entity
                         ? new ResponseEntity<>(paced, entity.getHeaders(), entity.getStatusCode())

@@ -70,7 +70,9 @@ class GrapevineStreamsServerAutoConfiguration {
                 public Object postProcessAfterInitialization(Object bean, String name) {
                     if (bean instanceof RequestMappingHandlerAdapter mvc && mvc.getReturnValueHandlers() != null) {
                         List<HandlerMethodReturnValueHandler> handlers = new ArrayList<>(mvc.getReturnValueHandlers());
-                        handlers.add(0, new EventReturnValueHandler(handlers));
+                        handlers.add(
+                                0,
+                                new EventReturnValueHandler(handlers, new JsonViewEncoder(mvc.getMessageConverters())));
                         mvc.setReturnValueHandlers(handlers);
                     }
                     return bean;

@@ -69,7 +69,12 @@ final class LineEscapingEncoder<T> implements HttpMessageEncoder<T> {
         }
         String text = data.toString(StandardCharsets.UTF_8);
         DataBufferUtils.release(data);
-        return buffers.wrap(LINE_BREAK.matcher(text).replaceAll("\ndata:").getBytes(StandardCharsets.UTF_8));
+        return buffers.wrap(escape(text));
+    }
+
+    /** Returns an event's data, with the field name before each further line. */
+    static byte[] escape(String json) {
+        return LINE_BREAK.matcher(json).replaceAll("\ndata:").getBytes(StandardCharsets.UTF_8);
     }
 
     @Override

@@ -65,7 +65,7 @@ final class NonBlockingResponse extends HttpServletResponseWrapper
                 .takeUntilOther(failed.asMono())
                 .takeUntilOther(deadline.asMono().flatMap(time -> time))
                 .contextWrite(Context.of(
-                        StalledResponseCloser.Response.class, this, ConnectionIds.class, new ConnectionIds()));
+                        StalledResponseCloser.Response.class, this, ConnectionIds.class, ConnectionIds.ofConnection()));
     }
 
     @Override

@@ -3,9 +3,10 @@ package dev.grapevine.spring.web;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
+import com.fasterxml.jackson.annotation.JsonRawValue;
+import com.fasterxml.jackson.annotation.JsonView;
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codecs;
-import dev.grapevine.test.LoopbackCluster;
 import dev.grapevine.topic.Topic;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -26,9 +27,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.reactivestreams.Publisher;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
-import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.http.ResponseEntity;
 import org.springframework.http.codec.ServerSentEvent;
@@ -36,6 +39,7 @@ import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RequestHeader;
 import org.springframework.web.bind.annotation.RestController;
 import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
 
 /** Browser streams under Spring MVC. */
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -145,16 +149,34 @@ class BrowserStreamsTomcatTest {
                 .anyMatch(line -> line.endsWith("reset"));
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theControllersJsonViewHidesFields(boolean indents) throws Exception {
+        start("spring.jackson.serialization.indent-output=" + indents);
+        for (String path : List.of("/offers", "/offers/publisher", "/offers/merged", "/offers/later")) {
+            try (Stream<String> body = get(path).body()) {
+                Iterator<String> lines = body.iterator();
+                assertThat(nextData(lines)).isEqualTo("null");
+                publish("[\"thé\",\r\n2]");
+
+                assertThat(nextData(lines)).as(path).isEqualTo("{\"label\":[\"thé\",2]}");
+            }
+        }
+        Iterator<String> own = get("/offers/own").body().iterator();
+        assertThat(nextData(own)).isEqualTo("{\"label\":1}");
+    }
+
+    /** Returns the data of the next event, without white space. */
+    private static String nextData(Iterator<String> lines) {
+        StringBuilder data = new StringBuilder();
+        for (String line = lines.next(); !line.isEmpty(); line = lines.next()) {
+            data.append(line.startsWith("data:") ? line.replaceAll("^data:| ", "") : "");
+        }
+        return data.toString();
+    }
+
     private void start(String... properties) {
-        app = new SpringApplicationBuilder(App.class)
-                .web(WebApplicationType.SERVLET)
-                .properties(
-                        "spring.application.name=" + LoopbackCluster.newName(),
-                        "grapevine.bind=127.0.0.1:0",
-                        "server.address=127.0.0.1",
-                        "server.port=0")
-                .properties(properties)
-                .run();
+        app = ClientModuleTest.start(App.class, WebApplicationType.SERVLET, properties);
     }
 
     private int port() {
@@ -197,17 +219,29 @@ class BrowserStreamsTomcatTest {
                 .blockFirst(PATIENCE);
     }
 
+    interface Public {}
+
+    interface Staff {}
+
+    record Offer(
+            @JsonView(Public.class) @JsonRawValue String label,
+            @JsonView(Staff.class) long margin) {}
+
     @RestController
     @EnableAutoConfiguration
     static class App {
         private final Topic<String> topic;
         private final BrowserStream<String> news;
         private final MergedStream both;
+        private final BrowserStream<Offer> offers;
+        private final MergedStream mergedOffers;
 
         App(BrowserStreams streams, Grapevine grapevine) {
             topic = grapevine.topic("news", Codecs.utf8());
             news = streams.of(topic);
             both = streams.merge(news, news.map(text -> text.replace('a', 'A')).named("loud"));
+            offers = news.map(label -> new Offer(label, 42));
+            mergedOffers = streams.merge(offers.named("offers"));
         }
 
         @GetMapping("/news")
@@ -226,6 +260,37 @@ class BrowserStreamsTomcatTest {
         Flux<ServerSentEvent<String>> plain(
                 @RequestHeader(name = "Last-Event-ID", required = false) @Nullable String id) {
             return Flux.merge(news.events(id), news.named("copy").events(id));
+        }
+
+        @JsonView(Public.class)
+        @GetMapping("/offers")
+        Flux<ServerSentEvent<Offer>> offers() {
+            return offers.events("");
+        }
+
+        @JsonView(Public.class)
+        @GetMapping("/offers/publisher")
+        Publisher<ServerSentEvent<Offer>> publishedOffers() {
+            return offers();
+        }
+
+        @JsonView(Public.class)
+        @GetMapping("/offers/merged")
+        ResponseEntity<Flux<ServerSentEvent<?>>> mergedOffers() {
+            return ResponseEntity.ok(mergedOffers.events(""));
+        }
+
+        @JsonView(Public.class)
+        @GetMapping("/offers/later")
+        Mono<ResponseEntity<Flux<ServerSentEvent<Offer>>>> laterOffers() {
+            return Mono.just(ResponseEntity.ok(offers()));
+        }
+
+        @JsonView(Public.class)
+        @GetMapping("/offers/own")
+        Flux<ServerSentEvent<Offer>> ownOffers() {
+            return offers().startWith(
+                            ServerSentEvent.builder(new Offer("1", 42)).build());
         }
 
         @GetMapping("/own")

@@ -118,6 +118,48 @@ class MergedStreamTest {
     }
 
     @Test
+    void aPlainMergeOfOneTopicWithoutAnExchangeResetsItsStreams() {
+        Function<ServerWebExchange, Flux<ServerSentEvent<?>>> page = exchange -> Flux.merge(
+                stream(0, "room").events(id), stream(0, "room").named("copy").events(id));
+        read(page);
+        publish("room", "a");
+        read(page);
+
+        assertThat(seen).contains("room-reset null", "copy-reset null");
+    }
+
+    @Test
+    void aPlainMergeThatResumesTwoStreamsFromOneCursorResetsBothAndContinues() {
+        String cursor = site.cluster.await(stream(0, "room").cursor(), LONG);
+        Flux.merge(resume("first", cursor), resume("second", cursor)).subscribe(seen::add);
+        site.cluster.advance(SOON);
+        publish("room", "a");
+
+        assertThat(seen).containsExactlyInAnyOrder("first RESET", "second RESET", "first MESSAGE", "second MESSAGE");
+    }
+
+    @Test
+    void streamsWithTheirOwnCursorOrSubscriberResumeWithoutAReset() {
+        String early = site.cluster.await(stream(0, "room").cursor(), LONG);
+        publish("room", "a");
+        String late = site.cluster.await(stream(0, "room").cursor(), LONG);
+        Flux.merge(resume("early", early), resume("late", late)).subscribe(seen::add);
+        resume("other", early).subscribe(seen::add);
+        resume("repeated", early).take(1).repeat(1).subscribe(seen::add);
+        site.cluster.advance(SOON);
+
+        assertThat(seen)
+                .containsExactlyInAnyOrder("early MESSAGE", "other MESSAGE", "repeated MESSAGE", "repeated MESSAGE");
+    }
+
+    private Flux<String> resume(String label, String cursor) {
+        return stream(0, "room")
+                .resume(cursor)
+                .filter(event -> event.kind() != Kind.HEARTBEAT)
+                .map(event -> label + " " + event.kind());
+    }
+
+    @Test
     void anotherProtocolStartsAtTheCursorOfARenderedPage() {
         publish("room", "before");
         String cursor = site.cluster.await(

@@ -10,7 +10,6 @@ import com.fasterxml.jackson.annotation.JsonView;
 import dev.grapevine.Grapevine;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.spring.GrapevineJson;
-import dev.grapevine.test.LoopbackCluster;
 import dev.grapevine.topic.Topic;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -33,7 +32,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
-import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.http.codec.ServerSentEvent;
@@ -82,15 +80,7 @@ class ServerSentEventsTest {
     private final HttpClient http = HttpClient.newHttpClient();
 
     private static ConfigurableApplicationContext start(String... properties) {
-        return new SpringApplicationBuilder(App.class)
-                .web(WebApplicationType.REACTIVE)
-                .properties(
-                        "spring.application.name=" + LoopbackCluster.newName(),
-                        "grapevine.bind=127.0.0.1:0",
-                        "server.address=127.0.0.1",
-                        "server.port=0")
-                .properties(properties)
-                .run();
+        return ClientModuleTest.start(App.class, WebApplicationType.REACTIVE, properties);
     }
 
     private static URI uri(ConfigurableApplicationContext app, String scheme, String path) {
