@@ -15,7 +15,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
-/** Streams a map: a snapshot and then the changes. A client learns of a removal only if it has seen the entry. */
+/** Streams a map: a snapshot and then the changes. A client learns of a removal if it has seen the entry, or if its filters admit the removal. */
 final class MapSource<K, V, T> implements BrowserStream.Source<T> {
 
     /** Removals within this time share one new snapshot. */
@@ -126,12 +126,24 @@ final class MapSource<K, V, T> implements BrowserStream.Source<T> {
                 return select.apply(entry);
             }
             Object key = entry.key() instanceof byte[] bytes ? ByteBuffer.wrap(bytes) : entry.key();
-            T value = entry.value() == null ? null : select.apply(entry);
-            if (value != null) {
-                shown.put(key, value instanceof MapEntry<?, ?> sent ? sent.key() : null);
-                return value;
+            T value = entry.value() == null ? selectRemoval(entry) : select.apply(entry);
+            if (value == null) {
+                return shown.containsKey(key) ? remove(entry.key(), shown.remove(key)) : null;
             }
-            return shown.containsKey(key) ? remove(entry.key(), shown.remove(key)) : null;
+            if (entry.value() == null) {
+                shown.remove(key);
+            } else {
+                shown.put(key, value instanceof MapEntry<?, ?> sent ? sent.key() : null);
+            }
+            return value;
+        }
+
+        private @Nullable T selectRemoval(MapEntry<K, V> removal) {
+            try {
+                return select.apply(removal);
+            } catch (RuntimeException needsValue) {
+                return null;
+            }
         }
 
         @SuppressWarnings("unchecked") // the mappers made an entry of this key before

@@ -30,9 +30,36 @@ class FilteredMapStreamTest {
     }
 
     @Test
-    void aPredicateThatAcceptsRemovalsRevealsNoOtherKey() {
-        assertThat(afterTheSnapshot(tickets.filter(entry -> !"closed".equals(entry.value()))))
+    void aPredicateThatRejectsRemovalsRevealsNoOtherKey() {
+        assertThat(afterTheSnapshot(tickets.filter(entry -> "open".equals(entry.value()))))
                 .containsExactly(new MapEntry<>("a", null), new MapEntry<>("b", null), new MapEntry<>("a", "open"));
+    }
+
+    @Test
+    void aPredicateOnTheKeySelectsTheChangesAndRemovalsOfItsKeys() {
+        assertThat(afterTheSnapshot(
+                        tickets.filter(entry -> entry.key().length() == 1).map(FilteredMapStreamTest::text)))
+                .containsExactly("a=closed", "b=null", "a=null", "a=open");
+    }
+
+    @Test
+    void aPredicateThatAcceptsEveryRemovalReceivesEachOfThem() {
+        assertThat(afterTheSnapshot(tickets.filter(
+                                entry -> entry.value() == null || entry.value().equals("open"))
+                        .map(FilteredMapStreamTest::text)))
+                .containsExactly("a=null", "b=null", "secret=null", "a=null", "a=open");
+    }
+
+    @Test
+    void aPredicateCanSelectOnlyRemovals() {
+        write(map.put("a", "open"));
+        Browser<String> browser = new Browser<>();
+        site.connect(browser, tickets.filter(entry -> entry.value() == null).map(MapEntry::key));
+        write(map.remove("a"));
+        write(map.put("a", "open"));
+        write(map.remove("a"));
+
+        assertThat(browser.seen()).containsExactly(SNAPSHOT, SYNCED, "a", "a");
     }
 
     @Test
@@ -74,6 +101,10 @@ class FilteredMapStreamTest {
         write(map.put("a", "?"));
 
         assertThat(browser.seen()).containsExactly(RESET);
+    }
+
+    private static String text(MapEntry<String, String> entry) {
+        return entry.key() + "=" + entry.value();
     }
 
     private <T> List<Object> afterTheSnapshot(BrowserStream<T> stream) {
