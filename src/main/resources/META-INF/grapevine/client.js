@@ -213,7 +213,7 @@ function invoke(callback, ...args) {
   try {
     callback?.(...args);
   } catch (error) {
-    reportError(error);
+    (globalThis.reportError ?? console.error)(error);
   }
 }
 

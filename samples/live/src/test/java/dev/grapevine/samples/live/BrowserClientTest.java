@@ -257,6 +257,20 @@ class BrowserClientTest {
     }
 
     @Test
+    void theClientNeedsNoneOfTheGlobalFunctionsThatNodeLacks() throws Exception {
+        run("""
+                window.addEventListener = window.removeEventListener = window.reportError = undefined;
+                console.error = error => log.push(`logged ${error.message}`);
+                start({bad: fail('handler')})""");
+
+        server.accept().stream("event:bad\ndata:1\n\ndata:2\n\n");
+
+        expect("open", "logged handler", "message 2");
+        run("connection.close()");
+        expect("closed");
+    }
+
+    @Test
     void theWatchdogReplacesAConnectionThatHasGoneSilent() throws Exception {
         Exchange first = open("{}");
         run("advance(39_999)");
