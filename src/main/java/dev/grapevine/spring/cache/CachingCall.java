@@ -1,5 +1,6 @@
 package dev.grapevine.spring.cache;
 
+import dev.grapevine.spring.support.EvictingCall;
 import dev.grapevine.spring.support.Transactions;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -32,6 +33,7 @@ final class CachingCall {
     private final Thread caller = Thread.currentThread();
     private @Nullable Set<Eviction> unseen = new LinkedHashSet<>();
     private volatile @Nullable ContextView context;
+    private @Nullable EvictingCall evicting;
 
     private CachingCall(boolean intercepted) {
         this.intercepted = intercepted;
@@ -56,12 +58,16 @@ final class CachingCall {
         } finally {
             CURRENT.set(outer);
             // For a publisher too, since it may have done its work already and never be subscribed to.
-            call.ended();
+            call.ended(call.evicting);
         }
     }
 
     void add(OperationCache cache) {
         caches.add(cache);
+        if (intercepted && evicting == null && cache.changes()) {
+            evicting = new EvictingCall(cache.named.timer());
+            evicting.begin();
+        }
     }
 
     /** The context of the latest subscriber; null if the method is not reactive. */
@@ -101,7 +107,17 @@ final class CachingCall {
         }
     }
 
-    private void ended() {
+    private void ended(@Nullable EvictingCall waitedFor) {
+        try {
+            repeatEarlyEvictions();
+        } finally {
+            if (waitedFor != null) {
+                waitedFor.end();
+            }
+        }
+    }
+
+    private void repeatEarlyEvictions() {
         for (Eviction eviction : early) {
             NamedCache cache = eviction.cache();
             if (caches.stream().anyMatch(used -> used.named.equals(cache) && used.stores())) {
@@ -119,7 +135,7 @@ final class CachingCall {
         }
         if (result instanceof CompletionStage<?> stage) {
             repeatAfterBlockingTransaction();
-            return early.isEmpty() ? stage : stage.whenComplete((value, failure) -> ended());
+            return early.isEmpty() ? stage : stage.whenComplete((value, failure) -> repeatEarlyEvictions());
         }
         ReactiveAdapter adapter = ReactiveAdapterRegistry.getSharedInstance().getAdapter(result.getClass());
         if (adapter == null) {
@@ -129,17 +145,24 @@ final class CachingCall {
         context = Context.empty();
         if (adapter.isMultiValue()) {
             return adapter.fromPublisher(Flux.deferContextual(subscriber -> {
-                context = subscriber;
+                EvictingCall subscription = subscribed(subscriber);
                 return Flux.from(adapter.toPublisher(result))
-                        .doOnTerminate(this::ended)
-                        .doOnCancel(this::ended);
+                        .doOnTerminate(() -> ended(subscription))
+                        .doOnCancel(() -> ended(subscription))
+                        .contextWrite(subscription::addTo);
             }));
         }
         return adapter.fromPublisher(Mono.deferContextual(subscriber -> {
-            context = subscriber;
+            EvictingCall subscription = subscribed(subscriber);
             return Mono.from(adapter.toPublisher(result))
-                    .doOnTerminate(this::ended)
-                    .doOnCancel(this::ended);
+                    .doOnTerminate(() -> ended(subscription))
+                    .doOnCancel(() -> ended(subscription))
+                    .contextWrite(subscription::addTo);
         }));
+    }
+
+    private EvictingCall subscribed(ContextView subscriber) {
+        context = subscriber;
+        return new EvictingCall(caches.get(0).named.timer());
     }
 }

@@ -125,9 +125,8 @@ public class GrapevineCacheAutoConfiguration {
                 ObjectProvider<SharedCaches> caches,
                 TransactionTracker transactions,
                 @Qualifier(GrapevineAutoConfiguration.SCHEDULER) ObjectProvider<Scheduler> application) {
-            Scheduler clock = application.getIfAvailable(Schedulers::immediate);
-            return new NamedCaches(caches::getObject, transactions, () -> clock.now(TimeUnit.NANOSECONDS))
-                    .including(properties.caches());
+            Scheduler timer = application.getIfAvailable(GrapevineCacheAutoConfiguration::threads);
+            return new NamedCaches(caches::getObject, transactions, timer).including(properties.caches());
         }
 
         @Bean

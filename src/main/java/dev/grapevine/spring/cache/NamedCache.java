@@ -8,6 +8,7 @@ import dev.grapevine.spring.support.Transactions;
 import dev.grapevine.spring.support.Transactions.End;
 import java.util.LinkedHashSet;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -16,6 +17,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
 import org.springframework.cache.Cache;
 import org.springframework.util.function.SingletonSupplier;
+import reactor.core.scheduler.Scheduler;
 import reactor.util.context.ContextView;
 
 /**
@@ -31,16 +33,18 @@ final class NamedCache {
     private final SpringKeys keys = new SpringKeys();
     private final LocalCaches local;
     private final MissTracker misses = new MissTracker();
+    private final Scheduler timer;
     private final LongSupplier clock;
     private final TransactionTracker transactions;
     private final SingletonSupplier<SharedCache<Object>> shared;
     private volatile boolean registered;
 
     /** Asks for no bean yet: the node may depend on a bean that uses the cache. */
-    NamedCache(String name, Supplier<SharedCaches> caches, TransactionTracker transactions, LongSupplier clock) {
+    NamedCache(String name, Supplier<SharedCaches> caches, TransactionTracker transactions, Scheduler timer) {
         this.name = name;
+        this.timer = timer;
+        this.clock = () -> timer.now(TimeUnit.NANOSECONDS);
         this.local = new LocalCaches(name, keys, clock);
-        this.clock = clock;
         this.transactions = transactions;
         this.shared = SingletonSupplier.of(() -> register(caches.get()));
     }
@@ -62,6 +66,10 @@ final class NamedCache {
 
     boolean isRegistered() {
         return registered;
+    }
+
+    Scheduler timer() {
+        return timer;
     }
 
     LocalCaches local() {

@@ -8,7 +8,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -18,6 +17,7 @@ import org.springframework.cache.CacheManager;
 import org.springframework.cache.interceptor.CacheOperation;
 import org.springframework.util.ConcurrentReferenceHashMap;
 import org.springframework.util.ConcurrentReferenceHashMap.ReferenceType;
+import reactor.core.scheduler.Scheduler;
 
 /** The caches that {@code grapevine.caches} names. Decorates them on each path by which an application obtains one. */
 final class NamedCaches {
@@ -32,8 +32,8 @@ final class NamedCaches {
     /** Spares the creation of a decorator at each {@code getCache}. Weak, since managers replace their caches. */
     private final Map<Cache, Cache> decorated = new ConcurrentReferenceHashMap<>(16, ReferenceType.WEAK);
 
-    NamedCaches(Supplier<SharedCaches> shared, TransactionTracker transactions, LongSupplier clock) {
-        this.create = name -> new NamedCache(name, shared, transactions, clock);
+    NamedCaches(Supplier<SharedCaches> shared, TransactionTracker transactions, Scheduler timer) {
+        this.create = name -> new NamedCache(name, shared, transactions, timer);
     }
 
     /** Adds the names of one application context. Child contexts share the caches of their parent. */

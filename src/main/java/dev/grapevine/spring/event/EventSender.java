@@ -3,9 +3,10 @@ package dev.grapevine.spring.event;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.cache.SharedCaches;
 import dev.grapevine.spring.event.EventCounts.Outcome;
+import dev.grapevine.spring.support.EvictingCall;
 import dev.grapevine.topic.Topic;
 import java.util.ArrayDeque;
-import java.util.Queue;
+import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
@@ -26,16 +27,21 @@ final class EventSender {
     /** The approximate heap size of an event beyond its payload. */
     private static final int EVENT_OVERHEAD = 128;
 
-    /** An event with the trace in which it was published, since any thread may send it. */
-    private record Queued(EventFrame event, ContextView trace) {}
+    /** An event with the trace in which it was published, since any thread may send it, and the evictions that it awaits. */
+    private record Queued(
+            EventFrame event, ContextView trace, @Nullable Mono<Void> evictions) {}
 
     private final EventCounts counts;
     private final SharedCaches caches;
-    private final Queue<Queued> queue = new ArrayDeque<>();
+    private final Deque<Queued> queue = new ArrayDeque<>();
     private @Nullable Topic<Bytes> topic;
     private long bytes;
     private int inFlight;
     private boolean draining;
+
+    /** Whether the first event of the queue awaits its evictions. */
+    private boolean holding;
+
     private Sinks.@Nullable Empty<Void> flushed;
 
     EventSender(EventCounts counts, SharedCaches caches) {
@@ -55,13 +61,13 @@ final class EventSender {
             return;
         }
         bytes += size(event);
-        queue.add(new Queued(event, trace));
+        queue.add(new Queued(event, trace, EvictingCall.awaitCurrent()));
         drain();
     }
 
     /** Completes when the node has accepted or refused every event. */
     synchronized Mono<Void> flush() {
-        if (inFlight == 0) {
+        if (inFlight == 0 && !holding) {
             return Mono.empty();
         }
         if (flushed == null) {
@@ -76,12 +82,27 @@ final class EventSender {
         }
         draining = true;
         try {
-            while (topic != null && inFlight < MAX_IN_FLIGHT && !queue.isEmpty()) {
-                publish(topic, queue.remove());
+            while (topic != null && !holding && inFlight < MAX_IN_FLIGHT && !queue.isEmpty()) {
+                Queued next = queue.remove();
+                if (next.evictions() == null) {
+                    publish(topic, next);
+                } else {
+                    holding = true;
+                    queue.addFirst(new Queued(next.event(), next.trace(), null));
+                    next.evictions()
+                            .onErrorComplete()
+                            .doOnTerminate(this::release)
+                            .subscribe();
+                }
             }
         } finally {
             draining = false;
         }
+    }
+
+    private synchronized void release() {
+        holding = false;
+        drain();
     }
 
     private void publish(Topic<Bytes> target, Queued queued) {

@@ -41,7 +41,12 @@ final class SharedEvents implements ApplicationListener<PayloadApplicationEvent<
      */
     @Override
     public void onApplicationEvent(PayloadApplicationEvent<?> event) {
-        SharedType type = event instanceof RemoteEvent ? null : types.of(event);
+        if (event instanceof RemoteEvent) {
+            return;
+        }
+        // For a local event too, since its after-commit listeners may publish shared ones.
+        transactions.runActionsBeforeEvent(event.getSource());
+        SharedType type = types.of(event);
         if (type != null) {
             EventFrame frame = type.write(event.getPayload());
             ContextView trace = topic.currentTrace();

@@ -21,6 +21,7 @@ import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.ReactiveTransactionManager;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
+import org.springframework.transaction.reactive.TransactionContext;
 import org.springframework.transaction.reactive.TransactionalOperator;
 
 /**
@@ -32,6 +33,12 @@ public final class TransactionTracker implements BeanPostProcessor, BeanFactoryA
 
     /** Weak, since Spring reports no end for a transaction whose after-commit callback fails. */
     private final Map<Object, Map<Object, Consumer<End>>> open = new WeakHashMap<>();
+
+    /** The transactions whose commit has begun. Their actions are final. Guarded by {@link #open}. */
+    private final Map<Object, Map<Object, Consumer<End>>> committing = new WeakHashMap<>();
+
+    /** One instance, so that a transaction runs it once however many events it has. */
+    private final Consumer<End> runEarly = this::runActionsOfCommitting;
 
     private final AtomicLong savepointRollbacks = new AtomicLong();
     private volatile boolean used;
@@ -63,7 +70,8 @@ public final class TransactionTracker implements BeanPostProcessor, BeanFactoryA
     }
 
     /**
-     * Updates one action for the end of each open reactive read-write transaction.
+     * Updates one action for the end of each open reactive read-write transaction. The action may also run
+     * {@linkplain #runActionsBeforeEvent earlier}, on several threads at once.
      *
      * @param owner identifies the action
      * @param create creates the action if the transaction has none of this owner yet
@@ -80,6 +88,39 @@ public final class TransactionTracker implements BeanPostProcessor, BeanFactoryA
         }
     }
 
+    /**
+     * Makes the actions of an event's reactive transaction also run before that event is delivered. Spring reports the
+     * end of a transaction only afterwards.
+     *
+     * @param source the source of the event, which {@code TransactionalEventPublisher} sets to the transaction's context
+     */
+    public void runActionsBeforeEvent(Object source) {
+        if (hasSeenReactive() && source instanceof TransactionContext) {
+            Transactions.firstAtEnd(source, root.runEarly);
+        }
+    }
+
+    /** A context does not reveal its transaction, but that is among these. The others run theirs again at their end. */
+    private void runActionsOfCommitting(End end) {
+        if (end != End.COMMITTED) {
+            return;
+        }
+        List<Consumer<End>> due = new ArrayList<>();
+        synchronized (open) {
+            committing.values().forEach(actions -> due.addAll(actions.values()));
+        }
+        due.forEach(action -> action.accept(end));
+    }
+
+    private void commits(Object transaction) {
+        synchronized (open) {
+            Map<Object, Consumer<End>> actions = open.remove(transaction);
+            if (actions != null) {
+                committing.put(transaction, actions);
+            }
+        }
+    }
+
     private void begun(Object transaction, boolean readOnly) {
         used = true;
         if (!readOnly) {
@@ -92,7 +133,7 @@ public final class TransactionTracker implements BeanPostProcessor, BeanFactoryA
     private void ended(Object transaction, End end) {
         Map<Object, Consumer<End>> actions;
         synchronized (open) {
-            actions = open.remove(transaction);
+            actions = (open.containsKey(transaction) ? open : committing).remove(transaction);
         }
         if (actions != null) {
             actions.values().forEach(action -> action.accept(end));
@@ -149,6 +190,11 @@ public final class TransactionTracker implements BeanPostProcessor, BeanFactoryA
             if (reactive && failure == null) {
                 tracker.begun(transaction, transaction.isReadOnly());
             }
+        }
+
+        @Override
+        public void beforeCommit(TransactionExecution transaction) {
+            tracker.commits(transaction);
         }
 
         @Override

@@ -123,17 +123,9 @@ public final class Transactions {
             return true;
         }
 
-        /** Not a record, since Spring keeps synchronizations in a set. */
-        private static final class ReactiveAction
+        /** Spring keeps synchronizations in a set, so an action that is registered again runs once. */
+        private record ReactiveAction(int order, Consumer<End> action)
                 implements org.springframework.transaction.reactive.TransactionSynchronization, Ordered {
-
-            private final int order;
-            private final Consumer<End> action;
-
-            ReactiveAction(int order, Consumer<End> action) {
-                this.order = order;
-                this.action = action;
-            }
 
             @Override
             public int getOrder() {
@@ -142,7 +134,8 @@ public final class Transactions {
 
             @Override
             public Mono<Void> afterCompletion(int status) {
-                return Mono.fromRunnable(() -> action.accept(end(status)));
+                return Mono.deferContextual(context ->
+                        Mono.fromRunnable(() -> EvictingCall.runIn(context, () -> action.accept(end(status)))));
             }
         }
 

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.cache.CacheManager;
+import org.springframework.cache.annotation.CacheEvict;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -25,6 +26,7 @@ import org.springframework.context.annotation.Import;
 import org.springframework.context.event.EventListener;
 import org.springframework.core.ParameterizedTypeReference;
 import org.springframework.r2dbc.connection.R2dbcTransactionManager;
+import org.springframework.transaction.reactive.TransactionalEventPublisher;
 import org.springframework.transaction.reactive.TransactionalOperator;
 import org.springframework.transaction.support.TransactionTemplate;
 import reactor.core.publisher.Mono;
@@ -40,10 +42,11 @@ class EventsFollowEvictionsTest {
     }
 
     private void assertListenerMisses(Runnable change) throws InterruptedException {
-        cache(applications.there).put("tea", 100);
+        loadThere();
         change.run();
         assertThat(applications.there.getBean(Listener.class).reads.poll(SOON.toSeconds(), TimeUnit.SECONDS))
                 .isEqualTo("miss");
+        applications.flush(); // a repeated eviction must not reach the next test
     }
 
     @Test
@@ -85,7 +88,107 @@ class EventsFollowEvictionsTest {
         assertThat(order).containsExactly("first eviction", "second eviction", "event");
     }
 
+    @Test
+    void anEventOfAnEvictingMethodFollowsItsEviction() throws InterruptedException {
+        Prices prices = applications.here.getBean(Prices.class);
+        assertListenerMisses(() -> prices.change("tea", () -> publishAndLinger("tea")));
+        assertListenerMisses(() -> prices.changeAfterEviction("tea", () -> publishAndLinger("tea")));
+    }
+
+    @Test
+    void anEventFollowsTheEvictionOfTheMethodThatEnclosesItsTransaction() throws InterruptedException {
+        assertListenerMisses(() -> applications.here.getBean(Prices.class).change("tea", () -> {
+            new TransactionTemplate(new SpringCachesTest.NoDatabase())
+                    .executeWithoutResult(status -> applications.here.publishEvent(new Changed("tea")));
+            linger();
+        }));
+    }
+
+    @Test
+    void anEventFollowsTheEvictionOfTheMethodThatEnclosesItsReactiveTransaction() throws InterruptedException {
+        Mono<Void> committed = inReactiveTransaction(publish("tea")).then(Mono.fromRunnable(this::linger));
+
+        assertListenerMisses(() ->
+                applications.here.getBean(Prices.class).change("tea", committed).block(SOON));
+    }
+
+    @Test
+    void anEvictingMethodCanWaitForTheListenersOfItsEvent() {
+        BlockingQueue<String> reads = applications.there.getBean(Listener.class).reads;
+        loadThere();
+
+        applications.here.getBean(Prices.class).change("tea", () -> {
+            applications.here.publishEvent(new Changed("tea"));
+            CachingApplications.await(() -> !reads.isEmpty());
+        });
+        applications.flush();
+
+        assertThat(reads.poll()).isEqualTo("hit");
+    }
+
+    @Test
+    void anEventFollowsTheRepeatedEvictionOfAVoidMethodInAReactiveTransaction() throws InterruptedException {
+        Mono<Void> work = Mono.fromRunnable(() -> {
+                    applications.here.getBean(Prices.class).change("tea", () -> {});
+                    applications.flush();
+                    loadThere(); // a load of the row as it is before the commit
+                })
+                .then(publish("tea"))
+                .then(Mono.deferContextual(context -> {
+                    Transactions.atEnd(context, end -> linger());
+                    return Mono.empty();
+                }));
+
+        assertListenerMisses(() -> inReactiveTransaction(work).block(SOON));
+    }
+
+    /** Not a put, which is dropped if it answers an earlier miss of the listener. */
+    private void loadThere() {
+        cache(applications.there).get("tea", () -> 100);
+    }
+
+    private Mono<Void> inReactiveTransaction(Mono<Void> work) {
+        return applications.here.getBean(TransactionalOperator.class).transactional(work);
+    }
+
+    private Mono<Void> publish(String item) {
+        return new TransactionalEventPublisher(applications.here).publishEvent(new Changed(item));
+    }
+
+    private void publishAndLinger(String item) {
+        applications.here.publishEvent(new Changed(item));
+        linger();
+    }
+
+    /** Takes two round trips, in which an event that has been sent reaches its listener. */
+    private void linger() {
+        for (int i = 0; i < 2; i++) {
+            applications.flush();
+            String marker = "reply " + i;
+            cache(applications.here).put(marker, 0);
+            cache(applications.there).evict(marker);
+            CachingApplications.await(() -> cache(applications.here).get(marker) == null);
+        }
+    }
+
     record Changed(String item) {}
+
+    static class Prices {
+        @CacheEvict(cacheNames = "prices", key = "#p0")
+        public void change(String item, Runnable work) {
+            work.run();
+        }
+
+        @CacheEvict(cacheNames = "prices", key = "#p0", beforeInvocation = true)
+        public void changeAfterEviction(String item, Runnable work) {
+            work.run();
+        }
+
+        @CacheEvict(cacheNames = "prices", key = "#p0")
+        public Mono<Void> change(String item, Mono<Void> work) {
+            return work;
+        }
+    }
 
     static class Listener {
         final BlockingQueue<String> reads = new LinkedBlockingQueue<>();
@@ -104,8 +207,14 @@ class EventsFollowEvictionsTest {
     @Configuration(proxyBeanMethods = false)
     @EnableAutoConfiguration
     @EnableCaching
-    @Import(Listener.class)
+    @Import({Listener.class, Prices.class})
     static class App {
+        @Bean
+        TransactionalOperator transactions() {
+            return TransactionalOperator.create(
+                    new R2dbcTransactionManager(ConnectionFactories.get("r2dbc:h2:mem:///events")));
+        }
+
         @Bean
         SharedEvent<Changed> changed() {
             return new SharedEvent<>("changed", new ParameterizedTypeReference<Changed>() {});
