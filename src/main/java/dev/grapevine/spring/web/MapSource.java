@@ -114,7 +114,7 @@ final class MapSource<K, V, T> implements BrowserStream.Source<T> {
                 T value = update(new MapEntry<>(change.get().key(), change.get().value()));
                 R sent = value == null ? null : last.apply(value);
                 return sent == null ? null : new StreamEvent<>(Kind.MESSAGE, null, sent);
-            } catch (RuntimeException error) {
+            } catch (Throwable error) { // also a LinkageError, or a checked exception of Kotlin
                 host.counts().failed(error);
                 host.counts().reset(ResetReason.GAP);
                 return signal(Kind.RESET);
@@ -141,7 +141,7 @@ final class MapSource<K, V, T> implements BrowserStream.Source<T> {
         private @Nullable T selectRemoval(MapEntry<K, V> removal) {
             try {
                 return select.apply(removal);
-            } catch (RuntimeException needsValue) {
+            } catch (Throwable needsValue) {
                 return null;
             }
         }
@@ -150,7 +150,7 @@ final class MapSource<K, V, T> implements BrowserStream.Source<T> {
         private @Nullable T remove(K key, @Nullable Object sentKey) {
             try {
                 return removal(new MapEntry<>(key, null));
-            } catch (RuntimeException needsValue) {
+            } catch (Throwable needsValue) {
                 if (sentKey != null) {
                     return (T) new MapEntry<>(sentKey, null);
                 }

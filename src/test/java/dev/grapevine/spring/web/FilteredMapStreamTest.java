@@ -103,6 +103,20 @@ class FilteredMapStreamTest {
         assertThat(browser.seen()).containsExactly(RESET);
     }
 
+    @Test
+    void aPredicateThatFailsWithAnErrorDoesNotEndTheStream() {
+        Browser<MapEntry<String, String>> browser = connect(tickets.filter(entry -> {
+            if (entry.value() == null || entry.value().isEmpty()) {
+                throw new AssertionError("expected");
+            }
+            return entry.value().equals("open");
+        }));
+        write(map.put("a", ""));
+        write(map.remove("b"));
+
+        assertThat(browser.seen()).containsExactly(RESET, new MapEntry<>("b", null));
+    }
+
     private static String text(MapEntry<String, String> entry) {
         return entry.key() + "=" + entry.value();
     }
