@@ -5,26 +5,26 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
-/**
- * The entries of a {@link ReplayBuffer} by key. It holds a key only while that has entries or readers. Not
- * thread-safe.
- */
+/** The entries of a {@link ReplayBuffer} by key. Only a key that has readers has a queue of its own. Not thread-safe. */
 final class KeyIndex {
 
-    /** An estimate of the memory that a key takes besides its characters. */
-    private static final int KEY_OVERHEAD = 176;
+    /** An estimate of the memory that the key of an entry takes besides its characters. */
+    private static final int KEY_OVERHEAD = 80;
 
     /** The entries of one key. */
-    static final class Key {
-        final String name;
+    private static final class Key {
+        private final String name;
         private final IndexQueue entries = new IndexQueue();
         private long lastEvicted = -1;
         private int readers;
 
         private Key(String name) {
             this.name = name;
+        }
+
+        private void evict() {
+            lastEvicted = entries.remove();
         }
     }
 
@@ -33,7 +33,7 @@ final class KeyIndex {
         private final List<Key> selected = new ArrayList<>();
 
         private Selection(Collection<String> names) {
-            names.forEach(name -> selected.add(key(name)));
+            names.forEach(name -> selected.add(keys.computeIfAbsent(name, KeyIndex.this::load)));
             selected.add(gaps);
             selected.forEach(key -> key.readers++);
         }
@@ -62,21 +62,23 @@ final class KeyIndex {
 
         void release() {
             for (Key key : selected) {
-                key.readers--;
-                dropIfUnused(key);
+                if (--key.readers == 0) {
+                    keys.remove(key.name, key);
+                }
             }
             selected.clear();
         }
     }
 
     private final Map<String, Key> keys = new HashMap<>();
+    private final KeyLog log = new KeyLog();
 
     /** A gap may hide a message of any key. */
     private final Key gaps = new Key("");
 
     private long bytes;
 
-    /** Returns the estimated size of the keys that have entries. */
+    /** Returns the estimated size of the entries' keys. */
     long bytes() {
         return bytes;
     }
@@ -89,36 +91,39 @@ final class KeyIndex {
         return new Selection(names);
     }
 
-    /** Adds the newest entry, which is a gap if there is no name. */
-    Key add(@Nullable String name, long index) {
-        Key key = name == null ? gaps : key(name);
-        if (key.entries.isEmpty()) {
-            bytes += weight(key);
-        }
-        key.entries.add(index);
+    private Key load(String name) {
+        Key key = new Key(name);
+        log.find(name).forEachOrdered(key.entries::add);
         return key;
     }
 
-    /** Removes the oldest entry of a key. */
-    void evict(Key key) {
-        key.lastEvicted = key.entries.remove();
-        if (key.entries.isEmpty()) {
-            bytes -= weight(key);
-            dropIfUnused(key);
+    /** Adds the newest entry, and returns whether its key has readers. */
+    boolean add(String name, long index) {
+        log.add(name, index);
+        bytes += KEY_OVERHEAD + name.length();
+        Key key = keys.get(name);
+        if (key != null) {
+            key.entries.add(index);
         }
+        return key != null;
     }
 
-    private Key key(String name) {
-        return keys.computeIfAbsent(name, Key::new);
+    /** Adds the newest entry, which concerns all readers. */
+    void addGap(long index) {
+        gaps.entries.add(index);
     }
 
-    private void dropIfUnused(Key key) {
-        if (key.readers == 0 && key.entries.isEmpty()) {
-            keys.remove(key.name, key);
+    /** Removes the buffer's oldest entry, if it is indexed. */
+    void evict(long index) {
+        String name = log.remove(index);
+        if (name != null) {
+            bytes -= KEY_OVERHEAD + name.length();
+            Key key = keys.get(name);
+            if (key != null) {
+                key.evict();
+            }
+        } else if (gaps.entries.lastBefore(index + 1) == index) {
+            gaps.evict();
         }
-    }
-
-    private static int weight(Key key) {
-        return KEY_OVERHEAD + key.name.length();
     }
 }

@@ -34,7 +34,7 @@ final class MessageDecoder<T> {
             return Mono.just(Content.gap(null));
         }
         try {
-            T value = Payloads.decode(payload, codec);
+            T value = valueOf(payload);
             String key = source.keyOf(value);
             if (key != null) {
                 sample = new KeyLookup.Sample(payload, key);
@@ -46,6 +46,10 @@ final class MessageDecoder<T> {
                     ? Mono.just(Content.gap(payload))
                     : lookUp(publisher, payload);
         }
+    }
+
+    T valueOf(Bytes payload) {
+        return Payloads.decode(payload, codec);
     }
 
     private Mono<Content<T>> lookUp(Origin publisher, Bytes payload) {

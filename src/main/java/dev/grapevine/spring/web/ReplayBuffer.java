@@ -31,17 +31,17 @@ final class ReplayBuffer<T> {
     private static final int MAX_LINEAGE = 64;
 
     /**
-     * A message, or a gap if there is no value.
+     * A message or a gap.
      *
      * @param sequence the last sequence number that the entry covers
-     * @param key where the entry is indexed; null for a message without a key
+     * @param value null for a gap, and for a message whose key had no reader, which is decoded again if it gets one
      */
     record Entry<T>(
             Stream stream,
             long sequence,
+            boolean isGap,
             @Nullable T value,
             @Nullable Bytes payload,
-            KeyIndex.@Nullable Key key,
             long arrival) {
 
         int weight() {
@@ -226,16 +226,20 @@ final class ReplayBuffer<T> {
 
     private Stream stream(Origin publisher, Priority priority, long now) {
         long key = Cursor.key(publisher, priority);
+        Stream known = streams.get(key);
+        if (known != null) {
+            return known;
+        }
         Stream returned = forgotten.get(key);
         if (returned != null) {
             restore(returned);
+            return returned;
         }
-        return streams.computeIfAbsent(key, absent -> {
-            Stream stream = new Stream(publisher, priority);
-            stream.departedAt = members.contains(publisher) ? 0 : now;
-            version++;
-            return stream;
-        });
+        Stream stream = new Stream(publisher, priority);
+        stream.departedAt = members.contains(publisher) ? 0 : now;
+        streams.put(key, stream);
+        version++;
+        return stream;
     }
 
     private void appendGap(Stream stream, long sequence, long now) {
@@ -248,16 +252,18 @@ final class ReplayBuffer<T> {
         if (sequence <= stream.head) {
             return;
         }
-        boolean concernsAll = !content.isKeyKnown();
-        KeyIndex.Key key = concernsAll || content.key() != null ? keys.add(content.key(), end()) : null;
-        Entry<T> entry = new Entry<>(stream, sequence, content.value(), content.payload(), key, now);
+        T value = content.value();
+        if (!content.isKeyKnown()) {
+            keys.addGap(end());
+            version++;
+        } else if (content.key() != null && !keys.add(content.key(), end())) {
+            value = null;
+        }
+        Entry<T> entry = new Entry<>(stream, sequence, content.value() == null, value, content.payload(), now);
         stream.head = sequence;
         stream.entries.add(end());
         entries.add(entry);
         bytes += entry.weight();
-        if (concernsAll) {
-            version++;
-        }
     }
 
     /** Records a crash that the subscription has not reported. The first message of a stream may have been in flight. */
@@ -393,9 +399,7 @@ final class ReplayBuffer<T> {
         Entry<T> oldest = get(first);
         oldest.stream().evicted = oldest.sequence();
         oldest.stream().entries.remove();
-        if (oldest.key() != null) {
-            keys.evict(oldest.key());
-        }
+        keys.evict(first);
         bytes -= oldest.weight();
         entries.set((int) (first++ - offset), null);
         if (first - offset > entries.size() / 2) {

@@ -165,7 +165,7 @@ final class ReplayReader<T> {
         while (seekOwn()) {
             Entry<T> entry = buffer.get(index);
             if (entry.sequence() > cursor.at(entry.stream().key).sequence) {
-                if (entry.value() != null) {
+                if (!entry.isGap()) {
                     return entry;
                 }
                 reset(ResetReason.GAP);

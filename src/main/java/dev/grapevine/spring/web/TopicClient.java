@@ -2,7 +2,6 @@ package dev.grapevine.spring.web;
 
 import dev.grapevine.spring.web.StreamEvent.Kind;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -154,7 +153,7 @@ final class TopicClient<T, R> {
             emit(reader, Kind.HEARTBEAT, null);
         } else if (entry != null) {
             reader.advance(entry);
-            deliver(reader, Objects.requireNonNull(entry.value()));
+            deliver(reader, entry);
         } else if (isResuming && hasFiltered) {
             // A proxy may end every connection before the next heartbeat, and the cursor would never advance.
             isResuming = false;
@@ -169,11 +168,10 @@ final class TopicClient<T, R> {
     /** Looks one entry further back. It stops at a gap or a failure, so that a new client does not start with a reset. */
     private void findRecent(ReplayReader<T> reader) {
         ReplayBuffer.Entry<T> entry = feed.previous(reader);
-        T value = entry == null ? null : entry.value();
         try {
-            if (entry == null || value == null) {
+            if (entry == null || entry.isGap()) {
                 recent = 0;
-            } else if (query.select().apply(value) != null) {
+            } else if (select(entry) != null) {
                 reader.rewind(entry);
                 recent--;
             }
@@ -184,10 +182,10 @@ final class TopicClient<T, R> {
     }
 
     /** A failure must not end the stream, because the client would resume at the same message. */
-    private void deliver(ReplayReader<T> reader, T value) {
+    private void deliver(ReplayReader<T> reader, ReplayBuffer.Entry<T> entry) {
         R selected;
         try {
-            selected = query.select().apply(value);
+            selected = select(entry);
         } catch (Throwable error) { // also a LinkageError, or a checked exception of Kotlin
             counts.failed(error);
             reader.reset(ResetReason.GAP);
@@ -198,6 +196,10 @@ final class TopicClient<T, R> {
         } else {
             hasFiltered = true;
         }
+    }
+
+    private @Nullable R select(ReplayBuffer.Entry<T> entry) {
+        return query.select().apply(feed.valueOf(entry));
     }
 
     private void emit(ReplayReader<T> reader, Kind kind, @Nullable R value) {

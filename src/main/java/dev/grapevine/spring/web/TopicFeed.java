@@ -268,6 +268,11 @@ final class TopicFeed<T> {
         return reader.previous();
     }
 
+    T valueOf(ReplayBuffer.Entry<T> message) {
+        T value = message.value();
+        return value != null ? value : decoder.valueOf(Objects.requireNonNull(message.payload()));
+    }
+
     synchronized void attach(TopicClient<T, ?> client) {
         Set<String> keys = client.query().keys();
         clients.put(client, Optional.ofNullable(keys).map(buffer.keys()::select));

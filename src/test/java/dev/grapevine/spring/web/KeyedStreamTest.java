@@ -156,16 +156,32 @@ class KeyedStreamTest {
     }
 
     @Test
+    void aClientThatDoesNotReadIsResetOnceAGapIsEvicted() {
+        StepVerifier.create(site.select(0, "ann").resume(null).map(StreamEvent::kind), 1)
+                .then(() -> cluster.advance(SOON))
+                .expectNextCount(1)
+                .then(() -> {
+                    site.notify(1, ":nobody", "bob:1", "no separator", "bob:2");
+                    cluster.advance(Duration.ofMinutes(6));
+                })
+                .thenRequest(1)
+                .then(() -> cluster.advance(SOON))
+                .expectNext(RESET)
+                .thenCancel()
+                .verify(LONG);
+    }
+
+    @Test
     void aKeyWithoutClientsOrEntriesTakesNoMemory() {
         KeyIndex index = new KeyIndex();
         KeyIndex.Selection selection = index.select(List.of("ann", "bob"));
-        KeyIndex.Key ann = index.add("ann", 0);
-        KeyIndex.Key eve = index.add("eve", 1);
+        assertThat(index.add("ann", 0)).isTrue();
+        assertThat(index.add("eve", 1)).isFalse();
+        assertThat(index.size()).isEqualTo(2);
 
         selection.release();
-        assertThat(index.size()).isEqualTo(2);
-        index.evict(ann);
-        index.evict(eve);
+        index.evict(0);
+        index.evict(1);
 
         assertThat(index.size()).isZero();
         assertThat(index.bytes()).isZero();
