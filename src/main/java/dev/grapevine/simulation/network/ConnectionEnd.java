@@ -38,6 +38,9 @@ public final class ConnectionEnd {
 
     private final Map<Lane, Integer> consumedBytes = new EnumMap<>(Lane.class);
 
+    /** The sizes of the wire frames that the peer has yet to receive, in the order of sending. */
+    private final Map<Lane, Deque<Integer>> sizesInFlight = new EnumMap<>(Lane.class);
+
     /** When this side finishes transmitting the segments sent so far, in virtual nanoseconds. */
     private long busyUntil;
 
@@ -107,6 +110,7 @@ public final class ConnectionEnd {
             if (peer != null) {
                 carried = network.writeCorruptor().given(peer.host.index(), carried);
             }
+            sizesInFlight(lane).add(bytes);
             transmit(new Batch(lane, carried, bytes, true));
             if (!carried.isEmpty() && network.conditions().duplicates()) {
                 transmit(new Batch(lane, carried, bytes, false));
@@ -197,12 +201,18 @@ public final class ConnectionEnd {
         } else if (listener != null && segment instanceof Grant grant) {
             listener.granted(grant.lane(), grant.frames());
         } else if (listener != null && segment instanceof Batch batch) {
+            // A credit stands for the sender's oldest batch. If reordering credited another, the link could stall.
+            int bytes = batch.granted() ? peer().sizesInFlight(batch.lane()).remove() : batch.bytes();
             if (!batch.frames().isEmpty()) {
-                listener.batch(batch.lane(), batch.frames(), batch.bytes(), batch.granted());
+                listener.batch(batch.lane(), batch.frames(), bytes, batch.granted());
             } else {
-                consumed(batch.lane(), batch.bytes()); // all frames were lost, but the batch used a credit
+                consumed(batch.lane(), bytes); // all frames were lost, but the batch used a credit
             }
         }
+    }
+
+    private Deque<Integer> sizesInFlight(Lane lane) {
+        return sizesInFlight.computeIfAbsent(lane, unused -> new ArrayDeque<>());
     }
 
     /** Reacts to a change on the path from the peer: a partition, a stall or a heal. */
