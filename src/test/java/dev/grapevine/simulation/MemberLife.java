@@ -4,7 +4,9 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.membership.Origin;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 
 /** One life of a member, with the faults that excuse a gap in what it publishes. */
 final class MemberLife {
@@ -19,6 +21,9 @@ final class MemberLife {
 
     /** When this life last declared another one dead. */
     private final Map<Origin, Duration> removals = new HashMap<>();
+
+    /** The topics of which this life had no room for a stream. */
+    private final Set<String> refusals = new HashSet<>();
 
     private long publishedBytes;
     private boolean hasEnded;
@@ -45,6 +50,14 @@ final class MemberLife {
     boolean hasRemoved(MemberLife other, Duration since) {
         Duration removal = removals.get(other.origin);
         return removal != null && removal.compareTo(since) >= 0;
+    }
+
+    void refused(String topic) {
+        refusals.add(topic);
+    }
+
+    boolean hasRefused(String topic) {
+        return refusals.contains(topic);
     }
 
     void published(int bytes) {

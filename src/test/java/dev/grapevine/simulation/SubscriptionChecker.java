@@ -214,7 +214,7 @@ final class SubscriptionChecker {
             boolean hasCause =
                     switch (gap.reason()) {
                         case OVERFLOW -> kind == Kind.SMALL_BUFFER;
-                        case LOST -> mayHaveLost(publisher) || mayBeEvicted() || isCutOffByStop(gap);
+                        case LOST -> mayHaveLost(publisher) || mayBeEvicted() || isCutOffByStop(gap) || wasRefused();
                         default -> false;
                     };
             if (!hasCause || gap.to() > stream.called()) {
@@ -228,6 +228,11 @@ final class SubscriptionChecker {
             return kind == Kind.RETAINED
                     ? !publisher.retainsAll() || !isCalmSinceBefore()
                     : !publisher.retainsAll() && !isCalmSinceBefore();
+        }
+
+        /** The messages of a stream without room in the table are reported as gaps. */
+        private boolean wasRefused() {
+            return publisher != member && member.hasRefused(stream.topic);
         }
 
         /** A stop does not wait for the messages of a call that is still pending. */

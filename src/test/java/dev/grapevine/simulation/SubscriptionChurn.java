@@ -7,6 +7,7 @@ import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.protocol.NodeSettings;
+import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.simulation.SubscriptionChecker.Kind;
 import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Envelope;
@@ -55,10 +56,22 @@ final class SubscriptionChurn implements SubscriptionChecker.World {
     private static final NodeSettings FEW_PEERS = NodeSettings.DEFAULT.withOverlay(
             overlay -> overlay.withMaxPeers(6).withViews(views -> views.withViews(4, 12)));
 
+    private static final int MAX_STREAMS = 24;
+    private static final NodeSettings SMALL_TABLES =
+            NodeSettings.DEFAULT.withDissemination(topics -> topics.withMaxStreams(MAX_STREAMS));
+
+    /** What a run has besides churn and faults. */
+    enum Scenario {
+        FULL_MESH,
+        MODE_SWITCHES,
+        FULL_TABLES
+    }
+
     private record StreamKey(Origin publisher, String topic, Priority priority) {}
 
     private final SimulationRandom random;
     private final boolean crossesModes;
+    private final boolean fillsTables;
     private final SimulatedCluster cluster;
     private final Map<Origin, MemberLife> lives = new LinkedHashMap<>();
     private final Map<StreamKey, NumberedStream> streams = new LinkedHashMap<>();
@@ -69,12 +82,13 @@ final class SubscriptionChurn implements SubscriptionChecker.World {
     /** Whether members may have been unable to reach each other in this round. */
     private boolean wasCut;
 
-    SubscriptionChurn(long seed, boolean crossesModes, String replay) {
+    SubscriptionChurn(long seed, Scenario scenario, String replay) {
         this.random = SimulationRandom.derive(seed, "subscriptions");
-        this.crossesModes = crossesModes;
+        this.crossesModes = scenario == Scenario.MODE_SWITCHES;
+        this.fillsTables = scenario == Scenario.FULL_TABLES;
         this.cluster = SimulatedCluster.builder()
-                .members(crossesModes ? 10 : random.nextInt(3, 9))
-                .settings(crossesModes ? FEW_PEERS : NodeSettings.DEFAULT)
+                .members(crossesModes ? 10 : random.nextInt(fillsTables ? 4 : 3, 9))
+                .settings(crossesModes ? FEW_PEERS : fillsTables ? SMALL_TABLES : NodeSettings.DEFAULT)
                 .zones(random.nextInt(3) == 0 ? new String[] {"x", "y"} : new String[0])
                 .clockSkew(Duration.ofMillis(random.nextBoolean() ? 5 : 5_000))
                 .observers(this::observer)
@@ -91,6 +105,13 @@ final class SubscriptionChurn implements SubscriptionChecker.World {
                     life(index).removed(member.origin(), now());
                 }
             }
+
+            @Override
+            public void rejected(RejectReason reason, String detail) {
+                if (reason == RejectReason.TOO_MANY_STREAMS) {
+                    TOPICS.stream().filter(detail::endsWith).forEach(life(index)::refused);
+                }
+            }
         };
     }
 
@@ -103,7 +124,11 @@ final class SubscriptionChurn implements SubscriptionChecker.World {
                 shrinkToFullMesh();
                 cluster.advance(Duration.ofSeconds(15));
             }
-            muteStreams();
+            if (fillsTables) {
+                fillTables();
+            } else {
+                muteStreams();
+            }
             boolean hasFaults = random.nextInt(4) > 0;
             calmSince = hasFaults ? null : calmSince;
             for (int step = 0; step < STEPS; step++) {
@@ -126,8 +151,23 @@ final class SubscriptionChurn implements SubscriptionChecker.World {
         }
     }
 
-    /** Cancels most subscriptions, and publishes enough for the other members to mute the busy streams. */
-    private void muteStreams() {
+    /** Returns whether a member had no room for a stream of the checked topics. */
+    boolean hasOverflowed() {
+        return lives.values().stream().anyMatch(life -> TOPICS.stream().anyMatch(life::hasRefused));
+    }
+
+    /** Fills the stream tables with other topics. Departures make room again. */
+    private void fillTables() {
+        renewStreams();
+        int topics = MAX_STREAMS - TOPICS.size() * Priority.values().length;
+        running().forEach(life -> useOtherTopics(life, random.nextInt(topics / 3, topics + 1)));
+        cluster.advance(Duration.ofMillis(300));
+        busy.forEach(this::publish);
+        cluster.advance(Duration.ofMillis(random.nextInt(3_000)));
+    }
+
+    /** Cancels most subscriptions, and replaces some of the busy streams. */
+    private void renewStreams() {
         List.copyOf(subscriptions.keySet()).stream()
                 .filter(any -> random.nextInt(5) > 0)
                 .forEach(this::cancel);
@@ -136,6 +176,11 @@ final class SubscriptionChurn implements SubscriptionChecker.World {
         while (busy.size() < BUSY_STREAMS) {
             busy.add(anyStream());
         }
+    }
+
+    /** Publishes enough for the other members to mute the busy streams. */
+    private void muteStreams() {
+        renewStreams();
         for (int i = 0; i < 4; i++) {
             busy.forEach(stream -> publish(stream, List.of(3_000), true));
             cluster.advance(Duration.ofMillis(300));
@@ -159,13 +204,17 @@ final class SubscriptionChurn implements SubscriptionChecker.World {
 
     /** Uses so many other topics that the publisher evicts the busy streams as idle, now or during the round. */
     private void makeIdle(MemberLife publisher) {
-        publisher.published(1_100 * 100);
-        IntStream.range(0, 1_100).forEach(i -> publisher
+        useOtherTopics(publisher, 1_100);
+        cluster.advance(Duration.ofMillis(random.nextInt(12_000)));
+    }
+
+    private void useOtherTopics(MemberLife publisher, int count) {
+        publisher.published(count * 100);
+        IntStream.range(0, count).forEach(i -> publisher
                 .node
                 .topic("room" + i, Codecs.utf8())
                 .publish("")
                 .subscribe());
-        cluster.advance(Duration.ofMillis(random.nextInt(12_000)));
     }
 
     /** Without this, a run would also pass if nothing were ever muted. */

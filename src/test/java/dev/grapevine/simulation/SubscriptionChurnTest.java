@@ -1,5 +1,8 @@
 package dev.grapevine.simulation;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.simulation.SubscriptionChurn.Scenario;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,8 +20,18 @@ class SubscriptionChurnTest {
     @Test
     void aSubscriberGetsWhatIsPublishedAfterItSubscribedWhileSubscriptionsComeAndGoUnderFaults() {
         Seeds.run(NAME, 100, seed -> {
-            boolean crossesModes = seed % 20 == 10; // these take several times as long
-            new SubscriptionChurn(seed, crossesModes, Seeds.replay(NAME, seed)).play();
+            // Mode switches take several times as long.
+            Scenario scenario = seed % 20 == 10 ? Scenario.MODE_SWITCHES : Scenario.FULL_MESH;
+            new SubscriptionChurn(seed, scenario, Seeds.replay(NAME, seed)).play();
+        });
+    }
+
+    @Test
+    void aSubscriberLosesNothingSilentlyWhileStreamTablesOverflow() {
+        Seeds.run(NAME, 40, seed -> {
+            SubscriptionChurn run = new SubscriptionChurn(seed, Scenario.FULL_TABLES, Seeds.replay(NAME, seed));
+            run.play();
+            assertThat(run.hasOverflowed()).as("a stream was refused").isTrue();
         });
     }
 
@@ -26,6 +39,6 @@ class SubscriptionChurnTest {
     @ParameterizedTest
     @ValueSource(longs = {190, 230, 430})
     void aSwitchToPartialViewsLosesNothingThatThePublisherRetains(long seed) {
-        new SubscriptionChurn(seed, true, Seeds.replay(NAME, seed)).play();
+        new SubscriptionChurn(seed, Scenario.MODE_SWITCHES, Seeds.replay(NAME, seed)).play();
     }
 }

@@ -38,6 +38,7 @@ import dev.grapevine.protocol.topics.backpressure.CreditLedger;
 import dev.grapevine.protocol.topics.backpressure.JoinGuard;
 import dev.grapevine.protocol.topics.causal.CausalOrder;
 import dev.grapevine.protocol.topics.inbound.DepartedMembers;
+import dev.grapevine.protocol.topics.inbound.InboundSource;
 import dev.grapevine.protocol.topics.inbound.InboundStream;
 import dev.grapevine.protocol.topics.inbound.InboundStreams;
 import dev.grapevine.protocol.topics.inbound.Transfer;
@@ -279,7 +280,8 @@ public final class DisseminationCore implements PublishCapacity {
 
     private long lastReceived(Origin publisher, String name) {
         InboundStream stream = inbound.table().find(publisher, name);
-        return stream == null ? 0 : stream.last();
+        InboundSource source = inbound.table().source(publisher);
+        return stream != null ? stream.last() : source != null ? source.idleLast(name) : 0;
     }
 
     /**
@@ -423,7 +425,7 @@ public final class DisseminationCore implements PublishCapacity {
     /** Returns whether pushed messages are within the position that their stream is known to have. */
     public boolean isRetransmission(Pushed run) {
         InboundStream stream = inbound.table().find(run.origin(), run.topic());
-        return stream != null && run.last() <= stream.knownLast();
+        return run.last() <= (stream != null ? stream.knownLast() : lastReceived(run.origin(), run.topic()));
     }
 
     /** Reports possible tail loss for the streams that could not be resumed before their publisher stopped. */
@@ -454,7 +456,7 @@ public final class DisseminationCore implements PublishCapacity {
      */
     public void memberBack(Origin member, Effects out) {
         // Only a publisher with many streams evicts idle ones, and this member may know just some of its streams.
-        if (inbound.streams(member).size() > Limits.ACTIVE_STREAMS / 2) {
+        if (inbound.next(member).size() > Limits.ACTIVE_STREAMS / 2) {
             unheard(member, true, out);
         }
     }

@@ -137,7 +137,7 @@ public final class CreditIssuer {
             inflow.received = StreamName.isPattern(name) ? inflow.received + 1 : last;
             inflow.activeUntil = now + ACTIVE_NANOS;
             inflow.used += Demand.cost(payloads);
-            if (inflow.used >= inflow.granted / 4) {
+            if (payloads.isEmpty() || inflow.used >= inflow.granted / 4) { // a gap has used credit of unknown size
                 stream.grant(inflow, now, out);
             }
         } else if (stream.demand.strict() && (topology.isPartial() || neighbours.contains(publisher))) {

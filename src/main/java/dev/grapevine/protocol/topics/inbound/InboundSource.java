@@ -7,6 +7,8 @@ import dev.grapevine.protocol.topics.stream.Limits;
 import dev.grapevine.protocol.topics.stream.TreeEdges;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** A remote publisher: its streams by name, with a one-entry cache of the last lookup. */
@@ -15,7 +17,7 @@ public final class InboundSource {
     private final Origin origin;
     private final TreeEdges edges = new TreeEdges();
     private final StreamIndex<InboundStream> streams = new StreamIndex<>();
-    /** The positions of the streams evicted as idle; null until the first eviction. */
+    /** The positions of the streams that were evicted or refused; null until the first one. */
     private @Nullable IdleStreams idle;
 
     private @Nullable InboundStream latest;
@@ -66,7 +68,7 @@ public final class InboundSource {
         return streams.select(name);
     }
 
-    /** Returns the last sequence of a stream evicted as idle, or 0. */
+    /** Returns the last sequence of a stream that was evicted or refused, or 0. */
     public long idleLast(String topic) {
         return idle == null ? 0 : idle.last(topic);
     }
@@ -77,6 +79,21 @@ public final class InboundSource {
             idle = new IdleStreams(Limits.IDLE_STREAMS / 4);
         }
         idle.add(topic, last);
+    }
+
+    /** Returns the number of recorded positions. */
+    int positions() {
+        return idle == null ? 0 : idle.size();
+    }
+
+    /** Returns the next sequence of each stream, whether it is in the table or only its position. */
+    Map<String, Long> next() {
+        Map<String, Long> next = new TreeMap<>();
+        if (idle != null) {
+            idle.forEach((topic, last) -> next.put(topic, last + 1));
+        }
+        streams().forEach(stream -> next.put(stream.topic(), stream.last() + 1));
+        return next;
     }
 
     /** Evicts idle streams in excess of {@link Limits#ACTIVE_STREAMS}, and returns them. */
@@ -107,8 +124,10 @@ public final class InboundSource {
     }
 
     void left(long now) {
-        isGone = true;
-        goneSince = now;
+        if (!isGone) {
+            isGone = true;
+            goneSince = now;
+        }
     }
 
     void returned() {

@@ -30,7 +30,6 @@ import dev.grapevine.protocol.topics.stream.TreeEdges;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -162,7 +161,7 @@ public final class InboundStreams {
     private @Nullable InboundStream open(Origin from, Pushed run, long now, Effects out) {
         InboundStream stream = table.open(from, run.origin(), run.topic(), now, out);
         if (stream == null) {
-            table.refused(from, run.origin(), run.topic(), new Range(run.first(), run.last()), out);
+            table.refused(run.origin(), run.topic(), 1, run.last(), now, out);
         }
         return stream;
     }
@@ -298,7 +297,8 @@ public final class InboundStreams {
             }
             if (stream == null) {
                 mayBegin = false; // reject only once per digest
-                table.refused(from, state.origin(), state.topic(), new Range(state.start(), state.last()), out);
+                boolean setsStart = topology.isPartial() ? neighbours.isJoining(now) : from.equals(state.origin());
+                table.refused(state.origin(), state.topic(), setsStart ? state.start() : 1, state.last(), now, out);
                 continue;
             }
             if (interest.acceptsDigest(from, stream, now, out)) {
@@ -415,9 +415,8 @@ public final class InboundStreams {
 
     /** Returns the next sequence of each of a member's streams. */
     public Map<String, Long> next(Origin member) {
-        Map<String, Long> next = new TreeMap<>();
-        streams(member).forEach(stream -> next.put(stream.topic(), stream.last() + 1));
-        return next;
+        InboundSource source = table.source(member);
+        return source == null ? Map.of() : source.next();
     }
 
     /** Returns whether no message is missing or being fetched. */

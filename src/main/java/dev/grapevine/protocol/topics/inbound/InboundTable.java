@@ -11,14 +11,12 @@ import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.topics.stream.ByteBudget;
 import dev.grapevine.protocol.topics.stream.Limits;
 import dev.grapevine.protocol.topics.stream.Pacer;
-import dev.grapevine.protocol.topics.stream.Range;
 import dev.grapevine.protocol.topics.stream.RetainedRuns;
 import dev.grapevine.protocol.topics.stream.RetainedWindow;
 import dev.grapevine.protocol.topics.stream.StreamId;
 import dev.grapevine.protocol.topics.stream.Topology;
 import java.util.BitSet;
 import java.util.Collection;
-import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -35,8 +33,9 @@ import org.jspecify.annotations.Nullable;
  * subscribers may also use the rest.
  *
  * <p>The streams of up to {@link Limits#GONE_SOURCES} departed members are kept in case they return, and count towards
- * the limit. The earliest departure is evicted first, also when a new stream needs the capacity. If an evicted member
- * returns with the same epoch, its streams restart where it says, which may repeat delivered messages.
+ * the limit. When a new stream needs the capacity, those of the earliest departure are reduced to their positions. If a
+ * member returns with the same epoch after these are forgotten too, its streams restart where it says, which may repeat
+ * delivered messages.
  */
 public final class InboundTable {
 
@@ -47,7 +46,13 @@ public final class InboundTable {
     private final Predicate<Origin> isPresent;
     private final Subscriptions subscriptions;
     private final Map<Origin, InboundSource> sources = new LinkedHashMap<>();
+
+    /** The departed publishers that have streams, earliest first. */
     private final Set<InboundSource> gone = new LinkedHashSet<>();
+
+    /** The departed publishers of which only positions are left, earliest first. */
+    private final Set<InboundSource> emptied = new LinkedHashSet<>();
+
     private final DepartedMembers departed;
     private final BitSet indexes = new BitSet();
     private @Nullable InboundSource latest;
@@ -121,7 +126,7 @@ public final class InboundTable {
             return null;
         }
         while (!hasCapacityFor(origin, topic) && !gone.isEmpty()) {
-            evictEldest(now, out);
+            evictStreams(gone.iterator().next(), now, out);
         }
         if (!hasCapacityFor(origin, topic)) {
             out.add(new Effect.Rejected(
@@ -141,7 +146,7 @@ public final class InboundTable {
         source.add(topic, stream);
         streamCount++;
         everKnown++;
-        if (departed.contains(origin) && !source.isGone()) {
+        if (source.isGone() || departed.contains(origin)) {
             left(source, now, out);
         }
         return stream;
@@ -159,26 +164,26 @@ public final class InboundTable {
     }
 
     /**
-     * Reports messages of a stream that has subscribers but no room as a gap. In a full mesh they cannot be left for
-     * later, because their publisher stops advertising a stream that becomes idle.
+     * Reports the messages of a stream that has no room as a gap. They cannot be left for later, because a stream that
+     * becomes idle is not advertised.
+     *
+     * @param start where the stream starts for this member, or 1 if that is unknown
      */
-    void refused(Origin from, Origin origin, String topic, Range range, Effects out) {
-        if (!topology.isMeshPeer(origin)
-                || !from.equals(origin)
-                || !Limits.isName(topic)
-                || StreamName.isCausal(topic)
-                || !isWanted(topic)) {
+    void refused(Origin origin, String topic, long start, long last, long now, Effects out) {
+        // The causal order keeps state for each stream that it sees, which only subscribers justify.
+        if (!Limits.isName(topic) || (StreamName.isCausal(topic) && !isWanted(topic))) {
             return;
         }
         InboundSource source = sources.computeIfAbsent(origin, InboundSource::new);
         long known = source.idleLast(topic);
-        long first = known > 0 ? known + 1 : range.from();
-        if (first <= range.to()) {
-            out.add(new Effect.Gap(topic, origin, first, range.to()));
+        long first = known > 0 ? known + 1 : start;
+        if (first <= last) {
+            out.add(new Effect.Gap(topic, origin, first, last));
             out.note(ProtocolEvent.GAP_ANNOUNCED);
         }
-        if (range.to() > known) {
-            source.remember(topic, range.to());
+        source.remember(topic, Math.max(known, last));
+        if (source.isGone() || departed.contains(origin)) {
+            left(source, now, out);
         }
     }
 
@@ -212,6 +217,7 @@ public final class InboundTable {
     void returned(InboundSource source) {
         source.returned();
         gone.remove(source);
+        emptied.remove(source);
         departed.remove(source.origin());
     }
 
@@ -229,16 +235,39 @@ public final class InboundTable {
 
     /** Marks a publisher as departed, and keeps its streams in case it returns. */
     private void left(InboundSource source, long now, Effects out) {
+        source.left(now);
         if (source.streams().isEmpty()) {
-            sources.remove(source.origin());
-            latest = null;
+            keepPositions(source);
         } else {
-            source.left(now);
+            emptied.remove(source);
             gone.add(source);
         }
         if (gone.size() > Limits.GONE_SOURCES) {
-            evictEldest(now, out);
+            evictStreams(gone.iterator().next(), now, out);
         }
+    }
+
+    /** Keeps a departed publisher without streams for its positions, and forgets the earliest beyond the limits. */
+    private void keepPositions(InboundSource source) {
+        gone.remove(source);
+        if (source.positions() == 0) {
+            remove(source);
+            return;
+        }
+        emptied.add(source);
+        long positions = emptied.stream().mapToLong(InboundSource::positions).sum();
+        while (emptied.size() > Limits.GONE_SOURCES || positions > Limits.GONE_POSITIONS) {
+            InboundSource eldest = emptied.iterator().next();
+            positions -= eldest.positions();
+            remove(eldest);
+            departed.remove(eldest.origin());
+        }
+    }
+
+    private void remove(InboundSource source) {
+        emptied.remove(source);
+        sources.remove(source.origin());
+        latest = null;
     }
 
     /** Ends all streams of a publisher, and evicts those with no state worth keeping. */
@@ -254,9 +283,7 @@ public final class InboundTable {
     /** Ends the streams of all departed publishers. */
     void endGone(long now, Effects out) {
         gone.forEach(source -> end(source, now, out));
-        gone.stream().filter(source -> source.streams().isEmpty()).forEach(source -> sources.remove(source.origin()));
-        gone.removeIf(source -> source.streams().isEmpty());
-        latest = null;
+        gone.stream().filter(source -> source.streams().isEmpty()).toList().forEach(this::keepPositions);
     }
 
     /** Evicts idle streams of publishers that have many. */
@@ -276,14 +303,15 @@ public final class InboundTable {
         everEvicted++;
     }
 
-    private void evictEldest(long now, Effects out) {
-        Iterator<InboundSource> eldest = gone.iterator();
-        InboundSource source = eldest.next();
-        eldest.remove();
-        sources.remove(source.origin());
-        departed.remove(source.origin());
-        latest = null;
+    private void evictStreams(InboundSource source, long now, Effects out) {
         end(source, now, out);
-        source.streams().forEach(this::forget);
+        for (InboundStream stream : List.copyOf(source.streams())) {
+            source.remove(stream);
+            if (!stream.isMuted()) { // a muted position may be far behind
+                source.remember(stream.topic(), stream.last());
+            }
+            forget(stream);
+        }
+        keepPositions(source);
     }
 }

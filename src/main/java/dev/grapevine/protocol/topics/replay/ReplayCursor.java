@@ -190,6 +190,10 @@ final class ReplayCursor {
     }
 
     private boolean hasBegun(@Nullable KnownStream stream, long now, Effects out) {
+        if (stream == null && awaitsReport()) {
+            noteIfStuck(now);
+            return false;
+        }
         long oldest = retained > 0 ? retained : startsNow;
         if (seek != null && stream != null) {
             noteIfStuck(now);
@@ -203,6 +207,11 @@ final class ReplayCursor {
         stuckSince = null;
         replay.started(origin, name, begin, startsNow, out);
         return true;
+    }
+
+    /** Returns whether the start is unknown until the publisher reports its history. */
+    private boolean awaitsReport() {
+        return next == 0 && seek != null && replay.survey().awaits(origin);
     }
 
     /** Returns the earliest time at which the next message may have been published. */
@@ -399,6 +408,7 @@ final class ReplayCursor {
     boolean isStuck(long now) {
         return pull.isOverdue(now)
                 || (next == 0 && seek != null && seek.isOverdue(now))
+                || (awaitsReport() && sources.find(origin, name) == null)
                 || sources.isAway(origin, name);
     }
 

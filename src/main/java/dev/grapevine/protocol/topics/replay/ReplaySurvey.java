@@ -51,6 +51,11 @@ final class ReplaySurvey {
         }
     }
 
+    /** Returns whether a member has yet to say what it has published. */
+    boolean awaits(Origin member) {
+        return open.containsKey(member);
+    }
+
     void probed(Origin member, String name, long last) {
         MemberInquiry inquiry = open.get(member);
         if (inquiry != null) {

@@ -152,6 +152,9 @@ public final class Limits {
      */
     public static final int GONE_SOURCES = 256;
 
+    /** The positions kept for departed publishers whose streams were evicted, of as many publishers again. */
+    public static final int GONE_POSITIONS = 65_536;
+
     /** How long late messages of a dead publisher are collected before possible tail loss is reported again. */
     public static final long LATE_NANOS = 1_000_000_000L;
 

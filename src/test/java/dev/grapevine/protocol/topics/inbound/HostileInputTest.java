@@ -41,6 +41,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -64,6 +65,17 @@ class HostileInputTest {
             assertThat(rejected.reason()).isEqualTo(reason);
             assertThat(rejected.peer()).isEqualTo(ANN);
         });
+    }
+
+    /** One rejection, and a gap for the first message of each stream. */
+    private static void assertRefused(List<Effect> effects, String... topics) {
+        assertRejected(
+                effects.stream().filter(Effect.Rejected.class::isInstance).toList(), RejectReason.TOO_MANY_STREAMS);
+        assertThat(effects)
+                .filteredOn(Effect.Gap.class::isInstance)
+                .isEqualTo(Stream.of(topics)
+                        .map(topic -> new Effect.Gap(topic, ANN, 1, 1))
+                        .toList());
     }
 
     @Test
@@ -331,8 +343,8 @@ class HostileInputTest {
         small.receive(ANN, run(ANN, "a", 1, 1));
         small.receive(1, 1);
 
-        assertRejected(small.receive(ANN, run(ANN, "c", 1, 1)), RejectReason.TOO_MANY_STREAMS);
-        assertRejected(small.receive(ANN, digest(ANN, "d", 1, 1, 1)), RejectReason.TOO_MANY_STREAMS);
+        assertRefused(small.receive(ANN, run(ANN, "c", 1, 1)), "c");
+        assertRefused(small.receive(ANN, digest(ANN, "d", 1, 1, 1)), "d");
         assertThat(small.receive(2, 2)).containsExactly(deliver(ANN, 2, 2));
     }
 
@@ -347,7 +359,7 @@ class HostileInputTest {
                 new StreamState(ANN, "d", 1, 1, 1),
                 new StreamState(ANN, NEWS, 1, 1, 2));
 
-        assertRejected(small.receive(ANN, new StreamDigest(states)), RejectReason.TOO_MANY_STREAMS);
+        assertRefused(small.receive(ANN, new StreamDigest(states)), "c", "d");
         assertThat(small.after(Duration.ofMillis(20))).contains(Fixture.control(ANN, new Pull(ANN, NEWS, 2, 2)));
     }
 
@@ -371,16 +383,16 @@ class HostileInputTest {
         Fixture small = new Fixture(Fixture.bounds(1024, 16, 4096, 2));
         small.receive(BEN, run(BEN, "a", 1, 1));
         small.receive(BEN, run(BEN, "b", 1, 1));
-        assertThat(small.receive(1, 1)).singleElement().isInstanceOf(Effect.Rejected.class);
+        assertRefused(small.receive(1, 1), NEWS);
 
         small.memberGone(BEN);
 
-        assertThat(small.receive(1, 1)).contains(deliver(ANN, 1, 1));
+        assertThat(small.receive(2, 2)).containsExactly(deliver(ANN, 2, 2));
     }
 
     @Test
     void membersThatComeAndGoWithoutEndAreForgottenTheEldestFirst() {
-        for (long number = 10; number < 10 + Limits.GONE_SOURCES + 1; number++) {
+        for (long number = 10; number < 10 + 2 * Limits.GONE_SOURCES + 1; number++) {
             node.receive(Fixture.origin(number), run(Fixture.origin(number), NEWS, 1, 1));
             node.memberGone(Fixture.origin(number));
         }

@@ -269,7 +269,10 @@ class InterestTrackerTest {
         node.rest(true);
 
         assertThat(node.receive(ANN, digest(ANN, "t0", 1, 10, 9))).isEmpty();
-        assertThat(knownStreams()).isEqualTo(streams - 1);
+        assertThat(node.receive(ANN, new Resumed("t0", 1, 9, 9)))
+                .as("a stream in the table would answer")
+                .isEmpty();
+        assertThat(knownStreams()).as("tail loss covers evicted streams").isEqualTo(streams);
         assertThat(node.receive(ANN, run(ANN, "t0", 10, 10)))
                 .containsExactly(new Effect.Deliver("t0", ANN, 10, Fixture.payloads(10, 10)));
     }
