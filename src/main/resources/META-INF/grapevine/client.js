@@ -3,6 +3,7 @@
 
 const DEFAULT_RETRY = 1000;
 const HEALTHY_AFTER = 5000;
+const PAGE_EVENTS = ['online', 'pagehide', 'pageshow'];
 const MAX_TIMEOUT = 2 ** 31 - 1; // setTimeout fires immediately for a longer delay
 
 export function connect(url, handlers, options = {}) {
@@ -56,7 +57,7 @@ class Connection {
     this.#handlers = new Map(Object.entries(handlers));
     this.#options = {headers, credentials, silence, maxBackoff, onState, onStop};
     this.#cursor = cursor ?? '';
-    globalThis.addEventListener?.('online', this.#skipBackoff);
+    for (const name of PAGE_EVENTS) globalThis.addEventListener?.(name, this.#onPageEvent);
     this.#connect();
   }
 
@@ -70,7 +71,7 @@ class Connection {
 
   close() {
     if (this.#state === 'closed') return;
-    globalThis.removeEventListener?.('online', this.#skipBackoff);
+    for (const name of PAGE_EVENTS) globalThis.removeEventListener?.(name, this.#onPageEvent);
     clearTimeout(this.#timer);
     this.#attempt.abort();
     this.#setState('closed');
@@ -139,9 +140,18 @@ class Connection {
     this.#setState('reconnecting', cause);
   }
 
-  #skipBackoff = () => {
-    if (this.#attempt.signal.aborted) this.#connect();
+  #onPageEvent = ({type, persisted}) => {
+    if (type !== 'online' && !persisted) return;
+    if (type === 'pagehide') this.#suspend();
+    else if (this.#attempt.signal.aborted) this.#connect();
   };
+
+  /** A page in the back/forward cache would keep its request, and with it one of the host's six connections. */
+  #suspend() {
+    clearTimeout(this.#timer);
+    this.#attempt.abort();
+    this.#setState('reconnecting', new Error('The page entered the back/forward cache'));
+  }
 
   #resetWatchdog() {
     const {silence} = this.#options;

@@ -257,6 +257,20 @@ class BrowserClientTest {
     }
 
     @Test
+    void aPageInTheBackForwardCacheHoldsNoConnectionAndResumesWhenItReturns() throws Exception {
+        Exchange first = open("{}");
+
+        browser.get(browser.getCurrentUrl() + "?next");
+        first.awaitDisconnect();
+        browser.navigate().back();
+
+        Exchange second = server.accept();
+        assertThat(second.header("Last-Event-ID")).isEqualTo("c0");
+        second.stream("data:1\n\n");
+        expect("reconnecting", "open", "message 1");
+    }
+
+    @Test
     void theClientNeedsNoneOfTheGlobalFunctionsThatNodeLacks() throws Exception {
         run("""
                 window.addEventListener = window.removeEventListener = window.reportError = undefined;
@@ -451,7 +465,7 @@ class BrowserClientTest {
 
     /** Every attempt sets a timer, so none is running or planned. */
     private static void assertClosedForGood() {
-        run("dispatchEvent(new Event('online'))");
+        run("['online', 'pageshow'].forEach(name => dispatchEvent(new PageTransitionEvent(name, {persisted: true})))");
         assertThat(list("delays()")).isEmpty();
         assertThat(value("connection.state")).isEqualTo("closed");
     }
