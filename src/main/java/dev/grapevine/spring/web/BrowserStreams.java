@@ -163,10 +163,12 @@ public final class BrowserStreams {
     /** Opens a client's stream once the node is ready, unless the limit is reached. */
     private <R> Flux<R> admit(Function<FeedRegistry, Flux<R>> open) {
         return Flux.deferContextual(context -> {
+                    ConnectionLimit.Slot slot = context.getOrDefault(ConnectionLimit.Slot.class, null);
                     if (counts.clients.incrementAndGet() > settings.maxClients()) {
-                        counts.refused(settings.maxClients());
-                        return Flux.error(new RejectedExecutionException("This instance already serves "
-                                + settings.maxClients() + " browser streams (grapevine.streams.max-clients)"));
+                        return refuse(settings.maxClients(), "grapevine.streams.max-clients", slot);
+                    }
+                    if (slot != null && !slot.acquire()) {
+                        return refuse(slot.limit(), ConnectionLimit.PROPERTY, slot);
                     }
                     return feeds.asMono()
                             .doOnNext(registry ->
@@ -174,6 +176,15 @@ public final class BrowserStreams {
                             .flatMapMany(open);
                 })
                 .doFinally(signal -> counts.clients.decrementAndGet());
+    }
+
+    private <R> Flux<R> refuse(int limit, String property, ConnectionLimit.@Nullable Slot slot) {
+        counts.refused(limit, property);
+        if (slot != null) {
+            slot.refuse();
+        }
+        return Flux.error(new RejectedExecutionException(
+                "This instance already serves " + limit + " browser streams (" + property + ")"));
     }
 
     /** Serves clients from the node's initial sync until it leaves. Spring Boot calls this. */

@@ -7,6 +7,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.MethodParameter;
 import org.springframework.core.ResolvableType;
+import org.springframework.http.HttpHeaders;
 import org.springframework.http.ResponseEntity;
 import org.springframework.http.codec.ServerSentEvent;
 import org.springframework.web.context.request.NativeWebRequest;
@@ -21,8 +22,11 @@ final class EventReturnValueHandler implements HandlerMethodReturnValueHandler {
 
     private final HandlerMethodReturnValueHandlerComposite handlers = new HandlerMethodReturnValueHandlerComposite();
     private final JsonViewEncoder views;
+    private final ConnectionLimit connections;
 
-    EventReturnValueHandler(List<HandlerMethodReturnValueHandler> handlers, JsonViewEncoder views) {
+    EventReturnValueHandler(
+            List<HandlerMethodReturnValueHandler> handlers, JsonViewEncoder views, ConnectionLimit connections) {
+        this.connections = connections;
         this.views = views;
         this.handlers.addHandlers(handlers);
     }
@@ -47,7 +51,10 @@ final class EventReturnValueHandler implements HandlerMethodReturnValueHandler {
         HttpServletRequest request = Objects.requireNonNull(original.getNativeRequest(HttpServletRequest.class));
         NonBlockingResponse response = new NonBlockingResponse(
                 request, Objects.requireNonNull(original.getNativeResponse(HttpServletResponse.class)));
-        Flux<?> paced = response.pace(views.apply(events, type));
+        Flux<?> limited = request.getProtocol().startsWith("HTTP/1") // later versions share connections
+                ? connections.apply(events, () -> response.setHeader(HttpHeaders.CONNECTION, "close"))
+                : events;
+        Flux<?> paced = response.pace(views.apply(limited, type));
         handlers.handleReturnValue(
                 value instanceof ResponseEntity<?> entity
                         ? new ResponseEntity<>(paced, entity.getHeaders(), entity.getStatusCode())

@@ -10,6 +10,7 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
@@ -64,15 +65,15 @@ class GrapevineStreamsServerAutoConfiguration {
     @ConditionalOnClass(RequestMappingHandlerAdapter.class)
     static class Mvc {
         @Bean
-        static BeanPostProcessor grapevineEventHandlerInstaller() {
+        static BeanPostProcessor grapevineEventHandlerInstaller(ApplicationContext application) {
+            ConnectionLimit connections = new ConnectionLimit(application);
             return new BeanPostProcessor() {
                 @Override
                 public Object postProcessAfterInitialization(Object bean, String name) {
                     if (bean instanceof RequestMappingHandlerAdapter mvc && mvc.getReturnValueHandlers() != null) {
                         List<HandlerMethodReturnValueHandler> handlers = new ArrayList<>(mvc.getReturnValueHandlers());
-                        handlers.add(
-                                0,
-                                new EventReturnValueHandler(handlers, new JsonViewEncoder(mvc.getMessageConverters())));
+                        JsonViewEncoder views = new JsonViewEncoder(mvc.getMessageConverters());
+                        handlers.add(0, new EventReturnValueHandler(handlers, views, connections));
                         mvc.setReturnValueHandlers(handlers);
                     }
                     return bean;

@@ -39,12 +39,10 @@ final class StreamCounts {
         Objects.requireNonNull(resets.get(reason)).increment();
     }
 
-    void refused(int limit) {
+    void refused(int limit, String property) {
         refused.increment();
         if (isDue(nextRefusalWarning)) {
-            log.warn(
-                    "Refusing browser streams: {} are open. Add instances, or raise grapevine.streams.max-clients",
-                    limit);
+            log.warn("Refusing browser streams: {} are open. Add instances, or raise {}", limit, property);
         }
     }
 

@@ -149,6 +149,25 @@ class BrowserStreamsTomcatTest {
                 .anyMatch(line -> line.endsWith("reset"));
     }
 
+    @Test
+    void streamsLeaveATenthOfTheConnectionsToOtherRequests() throws Exception {
+        start("server.tomcat.max-connections=20", "grapevine.streams.heartbeat=200ms");
+        for (int i = 0; i < 18; i++) {
+            stall("/both");
+        }
+        awaitClients(36);
+
+        HttpResponse<Stream<String>> refused = get("/news");
+        assertThat(refused.headers().allValues("Connection")).containsExactly("close");
+        assertThat(refused.body()).anyMatch(line -> line.endsWith("too many clients"));
+        assertThat(app.getBean(BrowserStreams.class).counts().refused.sum()).isEqualTo(1);
+        assertThat(data(get("/own"))).toIterable().containsExactly("1", "2");
+
+        stalled.get(0).close();
+        awaitClients(34);
+        assertThat(nextData(get("/news").body().iterator())).isEqualTo("null");
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void theControllersJsonViewHidesFields(boolean indents) throws Exception {
