@@ -11,6 +11,7 @@ import java.util.Comparator;
 import java.util.Deque;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -43,6 +44,9 @@ final class FeedHandover {
     private static final Duration FOLLOW_UP = Duration.ofSeconds(90);
 
     private static final Duration FOLLOW_UP_INTERVAL = Duration.ofSeconds(2);
+
+    /** Lets the view catch up with a departure, and the last messages reach the peer. */
+    private static final Duration REPAIR_DELAY = Duration.ofMillis(200);
 
     private final Grapevine grapevine;
     private final Service<byte[], byte[]> service;
@@ -81,7 +85,7 @@ final class FeedHandover {
                 .flatMap(isFilled -> {
                     long alone = horizon.getAsLong();
                     // The second copy has the messages of a publisher that left between the first and the replay.
-                    return feed.subscribe()
+                    return feed.subscribe(repair(feed, peers))
                             .then(pull(feed, peers, false))
                             .doOnNext(isComplete -> feed.open(isComplete ? 0 : alone));
                 })
@@ -89,7 +93,16 @@ final class FeedHandover {
                         .then(pull(feed, peers, false))
                         .repeat(FOLLOW_UP.dividedBy(FOLLOW_UP_INTERVAL)))
                 .all(Boolean::booleanValue)
+                .doOnTerminate(peers::clear)
                 .then();
+    }
+
+    /** A member that stops gracefully while this one joins causes a gap here, although the peers have all its messages. */
+    private Mono<Boolean> repair(TopicFeed<?> feed, Deque<Member> peers) {
+        return Mono.defer(() -> peers.isEmpty()
+                        ? Mono.just(false)
+                        : Mono.delay(REPAIR_DELAY, scheduler).then(pull(feed, peers, false)))
+                .onErrorReturn(RejectedExecutionException.class, false);
     }
 
     /** Emits whether a peer has provided a copy. Peers that fail are removed. */
@@ -100,9 +113,17 @@ final class FeedHandover {
                                 .switchIfEmpty(Mono.fromRunnable(() -> peers.remove(peer))),
                         0)
                 .next()
-                .timeout(COPY_TIMEOUT, Mono.fromRunnable(peers::clear), scheduler)
+                .timeout(COPY_TIMEOUT, Mono.fromRunnable(() -> giveUp(feed, peers)), scheduler)
                 .delayUntil(copy -> feed.inherit(copy, isInitial))
                 .hasElement();
+    }
+
+    private static void giveUp(TopicFeed<?> feed, Deque<Member> peers) {
+        log.warn(
+                "Could not copy the browser stream of topic '{}' within {} s, so its pages may be reset. Lower grapevine.streams.buffer-size if the network is slow",
+                feed.name(),
+                COPY_TIMEOUT.toSeconds());
+        peers.clear();
     }
 
     private Mono<BufferCopy> copyFrom(Member peer, TopicFeed<?> feed, boolean isInitial) {

@@ -222,7 +222,9 @@ final class FeedRegistry {
         Key key = source.key();
         if (!permanent.contains(key) || TopicFeed.isCausal(source.topic())) {
             long horizon = horizon(source.topic(), key);
-            feed.subscribe().doOnSuccess(caughtUp -> feed.open(horizon)).subscribe();
+            feed.subscribe(Mono.just(false))
+                    .doOnSuccess(caughtUp -> feed.open(horizon))
+                    .subscribe();
             return;
         }
         FeedHandover handover = new FeedHandover(grapevine, scheduler);

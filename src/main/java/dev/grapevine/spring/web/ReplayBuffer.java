@@ -185,6 +185,12 @@ final class ReplayBuffer<T> {
         return Math.min(end(), stream.entries.first(index -> get(index).sequence() > sequence));
     }
 
+    /** Returns a stream's last sequence number before an index. */
+    long sequenceBefore(Stream stream, long index) {
+        long last = stream.entries.lastBefore(index);
+        return last < 0 ? stream.evicted : get(last).sequence();
+    }
+
     void start(ReplayStart start, long now) {
         begin(stream(start.publisher(), start.priority(), now), start.first() - 1, now);
     }

@@ -166,6 +166,10 @@ final class ReplayReader<T> {
             Entry<T> entry = buffer.get(index);
             if (entry.sequence() > cursor.at(entry.stream().key).sequence) {
                 if (!entry.isGap()) {
+                    if (keys != null) { // or a key that is added on resuming would start at another point for each
+                        // publisher
+                        passOtherKeys(stream -> buffer.sequenceBefore(stream, index));
+                    }
                     return entry;
                 }
                 reset(ResetReason.GAP);

@@ -87,15 +87,19 @@ final class TopicFeed<T> {
         }
     }
 
-    /** Subscribes to the topic, and completes once the buffer has the history. */
-    Mono<Void> subscribe() {
+    /**
+     * Subscribes to the topic, and completes once the buffer has the history.
+     *
+     * @param repair copies the messages of departed publishers from a peer, and emits whether it did
+     */
+    Mono<Void> subscribe(Mono<Boolean> repair) {
         return Mono.create(caughtUp -> {
             boolean isCausal = isCausal(topic);
             Flux<Delivery<Envelope<Bytes>>> deliveries = isCausal
                     ? topic.deliveries()
                     : topic.replay(start -> change(null, () -> buffer.start(start, now())), caughtUp::success);
             subscription.update(deliveries
-                    .flatMapSequential(this::prepare, MessageDecoder.MAX_WAITING, 1)
+                    .flatMapSequential(delivery -> prepare(delivery, repair), MessageDecoder.MAX_WAITING, 1)
                     .subscribe(Runnable::run, this::fail, this::close));
             if (isCausal) {
                 caughtUp.success();
@@ -118,8 +122,8 @@ final class TopicFeed<T> {
         return opened.asMono();
     }
 
-    /** Emits the change that adds a delivery. It is delayed if another instance has to find the key. */
-    private Mono<Runnable> prepare(Delivery<Envelope<Bytes>> delivery) {
+    /** Emits the change that adds a delivery. It is delayed if another instance has to find the key or repair a gap. */
+    private Mono<Runnable> prepare(Delivery<Envelope<Bytes>> delivery, Mono<Boolean> repair) {
         if (delivery instanceof Message<Envelope<Bytes>> message) {
             return prepare(
                     message.publisher(),
@@ -128,7 +132,16 @@ final class TopicFeed<T> {
                     Payloads.pack(message.value()),
                     host.clock());
         }
-        return Mono.just(() -> change(null, () -> buffer.add((Gap<?>) delivery, now())));
+        Gap<?> gap = (Gap<?>) delivery;
+        return (gap.reason() == Gap.Reason.LOST ? repair : Mono.just(false))
+                .map(isCopied -> () -> change(null, () -> add(gap, isCopied)));
+    }
+
+    /** A copy has the last messages of a departed publisher. If that has crashed, {@link #crashed} reports it. */
+    private void add(Gap<?> gap, boolean isCopied) {
+        if (!isCopied || !gap.isOpenEnded() || buffer.members().contains(gap.publisher())) {
+            buffer.add(gap, now());
+        }
     }
 
     /** Emits the change that adds a message, or a gap up to the sequence number if there is no payload. */

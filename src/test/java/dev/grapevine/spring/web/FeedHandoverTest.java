@@ -5,8 +5,10 @@ import static dev.grapevine.spring.web.StreamCluster.SOON;
 import static dev.grapevine.spring.web.StreamEvent.Kind.RESET;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.LogLines;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
+import dev.grapevine.codec.Codecs;
 import dev.grapevine.header.Headers;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
@@ -18,6 +20,9 @@ import java.util.Objects;
 import java.util.function.LongFunction;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import reactor.core.publisher.Flux;
 
 class FeedHandoverTest {
 
@@ -112,6 +117,78 @@ class FeedHandoverTest {
         cluster.advance(Duration.ofSeconds(3));
 
         assertThat(browser.seen()).containsExactly("ann:while draining");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {100, 200, 250, 300, 350, 400, 450, 500, 550})
+    void anInstanceThatStopsWhileAnotherStartsResetsNoPage(int millisAfterTheStart) {
+        cluster.faults().latency(Duration.ofMillis(30), Duration.ofMillis(15));
+        Browser<String> browser = site.open(site.select(0, "ann"));
+        browser.disconnect();
+        site.notify(0, "ann:1");
+
+        cluster.grow(4);
+        cluster.advance(Duration.ofMillis(millisAfterTheStart));
+        site.topic(0, "notices").publish("ann:2").subscribe();
+        site.stop(0);
+        site.connect(browser, site.select(3, "ann"));
+        cluster.advance(LONG);
+
+        assertThat(browser.seen()).containsExactly("ann:1", "ann:2");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {100, 300, 500, 3_000})
+    void anInstanceThatCrashesWhileAnotherStartsResetsItsPages(int millisAfterTheStart) {
+        cluster.faults().latency(Duration.ofMillis(30), Duration.ofMillis(15));
+        Browser<String> browser = site.open(site.select(0, "ann"));
+        browser.disconnect();
+        site.notify(0, "ann:1");
+
+        cluster.grow(4);
+        cluster.advance(Duration.ofMillis(millisAfterTheStart));
+        site.crash(0);
+        cluster.advance(Duration.ofSeconds(30));
+        site.connect(browser, site.select(3, "ann"));
+        cluster.advance(LONG);
+
+        assertThat(browser.seen()).containsExactly(RESET, "ann:1");
+    }
+
+    @Test
+    void aCursorNamesAnInstanceThatHasJustLeftForTheSuccessorThatCopiedFromIt() {
+        site.stop(2);
+        site.restart(2);
+        Browser<String> browser = site.open(site.select(0, "ann"));
+        Origin predecessor = cluster.node(2).self().origin();
+        site.stop(2);
+        cluster.advance(Duration.ofSeconds(15));
+
+        Cursor cursor = Cursor.decode(
+                Objects.requireNonNull(browser.cursor),
+                Cursor.scope(cluster.node(0).cluster(), "notices"));
+
+        assertThat(Objects.requireNonNull(cursor).witnessed).contains(Cursor.fingerprint(predecessor));
+    }
+
+    @Test
+    void aCopyThatTakesTooLongIsLogged() {
+        site.stop(1);
+        site.stop(2);
+        site.streams(0).stop();
+        cluster.await(
+                cluster.node(0)
+                        .service("grapevine.streams", Codecs.byteArray(), Codecs.byteArray())
+                        .serve(request ->
+                                Flux.interval(SOON, cluster.scheduler()).map(tick -> new byte[1])),
+                LONG);
+
+        List<String> lines = LogLines.of(BrowserStreams.class.getName(), () -> {
+            cluster.restart(2);
+            cluster.await(site.streams(2).ready(), LONG);
+        });
+
+        assertThat(lines).anyMatch(line -> line.contains("'notices' within 30 s"));
     }
 
     @Test

@@ -35,6 +35,20 @@ class KeyedStreamTest {
     }
 
     @Test
+    void aKeyThatIsAddedOnResumingStartsAtTheCursorForEveryPublisher() {
+        site.notify(1, "bob:makes the publisher known");
+        Browser<String> browser = site.open(site.select(0, "ann"));
+        site.notify(1, "room:1");
+        site.notify(2, "room:2", "ann:3");
+        browser.disconnect();
+        site.notify(1, "room:4");
+
+        site.connect(browser, site.select(1, "ann", "room"));
+
+        assertThat(browser.seen()).containsExactly("ann:3", "room:4");
+    }
+
+    @Test
     void aServerRenderedPageStartsExactlyAtItsCursor() {
         site.notify(1, "ann:rendered");
         Browser<String> page = new Browser<>();
