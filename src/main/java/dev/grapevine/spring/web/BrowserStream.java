@@ -227,8 +227,11 @@ public final class BrowserStream<T> {
                 () -> ids.claim(name, id),
                 tag -> {
                     String cursor = ConnectionIds.cursorOf(tag, id);
-                    Flux<StreamEvent<T>> events =
-                            SharedCursorGuard.open(cursor, ids, from -> source.<T>open(from, recent, value -> value));
+                    Flux<StreamEvent<T>> events = source.<T>open(cursor, recent, value -> value);
+                    if (cursor != null && !ids.knowsAllStreams()) {
+                        String part = ConnectionIds.tagOf(id) == null ? null : tag;
+                        events = SharedCursorGuard.watch(new SharedCursorGuard.Claim(this, ids, part, cursor), events);
+                    }
                     return (merger == null ? events : merger.add(tag, cursor, events))
                             .map(event -> merger != null || ids.isShared()
                                     ? new StreamEvent<>(event.kind(), tag + event.cursor(), event.value())

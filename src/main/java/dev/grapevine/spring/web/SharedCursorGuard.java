@@ -1,65 +1,77 @@
 package dev.grapevine.spring.web;
 
+import dev.grapevine.spring.web.StreamEvent.Kind;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import reactor.core.CoreSubscriber;
 import reactor.core.Scannable;
 import reactor.core.publisher.Flux;
-import reactor.core.publisher.Sinks;
 
 /**
- * Resets streams that the application has merged itself and resumes from one cursor. That cursor is the position of
- * only one of them, but fits every stream of its topic, so the others would skip or repeat messages. Without a request
- * or a {@link StreamMerger}, all that such streams have in common is the subscriber at the end of their operator chain.
+ * Adds a reset to streams that the application has merged itself and resumes from one cursor. That cursor is the
+ * position of only one of them, but fits every stream of its topic, so the others would skip or repeat messages. Without
+ * a request or a {@link StreamMerger}, all that such streams have in common is the subscriber at the end of their chain.
  */
 final class SharedCursorGuard {
 
-    private record Key(Scannable subscriber, String cursor) {}
+    /**
+     * A stream that resumes.
+     *
+     * @param tag the tag under which it found the cursor, or null for a bare one
+     */
+    record Claim(
+            BrowserStream<?> stream,
+            ConnectionIds ids,
+            @Nullable String tag,
+            String cursor) {
+
+        /** Streams with the same ids are told apart, and one stream that is subscribed twice serves two clients. */
+        boolean conflictsWith(Claim other) {
+            return !ids.equals(other.ids) && !stream.equals(other.stream);
+        }
+    }
+
+    private record Key(Scannable subscriber, @Nullable String tag, String cursor) {}
 
     /** Has at most one entry per open stream. */
     private static final Map<Key, SharedCursorGuard> OPEN = new HashMap<>();
 
     private final Key key;
-    private final ConnectionIds owner;
-    private final Sinks.Empty<Void> shared = Sinks.empty();
+    private final Claim first;
     private volatile boolean isShared;
     private int streams;
 
-    private SharedCursorGuard(Key key, ConnectionIds owner) {
+    private SharedCursorGuard(Key key, Claim first) {
         this.key = key;
-        this.owner = owner;
+        this.first = first;
     }
 
-    /** Opens a stream at a cursor, and again with a reset if a stream with other ids shares that cursor. */
-    static <E> Flux<E> open(@Nullable String cursor, ConnectionIds ids, Function<@Nullable String, Flux<E>> open) {
-        if (cursor == null || cursor.equals(Cursor.UNREADABLE) || ids.knowsAllStreams()) {
-            return open.apply(cursor);
-        }
+    /** Returns the events, with a reset before the first one that follows a conflicting claim. */
+    static <T> Flux<StreamEvent<T>> watch(Claim claim, Flux<StreamEvent<T>> events) {
         return new Flux<>() {
             @Override
-            public void subscribe(CoreSubscriber<? super E> subscriber) {
-                Scannable first = Scannable.from(subscriber);
-                Key key = new Key(
-                        first.actuals().map(Scannable.class::cast).reduce(first, (inner, outer) -> outer), cursor);
-                Flux.using(() -> enter(key, ids), guard -> guard.watch(open), SharedCursorGuard::leave)
+            public void subscribe(CoreSubscriber<? super StreamEvent<T>> subscriber) {
+                Scannable next = Scannable.from(subscriber);
+                Scannable last = next.actuals().map(Scannable.class::cast).reduce(next, (inner, outer) -> outer);
+                Flux.using(
+                                () -> enter(new Key(last, claim.tag(), claim.cursor()), claim),
+                                guard -> events.concatMap(guard.new Reporter<T>()::expand),
+                                SharedCursorGuard::leave)
                         .subscribe(subscriber);
             }
         };
     }
 
-    private static SharedCursorGuard enter(Key key, ConnectionIds ids) {
-        SharedCursorGuard guard;
+    private static SharedCursorGuard enter(Key key, Claim claim) {
         synchronized (OPEN) {
-            guard = OPEN.computeIfAbsent(key, absent -> new SharedCursorGuard(key, ids));
+            SharedCursorGuard guard = OPEN.computeIfAbsent(key, absent -> new SharedCursorGuard(key, claim));
             guard.streams++;
+            if (claim.conflictsWith(guard.first)) {
+                guard.isShared = true;
+            }
+            return guard;
         }
-        if (!guard.owner.equals(ids)) {
-            guard.isShared = true;
-            Sinks.EmitResult unused = guard.shared.tryEmitEmpty();
-        }
-        return guard;
     }
 
     private void leave() {
@@ -70,8 +82,20 @@ final class SharedCursorGuard {
         }
     }
 
-    private <E> Flux<E> watch(Function<@Nullable String, Flux<E>> open) {
-        Flux<E> resumed = isShared ? Flux.empty() : open.apply(key.cursor()).takeUntilOther(shared.asMono());
-        return resumed.concatWith(Flux.defer(() -> isShared ? open.apply(Cursor.UNREADABLE) : Flux.empty()));
+    /** Gives one stream at most one reset. */
+    private final class Reporter<T> {
+        private @Nullable String position = key.cursor();
+        private boolean wasReset;
+
+        Flux<StreamEvent<T>> expand(StreamEvent<T> event) {
+            String before = position;
+            position = event.cursor();
+            wasReset |= event.kind() == Kind.RESET;
+            if (wasReset || !isShared) {
+                return Flux.just(event);
+            }
+            wasReset = true;
+            return Flux.just(new StreamEvent<>(Kind.RESET, before, null), event);
+        }
     }
 }

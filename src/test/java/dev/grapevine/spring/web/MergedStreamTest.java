@@ -152,6 +152,21 @@ class MergedStreamTest {
                 .containsExactlyInAnyOrder("early MESSAGE", "other MESSAGE", "repeated MESSAGE", "repeated MESSAGE");
     }
 
+    @Test
+    void clientsThatOneOperatorSubscribesToTheSamePageResumeWithoutAReset() {
+        MergedStream page =
+                site.streams(0).merge(stream(0, "room"), stream(0, "room").named("copy"));
+        String cursor = site.cluster.await(page.cursor(), LONG);
+        publish("room", "a");
+        Flux.range(0, 2)
+                .flatMap(client -> page.resume(cursor))
+                .filter(event -> event.kind() != Kind.HEARTBEAT)
+                .subscribe(event -> seen.add(event.stream() + " " + event.value()));
+        site.cluster.advance(SOON);
+
+        assertThat(seen).containsExactlyInAnyOrder("room a", "copy a", "room a", "copy a");
+    }
+
     private Flux<String> resume(String label, String cursor) {
         return stream(0, "room")
                 .resume(cursor)
