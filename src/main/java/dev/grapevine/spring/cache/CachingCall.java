@@ -34,6 +34,8 @@ final class CachingCall {
     private @Nullable Set<Eviction> unseen = new LinkedHashSet<>();
     private volatile @Nullable ContextView context;
     private @Nullable EvictingCall evicting;
+    private volatile @Nullable EvictingCall cancelled;
+    private volatile boolean leftTransaction;
 
     private CachingCall(boolean intercepted) {
         this.intercepted = intercepted;
@@ -67,7 +69,12 @@ final class CachingCall {
         if (intercepted && evicting == null && cache.changes()) {
             evicting = new EvictingCall(cache.named.timer());
             evicting.begin();
+            watchTransaction(null);
         }
+    }
+
+    private void watchTransaction(@Nullable ContextView subscriber) {
+        Transactions.onSuspension(subscriber, () -> leftTransaction = true);
     }
 
     /** The context of the latest subscriber; null if the method is not reactive. */
@@ -87,8 +94,16 @@ final class CachingCall {
         }
     }
 
+    /** Follows each change. A method that suspended its caller's transaction may have committed its write already. */
+    void changed(NamedCache cache, Object key) {
+        if (leftTransaction) {
+            cache.evictNow(key);
+        }
+        noteIfUnseen(cache, key);
+    }
+
     /** Notes a change on another thread, which cannot see a blocking transaction of the caller. */
-    synchronized void changed(NamedCache cache, Object key) {
+    private synchronized void noteIfUnseen(NamedCache cache, Object key) {
         if (unseen != null && !Thread.currentThread().equals(caller)) {
             unseen.add(new Eviction(cache, key));
         }
@@ -114,6 +129,21 @@ final class CachingCall {
             if (waitedFor != null) {
                 waitedFor.end();
             }
+        }
+    }
+
+    /** Spring runs a {@code Flux} to its end even if the caller cancels it, and evicts then. */
+    private void fluxCancelled(EvictingCall subscription) {
+        repeatEarlyEvictions();
+        cancelled = subscription;
+        releaseIfCancelled();
+    }
+
+    /** Releases the events of a cancelled {@code Flux} once all its changes are made. */
+    void releaseIfCancelled() {
+        EvictingCall subscription = cancelled;
+        if (subscription != null && caches.stream().noneMatch(OperationCache::isPending)) {
+            subscription.end();
         }
     }
 
@@ -148,7 +178,7 @@ final class CachingCall {
                 EvictingCall subscription = subscribed(subscriber);
                 return Flux.from(adapter.toPublisher(result))
                         .doOnTerminate(() -> ended(subscription))
-                        .doOnCancel(() -> ended(subscription))
+                        .doOnCancel(() -> fluxCancelled(subscription))
                         .contextWrite(subscription::addTo);
             }));
         }
@@ -163,6 +193,7 @@ final class CachingCall {
 
     private EvictingCall subscribed(ContextView subscriber) {
         context = subscriber;
+        watchTransaction(subscriber);
         return new EvictingCall(caches.get(0).named.timer());
     }
 }

@@ -111,7 +111,7 @@ final class NamedCache {
             if (end == End.COMMITTED && transactions.savepointRollbacks() == savepointRollbacks) {
                 replace.run();
             } else {
-                ended(key, end);
+                evictNow(key);
             }
         };
         if (Transactions.firstAtEnd(context, atEnd)) {
@@ -122,17 +122,17 @@ final class NamedCache {
         }
     }
 
-    /** Evicts a key or {@link #ALL} on all instances: at the commit, or now if there is no transaction. */
+    /** Evicts a key or {@link #ALL} on all instances: at the end of the transaction, or now if there is none. */
     void evict(Object key, @Nullable ContextView context) {
-        if (!evictAtCommit(key, context)) {
+        if (!evictAtEnd(key, context)) {
             repeatIfUnsure(key, context);
-            ended(key, End.COMMITTED);
+            evictNow(key);
         }
     }
 
     /** Like {@link #evict}, but without a transaction this instance keeps what it holds. */
     void evictElsewhere(Object key, @Nullable ContextView context) {
-        if (evictAtCommit(key, context)) {
+        if (evictAtEnd(key, context)) {
             return;
         }
         repeatIfUnsure(key, context);
@@ -143,8 +143,9 @@ final class NamedCache {
         }
     }
 
-    private boolean evictAtCommit(Object key, @Nullable ContextView context) {
-        return Transactions.firstAtEnd(context, end -> ended(key, end));
+    /** After a rollback too, since the write may have been made outside the transaction. */
+    private boolean evictAtEnd(Object key, @Nullable ContextView context) {
+        return Transactions.firstAtEnd(context, end -> evictNow(key));
     }
 
     private void repeatIfUnsure(Object key, @Nullable ContextView context) {
@@ -153,13 +154,20 @@ final class NamedCache {
         }
     }
 
-    /** What a transaction cached before its rollback is wrong in this instance only. */
+    /** Repeats an eviction that was sent. What a transaction cached before its rollback is wrong here only. */
     void ended(Object key, End end) {
-        if (end == End.ROLLED_BACK && key == ALL) {
-            local.clear();
-        } else if (end == End.ROLLED_BACK) {
-            local.evict(key);
+        if (end != End.ROLLED_BACK) {
+            evictNow(key);
         } else if (key == ALL) {
+            local.clear();
+        } else {
+            local.evict(key);
+        }
+    }
+
+    /** Evicts a key or {@link #ALL} on all instances, regardless of transactions. */
+    void evictNow(Object key) {
+        if (key == ALL) {
             shared().clear();
         } else {
             shared().evict(key);

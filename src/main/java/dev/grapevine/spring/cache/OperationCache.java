@@ -13,6 +13,7 @@ final class OperationCache extends SharedCacheDecorator {
     private final CacheOperation operation;
     private final CachingCall call;
     private volatile Load<Object> load;
+    private volatile boolean applied;
 
     OperationCache(NamedCache named, Cache target, CacheOperation operation, CachingCall call) {
         super(named, target);
@@ -30,6 +31,11 @@ final class OperationCache extends SharedCacheDecorator {
         return operation instanceof CacheEvictOperation || operation instanceof CachePutOperation;
     }
 
+    /** Whether Spring has yet to make this operation's change. */
+    boolean isPending() {
+        return changes() && !applied;
+    }
+
     @Override
     void lookedUp(Object key, Load<Object> began, boolean hit) {
         load = began;
@@ -43,6 +49,7 @@ final class OperationCache extends SharedCacheDecorator {
         if (operation instanceof CachePutOperation) {
             named.replace(load, target, key, value, call.context());
             call.changed(named, key);
+            applied();
         } else {
             named.store(load, target, key, value);
         }
@@ -56,5 +63,11 @@ final class OperationCache extends SharedCacheDecorator {
             named.evict(key, call.context());
             call.changed(named, key);
         }
+        applied();
+    }
+
+    private void applied() {
+        applied = true;
+        call.releaseIfCancelled();
     }
 }

@@ -46,7 +46,7 @@ public final class Transactions {
      * @return false if no transaction was found; the action is then never called
      */
     public static boolean atEnd(@Nullable Object scope, Consumer<End> action) {
-        return PRESENT && Present.register(scope, Ordered.LOWEST_PRECEDENCE, action);
+        return PRESENT && Present.register(scope, Ordered.LOWEST_PRECEDENCE, action, null);
     }
 
     /**
@@ -58,7 +58,20 @@ public final class Transactions {
      * @return false if no transaction was found; the action is then never called
      */
     public static boolean firstAtEnd(@Nullable Object scope, Consumer<End> action) {
-        return PRESENT && Present.register(scope, Ordered.LOWEST_PRECEDENCE - 1, action);
+        return PRESENT && Present.register(scope, Ordered.LOWEST_PRECEDENCE - 1, action, null);
+    }
+
+    /**
+     * Registers an action for each suspension of the current transaction, if there is one. What runs meanwhile does
+     * not share its outcome.
+     *
+     * @param scope as for {@link #atEnd}
+     * @param action called when the transaction is suspended
+     */
+    public static void onSuspension(@Nullable Object scope, Runnable action) {
+        if (PRESENT) {
+            Present.register(scope, Ordered.LOWEST_PRECEDENCE, end -> {}, action);
+        }
     }
 
     /**
@@ -86,13 +99,20 @@ public final class Transactions {
     /** A class of its own, since spring-tx is optional. */
     private static final class Present {
 
-        static boolean register(@Nullable Object scope, int order, Consumer<End> action) {
+        static boolean register(@Nullable Object scope, int order, Consumer<End> action, @Nullable Runnable suspended) {
             if (TransactionSynchronizationManager.isSynchronizationActive()
                     && TransactionSynchronizationManager.isActualTransactionActive()) {
                 TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
                     @Override
                     public int getOrder() {
                         return order;
+                    }
+
+                    @Override
+                    public void suspend() {
+                        if (suspended != null) {
+                            suspended.run();
+                        }
                     }
 
                     @Override
@@ -108,28 +128,33 @@ public final class Transactions {
                 return false;
             }
             synchronized (context) { // the branches of a flatMap share it, and it is not thread-safe
-                return register(reactive(context), order, action);
+                return register(reactive(context), new ReactiveAction(order, action, suspended));
             }
         }
 
         private static boolean register(
                 org.springframework.transaction.reactive.TransactionSynchronizationManager transaction,
-                int order,
-                Consumer<End> action) {
+                ReactiveAction action) {
             if (!transaction.isSynchronizationActive() || !transaction.isActualTransactionActive()) {
                 return false;
             }
-            transaction.registerSynchronization(new ReactiveAction(order, action));
+            transaction.registerSynchronization(action);
             return true;
         }
 
         /** Spring keeps synchronizations in a set, so an action that is registered again runs once. */
-        private record ReactiveAction(int order, Consumer<End> action)
+        private record ReactiveAction(
+                int order, Consumer<End> action, @Nullable Runnable suspended)
                 implements org.springframework.transaction.reactive.TransactionSynchronization, Ordered {
 
             @Override
             public int getOrder() {
                 return order;
+            }
+
+            @Override
+            public Mono<Void> suspend() {
+                return suspended == null ? Mono.empty() : Mono.fromRunnable(suspended);
             }
 
             @Override

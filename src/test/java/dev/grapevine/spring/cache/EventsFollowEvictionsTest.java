@@ -29,6 +29,7 @@ import org.springframework.r2dbc.connection.R2dbcTransactionManager;
 import org.springframework.transaction.reactive.TransactionalEventPublisher;
 import org.springframework.transaction.reactive.TransactionalOperator;
 import org.springframework.transaction.support.TransactionTemplate;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -113,6 +114,35 @@ class EventsFollowEvictionsTest {
     }
 
     @Test
+    void anEventOfAnInnerTransactionFollowsItsEvictionWhileTheOuterOneIsOpen() throws InterruptedException {
+        Prices prices = applications.here.getBean(Prices.class);
+        // A second manager suspends the synchronizations of the first, as REQUIRES_NEW does.
+        Runnable inner = () -> new TransactionTemplate(new SpringCachesTest.NoDatabase())
+                .executeWithoutResult(status -> applications.here.publishEvent(new Changed("tea")));
+
+        assertListenerMisses(
+                () -> new TransactionTemplate(new SpringCachesTest.NoDatabase()).executeWithoutResult(outer -> {
+                    prices.change("tea", inner);
+                    CachingApplications.await(() ->
+                            !applications.there.getBean(Listener.class).reads.isEmpty());
+                    outer.setRollbackOnly();
+                }));
+    }
+
+    @Test
+    void anEventFollowsTheEvictionOfAFluxThatItsCallerHasCancelled() throws InterruptedException {
+        Mono<Void> committed = inReactiveTransaction(publish("tea")).then(Mono.fromRunnable(this::linger));
+        Flux<Integer> work = Flux.just(1).concatWith(committed.thenReturn(2));
+
+        assertListenerMisses(() -> applications
+                .here
+                .getBean(Prices.class)
+                .changeMany("tea", work)
+                .next()
+                .block(SOON));
+    }
+
+    @Test
     void anEvictingMethodCanWaitForTheListenersOfItsEvent() {
         BlockingQueue<String> reads = applications.there.getBean(Listener.class).reads;
         loadThere();
@@ -186,6 +216,11 @@ class EventsFollowEvictionsTest {
 
         @CacheEvict(cacheNames = "prices", key = "#p0")
         public Mono<Void> change(String item, Mono<Void> work) {
+            return work;
+        }
+
+        @CacheEvict(cacheNames = "prices", key = "#p0")
+        public Flux<Integer> changeMany(String item, Flux<Integer> work) {
             return work;
         }
     }

@@ -42,6 +42,7 @@ import org.springframework.r2dbc.connection.R2dbcTransactionManager;
 import org.springframework.r2dbc.core.DatabaseClient;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
+import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.event.TransactionalEventListener;
 import org.springframework.transaction.reactive.TransactionalEventPublisher;
@@ -166,17 +167,34 @@ class R2dbcTransactionsTest {
 
     @ParameterizedTest
     @EnumSource(names = {"EVICT", "EVICT_FLUX", "EVICT_ALL", "PUT"})
-    void aRollbackSendsNothingAndLeavesNoUncommittedValue(Change change) {
+    void aRollbackEvictsEverywhereAndLeavesNoUncommittedValue(Change change) {
         there.find("tea").block(SOON);
         Mono<Void> work = change.apply
                 .apply(here)
                 .then(Mono.defer(() -> here.find("tea")))
                 .then();
         new Open(Demarcation.OPERATOR, work).rollBack();
+
+        await(() -> cache(applications.there).get("tea") == null);
+        assertThat(here.find("tea").block(SOON)).isEqualTo(100);
+    }
+
+    @ParameterizedTest
+    @EnumSource(
+            value = Propagation.class,
+            names = {"REQUIRES_NEW", "NOT_SUPPORTED"})
+    void aMethodThatSuspendsTheCallersTransactionEvictsWithoutWaitingForIt(Propagation propagation) {
+        there.find("tea").block(SOON);
+        Open outer = new Open(
+                Demarcation.ANNOTATION,
+                propagation == Propagation.REQUIRES_NEW ? here.putInNew("tea").then() : here.evictOutside("tea"));
+        applications.flush();
+        Integer whileOpen = there.find("tea").block(SOON);
+        outer.rollBack();
         applications.flush();
 
-        assertThat(cache(applications.there).get("tea", Integer.class)).isEqualTo(100);
-        assertThat(here.find("tea").block(SOON)).isEqualTo(100);
+        assertThat(whileOpen).isEqualTo(200);
+        assertThat(here.find("tea").block(SOON)).isEqualTo(200);
     }
 
     @Test
@@ -234,6 +252,23 @@ class R2dbcTransactionsTest {
         await(() -> listeners.calls().contains("after commit: committed"));
         assertThat(new ArrayList<>(listeners.calls()))
                 .containsExactly("plain", "plain", "committed", "after commit: committed");
+    }
+
+    @Test
+    void anEventThatIsRolledBackToASavepointReachesLocalAndRemoteListenersAlike() {
+        List<String> local = applications.here.getBean(Listeners.class).calls();
+        List<String> remote = applications.there.getBean(Listeners.class).calls();
+        TransactionalOperator nested = TransactionalOperator.create(
+                applications.here.getBean(R2dbcTransactionManager.class),
+                new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_NESTED));
+        Mono<Void> failing = new TransactionalEventPublisher(applications.here)
+                .publishEvent(new Changed("nested"))
+                .then(Mono.error(new IllegalStateException()));
+
+        new Open(Demarcation.OPERATOR, nested.transactional(failing).onErrorComplete()).commit();
+
+        assertThat(local).contains("after commit: nested");
+        await(() -> remote.contains("after commit: nested"));
     }
 
     record Changed(String what) {}
@@ -303,6 +338,18 @@ class R2dbcTransactionsTest {
         @CachePut
         public Mono<Integer> put(String item) {
             return write(200).thenReturn(200);
+        }
+
+        @Transactional(propagation = Propagation.REQUIRES_NEW)
+        @CachePut
+        public Mono<Integer> putInNew(String item) {
+            return write(200).thenReturn(200);
+        }
+
+        @Transactional(propagation = Propagation.NOT_SUPPORTED)
+        @CacheEvict
+        public Mono<Void> evictOutside(String item) {
+            return write(200);
         }
 
         @CacheEvict

@@ -201,16 +201,16 @@ class SpringCachesTest {
 
     @Test
     @Tag("full")
-    void aTransactionThatIsRolledBackIsToldToNobodyAndLeavesNothingBehind() {
+    void aRollbackEvictsOnAllInstances() {
         start();
+        cache(there).put("apple", "old");
         TransactionTemplate transaction = new TransactionTemplate(here.getBean(NoDatabase.class));
         transaction.executeWithoutResult(status -> {
             here.getBean(Prices.class).put("apple");
             status.setRollbackOnly();
         });
         assertThat(cache(here).get("apple")).isNull();
-        andHeard(prices -> prices.evict("pear"));
-        assertSentOnce();
+        await(() -> cache(there).get("apple") == null);
     }
 
     @Test
