@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * publisher and priority.
  *
  * <p>Format, in base64url: the time; a list of 3-byte fingerprints; for each stream a 6-byte digest of the publisher, flags, the sequence number and,
- * if the publisher has departed, the seconds since; a CRC-32 that also covers the format version and the topic.
+ * if the publisher has departed, the seconds since; one byte if a reset is owed; a CRC-32 that also covers the format version and the topic.
  */
 final class Cursor {
 
@@ -52,6 +52,9 @@ final class Cursor {
     /** The fingerprints of the young members that the instance had seen by then; see {@link MemberHistory}. */
     List<Integer> witnessed = List.of();
 
+    /** The cursor has passed a gap that the client has not been told of. An earlier version finds it unreadable, and resets too. */
+    boolean owesReset;
+
     Cursor(long time) {
         this.time = time;
     }
@@ -83,7 +86,7 @@ final class Cursor {
     }
 
     String encode(byte[] scope) {
-        ByteBuffer out = ByteBuffer.allocate(15 + 3 * witnessed.size() + positions.size() * MAX_STREAM_BYTES);
+        ByteBuffer out = ByteBuffer.allocate(16 + 3 * witnessed.size() + positions.size() * MAX_STREAM_BYTES);
         putNumber(out, time);
         out.put((byte) witnessed.size());
         witnessed.forEach(member -> out.put((byte) (member >>> 16)).putShort(member.shortValue()));
@@ -97,6 +100,9 @@ final class Cursor {
                 }
             }
         });
+        if (owesReset) {
+            out.put((byte) 1);
+        }
         out.putInt(checksum(scope, out.array(), out.position()));
         String text =
                 Base64.getUrlEncoder().withoutPadding().encodeToString(Arrays.copyOf(out.array(), out.position()));
@@ -125,7 +131,7 @@ final class Cursor {
         for (int count = in.get(); count > 0; count--) {
             cursor.witnessed.add((Byte.toUnsignedInt(in.get()) << 16) | Short.toUnsignedInt(in.getShort()));
         }
-        while (in.hasRemaining()) {
+        while (in.remaining() > 1) {
             long digest = (Short.toUnsignedLong(in.getShort()) << 32) | Integer.toUnsignedLong(in.getInt());
             int flags = in.get();
             Position position = cursor.at((digest << 1) | (flags & CRITICAL));
@@ -133,6 +139,7 @@ final class Cursor {
             position.departedAt = (flags & DEPARTED) != 0 ? Math.max(1, cursor.time - 1000 * getNumber(in)) : 0;
             position.lostAt = (flags & LOST) != 0 ? REPORTED : 0;
         }
+        cursor.owesReset = in.hasRemaining();
         return cursor;
     }
 

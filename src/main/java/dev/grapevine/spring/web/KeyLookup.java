@@ -5,6 +5,7 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.request.CallOptions;
 import dev.grapevine.request.Service;
 import dev.grapevine.request.Serving;
@@ -78,7 +79,10 @@ final class KeyLookup {
                 source.keyOf(Payloads.decode(payload, source.topic().codec())));
     }
 
-    /** Emits the key, which is empty for a message without one. Completes empty if no peer can tell in time. */
+    /**
+     * Emits the key, which is empty for a message without one. Completes empty if no peer can tell in time, unless this
+     * instance has left: its feeds are about to close, and their clients resume elsewhere from before the message.
+     */
     Mono<Optional<String>> find(Request request, Origin publisher) {
         return Mono.defer(() -> {
                     Service<byte[], byte[]> service = service();
@@ -93,7 +97,13 @@ final class KeyLookup {
                 })
                 .map(HandoverFormat::decodeKey)
                 .timeout(TIMEOUT, scheduler)
-                .onErrorComplete();
+                .onErrorComplete()
+                .switchIfEmpty(Mono.defer(() -> hasLeft() ? Mono.never() : Mono.empty()));
+    }
+
+    private boolean hasLeft() {
+        JoinState state = grapevine.currentState();
+        return state == JoinState.LEFT || state == JoinState.STOPPED;
     }
 
     /** The publisher first, and then the youngest, which most likely have its version. */

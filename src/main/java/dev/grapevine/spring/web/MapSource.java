@@ -5,9 +5,12 @@ import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.spring.web.StreamEvent.Kind;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import reactor.core.Exceptions;
@@ -66,7 +69,13 @@ final class MapSource<K, V, T> implements BrowserStream.Source<T> {
 
     @Override
     public <R> Flux<StreamEvent<R>> open(@Nullable String cursor, int recent, Function<T, @Nullable R> last) {
-        return host.admission().admit(registry -> Flux.<StreamEvent<R>>merge(1, snapshots(last), heartbeats())
+        return host.admission().admit(registry -> Flux.deferContextual(context -> {
+                    // The client may be busy with another stream of its connection.
+                    StreamMerger merger = context.getOrDefault(StreamMerger.class, null);
+                    AtomicLong taken = merger == null ? new AtomicLong() : merger.taken();
+                    return Flux.<StreamEvent<R>>merge(1, snapshots(last), heartbeats(taken))
+                            .doOnNext(event -> taken.incrementAndGet());
+                })
                 .onErrorComplete(Exceptions::isOverflow)
                 .takeUntilOther(registry.onClose()));
     }
@@ -78,16 +87,25 @@ final class MapSource<K, V, T> implements BrowserStream.Source<T> {
                     return map.snapshotThenChanges()
                             .doOnComplete(stopped::tryEmitEmpty)
                             .takeUntilOther(page.outdated.asMono().then(Mono.delay(SNAPSHOT_DELAY, host.scheduler())))
-                            .<StreamEvent<R>>mapNotNull(page::apply)
+                            .concatMapIterable(page::apply, 1)
                             .startWith(Mono.just(MapSource.<R>signal(Kind.SNAPSHOT)));
                 })
                 .repeat()
                 .takeUntilOther(stopped.asMono());
     }
 
-    /** Overflows if the client stops reading. That ends its stream, which would otherwise hold each changed key. */
-    private <R> Flux<StreamEvent<R>> heartbeats() {
-        return Flux.interval(host.heartbeat(), host.scheduler()).map(tick -> signal(Kind.HEARTBEAT));
+    /** Overflows if the client takes no event between two ticks. That ends its stream, which would otherwise hold each changed key. */
+    private <R> Flux<StreamEvent<R>> heartbeats(AtomicLong taken) {
+        AtomicLong before = new AtomicLong(-1);
+        return Flux.interval(host.heartbeat(), host.scheduler())
+                .<StreamEvent<R>>map(tick -> {
+                    long now = taken.get();
+                    if (before.getAndSet(now) == now) {
+                        throw Exceptions.failWithOverflow();
+                    }
+                    return signal(Kind.HEARTBEAT);
+                })
+                .onBackpressureDrop();
     }
 
     private static <R> StreamEvent<R> signal(Kind kind) {
@@ -106,29 +124,45 @@ final class MapSource<K, V, T> implements BrowserStream.Source<T> {
             this.last = last;
         }
 
-        @Nullable StreamEvent<R> apply(Optional<MapChange<K, V>> change) {
+        List<StreamEvent<R>> apply(Optional<MapChange<K, V>> change) {
             if (change.isEmpty()) {
-                return signal(Kind.SYNCED);
+                return List.of(signal(Kind.SYNCED));
             }
+            K key = change.get().key();
             try {
-                T value = update(new MapEntry<>(change.get().key(), change.get().value()));
-                R sent = value == null ? null : last.apply(value);
-                return sent == null ? null : new StreamEvent<>(Kind.MESSAGE, null, sent);
+                return message(update(new MapEntry<>(key, change.get().value())));
             } catch (Throwable error) { // also a LinkageError, or a checked exception of Kotlin
                 host.counts().failed(error);
                 host.counts().reset(ResetReason.GAP);
-                return signal(Kind.RESET);
+                List<StreamEvent<R>> events = new ArrayList<>(message(hide(key)));
+                events.add(signal(Kind.RESET));
+                return events;
             }
+        }
+
+        private List<StreamEvent<R>> message(@Nullable T value) {
+            R sent = value == null ? null : last.apply(value);
+            return sent == null ? List.of() : List.of(new StreamEvent<>(Kind.MESSAGE, null, sent));
+        }
+
+        /** Returns the removal of an entry, if the client shows it. */
+        private @Nullable T hide(K key) {
+            Object identity = identity(key);
+            return shown.containsKey(identity) ? remove(key, shown.remove(identity)) : null;
+        }
+
+        private Object identity(K key) {
+            return key instanceof byte[] bytes ? ByteBuffer.wrap(bytes) : key;
         }
 
         private @Nullable T update(MapEntry<K, V> entry) {
             if (convert == null) {
                 return select.apply(entry);
             }
-            Object key = entry.key() instanceof byte[] bytes ? ByteBuffer.wrap(bytes) : entry.key();
+            Object key = identity(entry.key());
             T value = entry.value() == null ? selectRemoval(entry) : select.apply(entry);
             if (value == null) {
-                return shown.containsKey(key) ? remove(entry.key(), shown.remove(key)) : null;
+                return hide(entry.key());
             }
             if (entry.value() == null) {
                 shown.remove(key);

@@ -86,6 +86,7 @@ final class ReplayReader<T> {
         }
         buffer.streams().forEach(reader::skipIfForgotten);
         reader.seek(now);
+        reader.releaseReset();
         return reader;
     }
 
@@ -246,9 +247,24 @@ final class ReplayReader<T> {
         }
     }
 
+    /** Postpones a reset for a gap until {@link #releaseReset}. The cursor carries it, in case the client reconnects first. */
+    void holdGapReset() {
+        if (reset == ResetReason.GAP) {
+            reset = null;
+            cursor.owesReset = true;
+        }
+    }
+
+    void releaseReset() {
+        if (cursor.owesReset) {
+            reset(ResetReason.GAP);
+        }
+    }
+
     @Nullable ResetReason takeReset() {
         ResetReason due = reset;
         reset = null;
+        cursor.owesReset &= due == null;
         return due;
     }
 

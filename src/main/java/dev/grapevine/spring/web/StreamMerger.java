@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -39,6 +40,7 @@ final class StreamMerger {
     private final Set<Object> starting = new HashSet<>();
 
     private final Sinks.Empty<Void> started = Sinks.empty();
+    private final AtomicLong taken = new AtomicLong();
     private boolean isEnding;
 
     private StreamMerger(ConnectionIds ids, Scheduler timer) {
@@ -61,6 +63,7 @@ final class StreamMerger {
             StreamMerger merger = new StreamMerger(ConnectionIds.of(context, ids), timer);
             return merger.interleave(streams, others)
                     .map(event -> {
+                        merger.taken.incrementAndGet();
                         String id = merger.advance(idOf.apply(event));
                         return id == null ? event : withId.apply(event, id);
                     })
@@ -90,6 +93,11 @@ final class StreamMerger {
 
     ConnectionIds ids() {
         return ids;
+    }
+
+    /** Returns a count that grows while the client reads any stream of the connection. */
+    AtomicLong taken() {
+        return taken;
     }
 
     /** Adds a topic, and holds its events back until the start of every topic is known. */

@@ -20,6 +20,9 @@ final class TopicClient<T, R> {
     /** The messages that a client handles before it lets others use the thread. */
     private static final int SLICE = 256;
 
+    /** The least time between two resets for gaps, since each makes a page reload its state. */
+    private static final long GAP_RESET_MILLIS = 5_000;
+
     /**
      * What a client asks for.
      *
@@ -51,6 +54,7 @@ final class TopicClient<T, R> {
     private boolean isHeartbeatDue = true;
     private boolean hasEmitted;
     private boolean isResuming;
+    private boolean holdsGapResets;
     /** Whether a message was filtered out since the last event. */
     private boolean hasFiltered;
 
@@ -124,14 +128,19 @@ final class TopicClient<T, R> {
         if (reader == null) {
             reader = feed.reader(this);
             if (reader != null && !query.isNew()) {
-                try { // a little later, since the worker's timer and the wall clock may disagree
-                    worker.schedule(this::wake, ReplayReader.DISCOVERY_MILLIS + 10, TimeUnit.MILLISECONDS);
-                } catch (RejectedExecutionException disposed) {
-                    sink.complete();
-                }
+                // A little later, since the worker's timer and the wall clock may disagree.
+                schedule(this::wake, ReplayReader.DISCOVERY_MILLIS + 10);
             }
         }
         return reader;
+    }
+
+    private void schedule(Runnable task, long delayMillis) {
+        try {
+            worker.schedule(task, delayMillis, TimeUnit.MILLISECONDS);
+        } catch (RejectedExecutionException disposed) {
+            sink.complete();
+        }
     }
 
     /** Emits at most one event, and returns whether there may be more. */
@@ -144,7 +153,7 @@ final class TopicClient<T, R> {
         if (feed.isClosed()) {
             return false; // the buffer may just have been emptied, but another instance still has the messages
         }
-        ResetReason reset = reader.takeReset();
+        ResetReason reset = takeReset(reader);
         if (reset != null) { // first, because the cursor has already passed its cause
             counts.reset(reset);
             emit(reader, Kind.RESET, null);
@@ -163,6 +172,25 @@ final class TopicClient<T, R> {
             return false;
         }
         return true;
+    }
+
+    /** Reports a gap at once, and those that closely follow it with one later reset. */
+    private @Nullable ResetReason takeReset(ReplayReader<T> reader) {
+        if (holdsGapResets) {
+            reader.holdGapReset();
+        }
+        ResetReason reset = reader.takeReset();
+        if (reset == ResetReason.GAP) {
+            holdsGapResets = true;
+            schedule(
+                    () -> {
+                        holdsGapResets = false;
+                        reader.releaseReset();
+                        wake();
+                    },
+                    GAP_RESET_MILLIS);
+        }
+        return reset;
     }
 
     /** Looks one entry further back. It stops at a gap or a failure, so that a new client does not start with a reset. */

@@ -95,12 +95,24 @@ class FilteredMapStreamTest {
     }
 
     @Test
-    void aPredicateThatFailsOnAValueCausesAReset() {
+    void aPredicateThatFailsOnAValueRemovesTheShownEntryAndCausesAReset() {
         Browser<MapEntry<String, String>> browser =
                 connect(tickets.filter(entry -> entry.value().charAt(3) == 'n'));
         write(map.put("a", "?"));
+        write(map.put("a", "??"));
+        write(map.put("secret", "?"));
 
-        assertThat(browser.seen()).containsExactly(RESET);
+        assertThat(browser.seen()).containsExactly(new MapEntry<>("a", null), RESET, RESET, RESET);
+    }
+
+    @Test
+    void aMapperThatFailsOnAValueAndOnRemovalsCausesOneSnapshotWithoutTheEntry() {
+        Browser<String> browser = connect(tickets.filter(entry -> entry.key().length() == 1)
+                .map(entry -> entry.key() + entry.value().charAt(3)));
+        write(map.put("a", "?"));
+        site.cluster.advance(LONG);
+
+        assertThat(browser.seen()).containsExactlyInAnyOrder(RESET, SNAPSHOT, RESET, "bn", "cn", SYNCED);
     }
 
     @Test
@@ -114,7 +126,7 @@ class FilteredMapStreamTest {
         write(map.put("a", ""));
         write(map.remove("b"));
 
-        assertThat(browser.seen()).containsExactly(RESET, new MapEntry<>("b", null));
+        assertThat(browser.seen()).containsExactly(new MapEntry<>("a", null), RESET, new MapEntry<>("b", null));
     }
 
     private static String text(MapEntry<String, String> entry) {

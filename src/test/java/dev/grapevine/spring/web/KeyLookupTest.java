@@ -12,6 +12,7 @@ import dev.grapevine.simulation.SimulatedCluster;
 import dev.grapevine.topic.Topic;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -82,6 +83,54 @@ class KeyLookupTest {
         site.connect(ann, newVersion(2, StreamCluster::keyOf).select("ann"));
 
         assertThat(ann.seen()).containsExactly("ann:new");
+    }
+
+    @Test
+    void anInstanceThatStopsDuringALookupResetsNoPage() {
+        KeyedBrowserStream<String> next = newVersion(1, StreamCluster::keyOf);
+        cluster.faults().latency(Duration.ofMillis(10), Duration.ZERO);
+        cluster.scheduler()
+                .schedulePeriodically(() -> orders(1).publish("eve:new").subscribe(), 0, 5, TimeUnit.MILLISECONDS);
+        cluster.advance(Duration.ofMillis(100));
+        orders(1).publish("ann:new").subscribe();
+        cluster.advance(Duration.ofMillis(5));
+
+        site.stop(0);
+        site.connect(ann, next.select("ann"));
+        site.connect(bob, next.select("bob"));
+
+        assertThat(ann.seen()).containsExactly("ann:new");
+        assertThat(bob.seen()).isEmpty();
+    }
+
+    @Test
+    void furtherGapsWithinFiveSecondsShareOneTrailingReset() {
+        newVersion(1, StreamCluster::keyOf);
+
+        site.publish(orders(1), "ann:new", "ann:1", "ann:new", "ann:2");
+        site.publish(orders(1), "ann:new");
+        assertThat(ann.seen()).containsExactly(RESET, "ann:1", "ann:2");
+
+        cluster.advance(Duration.ofSeconds(4));
+        assertThat(ann.seen()).containsExactly(RESET, "ann:1", "ann:2", RESET);
+
+        cluster.advance(LONG);
+        site.connect(ann, old.select("ann"));
+        assertThat(ann.seen()).hasSize(4);
+    }
+
+    @Test
+    void aPageThatReconnectsBeforeItsTrailingResetReceivesItOnceFromTheNextInstance() {
+        KeyedBrowserStream<String> next = newVersion(1, StreamCluster::keyOf);
+        site.publish(orders(1), "ann:new", "ann:1", "ann:new", "ann:2");
+        ann.disconnect();
+        ann.events.clear();
+        site.publish(orders(1), "ann:3");
+
+        site.connect(ann, next.select("ann"));
+        site.connect(ann, next.select("ann"));
+
+        assertThat(ann.seen()).containsExactly(RESET, "ann:3");
     }
 
     @Test
@@ -181,7 +230,7 @@ class KeyLookupTest {
         site.publish(orders(1), flood("bob:last"));
         cluster.advance(Duration.ofSeconds(2));
 
-        assertThat(bob.seen()).startsWith(RESET).endsWith("bob:last");
+        assertThat(bob.seen()).containsExactly(RESET, "bob:last");
         assertThat(requests).hasValue(MessageDecoder.MAX_WAITING);
 
         cluster.advance(Duration.ofSeconds(5));
