@@ -74,11 +74,11 @@ final class HandoverFormat {
         return bytes(out -> {
             out.writeUTF(request.topic());
             write(request.payload(), out);
-            KeyLookup.Sample sample = request.sample();
-            write(sample == null ? null : sample.payload(), out);
-            if (sample != null) {
+            for (KeyLookup.Sample sample : request.samples()) {
+                write(sample.payload(), out);
                 out.writeUTF(sample.key());
             }
+            write(null, out);
         });
     }
 
@@ -86,9 +86,11 @@ final class HandoverFormat {
         return read(List.of(bytes), in -> {
             String topic = in.readUTF();
             Bytes payload = Objects.requireNonNull(payload(in), "The request has no payload");
-            Bytes sample = payload(in);
-            return new KeyLookup.Request(
-                    topic, payload, sample == null ? null : new KeyLookup.Sample(sample, in.readUTF()));
+            List<KeyLookup.Sample> samples = new ArrayList<>();
+            for (Bytes sample = payload(in); sample != null; sample = payload(in)) {
+                samples.add(new KeyLookup.Sample(sample, in.readUTF()));
+            }
+            return new KeyLookup.Request(topic, payload, samples);
         });
     }
 

@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
@@ -33,9 +32,9 @@ final class KeyLookup {
     /**
      * Asks for the key of a payload.
      *
-     * @param sample null if the caller has not seen a message with a key
+     * @param samples empty if the caller has not seen a message with a key
      */
-    record Request(String topic, Bytes payload, @Nullable Sample sample) {}
+    record Request(String topic, Bytes payload, List<Sample> samples) {}
 
     /** A message and its key at the caller. It identifies the key function, since a topic may have several and a deploy may change them. */
     record Sample(Bytes payload, String key) {}
@@ -59,7 +58,7 @@ final class KeyLookup {
             Set<Optional<String>> keys = new HashSet<>();
             try {
                 for (FeedRegistry.Source<?> source : sources.apply(request.topic())) {
-                    if (source.keyOf() != null && agrees(source, request.sample())) {
+                    if (source.keyOf() != null && agrees(source, request.samples())) {
                         keys.add(keyOf(source, request.payload()));
                     }
                 }
@@ -70,8 +69,8 @@ final class KeyLookup {
         });
     }
 
-    private static boolean agrees(FeedRegistry.Source<?> source, @Nullable Sample sample) {
-        return sample == null || keyOf(source, sample.payload()).equals(Optional.of(sample.key()));
+    private static boolean agrees(FeedRegistry.Source<?> source, List<Sample> samples) {
+        return samples.stream().allMatch(sample -> keyOf(source, sample.payload()).equals(Optional.of(sample.key())));
     }
 
     private static <T> Optional<String> keyOf(FeedRegistry.Source<T> source, Bytes payload) {

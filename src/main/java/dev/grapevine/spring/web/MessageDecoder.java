@@ -19,7 +19,7 @@ final class MessageDecoder<T> {
     private final FeedRegistry.Source<T> source;
     private final Codec<T> codec;
     private final TopicFeed.Host host;
-    private volatile KeyLookup.@Nullable Sample sample;
+    private final KeySamples samples = new KeySamples();
     private volatile long pausedUntil;
 
     MessageDecoder(FeedRegistry.Source<T> source, TopicFeed.Host host) {
@@ -37,7 +37,7 @@ final class MessageDecoder<T> {
             T value = valueOf(payload);
             String key = source.keyOf(value);
             if (key != null) {
-                sample = new KeyLookup.Sample(payload, key);
+                samples.add(new KeyLookup.Sample(payload, key));
             }
             return Mono.just(new Content<>(value, payload, key, true));
         } catch (Throwable error) { // also a LinkageError, or a checked exception of Kotlin
@@ -54,7 +54,7 @@ final class MessageDecoder<T> {
 
     private Mono<Content<T>> lookUp(Origin publisher, Bytes payload) {
         return host.keys()
-                .find(new KeyLookup.Request(source.topic().name(), payload, sample), publisher)
+                .find(new KeyLookup.Request(source.topic().name(), payload, samples.all()), publisher)
                 .map(key -> new Content<T>(null, payload, key.orElse(null), true))
                 .switchIfEmpty(Mono.fromSupplier(() -> {
                     pausedUntil = host.clock().getAsLong() + PAUSE_MILLIS;

@@ -196,6 +196,33 @@ class KeyLookupTest {
     }
 
     @Test
+    void allClientsAreResetIfTheNewVersionRenamesOneKindOfKey() {
+        newVersion(1, order -> order.substring(0, order.indexOf(':')).replace("room/", "channel/"));
+        Browser<String> room = site.open(old.select("room/1"));
+
+        site.publish(orders(1), "room/2:1");
+        site.publish(
+                orders(1),
+                IntStream.range(0, 50).mapToObj(user -> "user/" + user + ":2").toArray(String[]::new));
+        site.publish(orders(1), "bob:3", "room/1:new", "room/1:4");
+
+        assertThat(room.seen()).containsExactly(RESET, "room/1:4");
+    }
+
+    @Test
+    void manyKindsOfKeysThatTheNewVersionKeepsResetNoOtherClient() {
+        newVersion(1, StreamCluster::keyOf);
+
+        site.publish(
+                orders(1),
+                IntStream.range(1, 50).mapToObj(kind -> "k".repeat(kind) + "/1:1").toArray(String[]::new));
+        site.publish(orders(1), "team/1:new", "ann:new");
+
+        assertThat(ann.seen()).containsExactly(RESET);
+        assertThat(bob.seen()).isEmpty();
+    }
+
+    @Test
     void allClientsAreResetIfTwoKeyFunctionsCannotBeToldApart() {
         newVersion(1, order -> "audit");
         newVersion(1, StreamCluster::keyOf);
