@@ -70,7 +70,8 @@ final class KeyLookup {
     }
 
     private static boolean agrees(FeedRegistry.Source<?> source, List<Sample> samples) {
-        return samples.stream().allMatch(sample -> keyOf(source, sample.payload()).equals(Optional.of(sample.key())));
+        return samples.stream()
+                .allMatch(sample -> keyOf(source, sample.payload()).equals(Optional.of(sample.key())));
     }
 
     private static <T> Optional<String> keyOf(FeedRegistry.Source<T> source, Bytes payload) {
@@ -90,6 +91,8 @@ final class KeyLookup {
                             .concatMap(
                                     peer -> service.with(CallOptions.defaults().withMember(peer))
                                             .request(encoded)
+                                            // A stopping node refuses requests shortly before it leaves.
+                                            .onErrorResume(IllegalStateException.class, stopping -> Mono.never())
                                             .onErrorComplete(),
                                     0)
                             .next();

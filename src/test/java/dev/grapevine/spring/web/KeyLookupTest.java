@@ -104,6 +104,23 @@ class KeyLookupTest {
     }
 
     @Test
+    void anInstanceThatRefusesALookupBecauseItIsStoppingResetsNoPage() {
+        newVersion(1, StreamCluster::keyOf);
+        cluster.faults().latency(Duration.ofMillis(10), Duration.ZERO);
+        Browser<String> eve = site.open(site.streams(0)
+                .keyed(orders(0), order -> {
+                    cluster.stop(0); // between the arrival of the message and its lookup
+                    throw new IllegalArgumentException("unknown constant");
+                })
+                .select("eve"));
+
+        site.publish(orders(1), "ann:1");
+
+        assertThat(eve.isConnected()).isFalse();
+        assertThat(eve.seen()).isEmpty();
+    }
+
+    @Test
     void furtherGapsWithinFiveSecondsShareOneTrailingReset() {
         newVersion(1, StreamCluster::keyOf);
 
@@ -215,7 +232,9 @@ class KeyLookupTest {
 
         site.publish(
                 orders(1),
-                IntStream.range(1, 50).mapToObj(kind -> "k".repeat(kind) + "/1:1").toArray(String[]::new));
+                IntStream.range(1, 50)
+                        .mapToObj(kind -> "k".repeat(kind) + "/1:1")
+                        .toArray(String[]::new));
         site.publish(orders(1), "team/1:new", "ann:new");
 
         assertThat(ann.seen()).containsExactly(RESET);
