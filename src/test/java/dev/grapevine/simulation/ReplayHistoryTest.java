@@ -3,7 +3,9 @@ package dev.grapevine.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.protocol.NodeSettings;
+import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Message;
@@ -16,6 +18,7 @@ import dev.grapevine.topic.Topic;
 import dev.grapevine.topic.TopicPattern;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -238,6 +241,59 @@ class ReplayHistoryTest {
                 .containsExactly(start(cluster, 1, 2), "for 5", CAUGHT_UP, "next")
                 .isEqualTo(local);
         assertThat(chunked).containsExactly(start(cluster, 1, 2), large, CAUGHT_UP);
+    }
+
+    @Test
+    void aPatternReplaysManyTopicsInOrderWithoutARoundTripForEach() {
+        SimulatedCluster cluster = start(builder(3, 1).latency(Duration.ofMillis(30), Duration.ofMillis(2)));
+        List<Object> written = new ArrayList<>();
+        for (int round = 0; round < 6; round++) {
+            for (int user = 0; user < 1_000; user++) {
+                written.add(round + " for " + user);
+                publish(cluster, round % 2, "inbox." + user, round + " for " + user);
+            }
+            cluster.advance(Duration.ofMillis(200));
+        }
+        cluster.advance(SOON);
+        List<String> seen = new ArrayList<>();
+
+        cluster.node(2)
+                .matching("inbox.*", Codecs.utf8())
+                .with(SubscriberOptions.DEFAULT.withStart(Start.RETAINED))
+                .deliveries()
+                .subscribe(delivery -> seen.add(value(delivery).toString()));
+        cluster.advance(Duration.ofSeconds(4));
+
+        assertThat(seen).hasSameSizeAs(written);
+        assertThat(new HashSet<Object>(seen)).isEqualTo(new HashSet<>(written));
+        assertThat(seen.stream().map(value -> value.charAt(0))).isSorted();
+    }
+
+    @Test
+    @Tag("full")
+    void patternsThatReplayVeryManyTopicsDoNotGetTheirMemberBanned() {
+        List<RejectReason> rejections = new ArrayList<>();
+        SimulatedCluster cluster = start(builder(2, 1).observers(index -> new GrapevineObserver() {
+            @Override
+            public void rejected(RejectReason reason, String detail) {
+                rejections.add(reason);
+            }
+        }));
+        publishToInboxes(cluster, 25_000);
+        cluster.advance(SOON);
+        List<Object> seen = new ArrayList<>();
+
+        for (int subscription = 0; subscription < 3; subscription++) {
+            cluster.node(1)
+                    .matching("inbox.*", Codecs.utf8())
+                    .with(SubscriberOptions.DEFAULT.withStart(Start.RETAINED))
+                    .deliveries()
+                    .subscribe(delivery -> seen.add(value(delivery)));
+        }
+        cluster.advance(Duration.ofSeconds(30));
+
+        assertThat(rejections).doesNotContain(RejectReason.MISBEHAVED);
+        assertThat(seen.stream().filter(String.class::isInstance).count()).isEqualTo(75_000);
     }
 
     @Test

@@ -20,9 +20,6 @@ final class HistoryPages {
     /** Messages that were published within this time share a mark. */
     private static final long MARK_NANOS = 1_000_000;
 
-    /** The marks for each stream of a pattern. The reader asks for more when it needs them. */
-    private static final int PATTERN_TIMES = 4;
-
     private final LocalStreamTable streams;
 
     HistoryPages(LocalStreamTable streams) {
@@ -38,7 +35,7 @@ final class HistoryPages {
             LocalStream stream = streams.known(name);
             long forgotten = streams.forgottenLast(name);
             if (stream != null) {
-                found.add(history(stream, query.from(), StreamHistory.MAX_TIMES, now));
+                found.add(history(stream, query.from(), now));
             } else if (forgotten > 0) {
                 found.add(new StreamHistory(name, forgotten + 1, forgotten, List.of()));
             }
@@ -60,18 +57,18 @@ final class HistoryPages {
             if (bytes > PAGE_BYTES || found.size() == DisseminationFrame.MAX_STREAMS) {
                 return new History(query.number(), now, found, stream.number());
             }
-            StreamHistory history = history(stream, 0, PATTERN_TIMES, now);
+            StreamHistory history = history(stream, 0, now);
             found.add(history);
             bytes += history.size();
         }
         return new History(query.number(), now, found, 0);
     }
 
-    private static StreamHistory history(LocalStream stream, long from, int maxTimes, long now) {
+    private static StreamHistory history(LocalStream stream, long from, long now) {
         RetainedRuns runs = stream.runs();
         List<TimeMark> times = new ArrayList<>();
         long next = Math.max(from, stream.retained());
-        while (next <= stream.last() && times.size() < maxTimes) {
+        while (next <= stream.last() && times.size() < StreamHistory.MAX_TIMES) {
             long time = runs.timeOf(next);
             next = Math.min(runs.firstSince(time + MARK_NANOS), stream.last() + 1);
             times.add(new TimeMark(next - 1, (now - time) / 1_000));

@@ -78,6 +78,9 @@ final class ReplayCursor {
     /** The last sequence that the order and the demand allow to deliver. */
     private long allowed;
 
+    /** The position at which a prefetch was last considered. */
+    private long prefetchedAt;
+
     private long readAhead = FIRST_READ_AHEAD;
     private @Nullable Long stuckSince;
     private boolean isUnheard;
@@ -254,9 +257,7 @@ final class ReplayCursor {
     private boolean deliverNext(@Nullable KnownStream stream, long until, long now, Effects out) {
         allowed = lastUntil(until, stream);
         long wanted = Math.max(allowed, Math.min(last(stream), next + Math.min(replay.demand(), readAhead) - 1));
-        for (RetainedRuns runs : stream == null
-                ? List.of(tail.runs(), ahead.runs())
-                : List.of(tail.runs(), ahead.runs(), stream.runs())) {
+        for (RetainedRuns runs : localRuns(stream)) {
             if (runs.contains(next)) {
                 deliver(runs.repair(next, allowed).payloads(), out);
                 pull.progressed(next, now);
@@ -272,6 +273,26 @@ final class ReplayCursor {
             giveUp(lost, out);
         }
         return lost > 0;
+    }
+
+    private List<RetainedRuns> localRuns(@Nullable KnownStream stream) {
+        return stream == null ? List.of(tail.runs(), ahead.runs()) : List.of(tail.runs(), ahead.runs(), stream.runs());
+    }
+
+    /** Requests the next messages, once, while other streams are served. Returns whether a request is in flight. */
+    boolean prefetch(long now, Effects out) {
+        if (next != prefetchedAt) {
+            prefetchedAt = next;
+            KnownStream stream = sources.find(origin, name);
+            long wanted = Math.min(last(stream), next + Math.min(replay.demand(), readAhead) - 1);
+            for (RetainedRuns runs : localRuns(stream)) {
+                wanted = runs.contains(next) ? 0 : Math.min(wanted, runs.firstFrom(next) - 1);
+            }
+            if (wanted >= next && next >= retained) {
+                pull.prefetch(stream, new Range(next, wanted), now, out);
+            }
+        }
+        return pull.isInFlight();
     }
 
     private void deliver(List<Bytes> payloads, Effects out) {

@@ -26,6 +26,7 @@ final class ReplayFetcher {
     private @Nullable Neighbour asked;
     private long to;
     private boolean isPausing;
+    private boolean isPrefetch;
     private long due;
     private long timeout;
 
@@ -99,18 +100,34 @@ final class ReplayFetcher {
         if (target == null) {
             return sources.topology().isPartial() ? conclude(missing, now) : missing.to();
         }
-        if (sources.acquirePermit(replay)) {
-            asked = target;
-            to = missing.to();
-            due = now + timeout;
-            if (stream != null) {
-                stream.edges().asked(target.slot(), now);
-            }
-            Pull pull = new Pull(origin, name, missing.from(), missing.to());
-            out.add(new Effect.Send(target.origin(), Lane.CONTROL, pull));
-            out.add(new Effect.Noted(ProtocolEvent.REPAIR_REQUESTED, missing.count()));
+        if (!sources.limiter().mayFetch(now)) {
+            isPausing = true; // until the next tick
+            due = now;
+        } else if (sources.acquirePermit(replay)) {
+            send(target, stream, missing, now, out);
         }
         return 0;
+    }
+
+    /** Requests a range from the publisher before it is needed. */
+    void prefetch(@Nullable KnownStream stream, Range range, long now, Effects out) {
+        Neighbour publisher = sources.neighbours().get(origin);
+        if (publisher != null && !isWaiting() && !sources.isAway(origin, name)) {
+            isPrefetch = true;
+            send(publisher, stream, range, now, out);
+        }
+    }
+
+    private void send(Neighbour target, @Nullable KnownStream stream, Range range, long now, Effects out) {
+        sources.limiter().sent(isPrefetch, now);
+        asked = target;
+        to = range.to();
+        due = now + timeout;
+        if (stream != null) {
+            stream.edges().asked(target.slot(), now);
+        }
+        out.add(new Effect.Send(target.origin(), Lane.CONTROL, new Pull(origin, name, range.from(), range.to())));
+        out.add(new Effect.Noted(ProtocolEvent.REPAIR_REQUESTED, range.count()));
     }
 
     /** Ends a round in which no neighbour had the messages. */
@@ -162,9 +179,12 @@ final class ReplayFetcher {
 
     /** Ends the request, answered or not, and releases its permit. */
     void finish() {
-        if (asked != null) {
-            asked = null;
+        if (isPrefetch) {
+            sources.limiter().prefetchEnded();
+        } else if (asked != null) {
             sources.releasePermit();
         }
+        asked = null;
+        isPrefetch = false;
     }
 }

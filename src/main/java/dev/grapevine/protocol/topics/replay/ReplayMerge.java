@@ -4,12 +4,14 @@ import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.topics.replay.ReplayCursor.Step;
+import dev.grapevine.protocol.topics.stream.Limits;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.LinkedHashSet;
-import java.util.PriorityQueue;
-import java.util.Queue;
+import java.util.NavigableSet;
 import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +32,8 @@ final class ReplayMerge {
             .thenComparingLong(Turn::arrival);
 
     private final ReplaySession replay;
-    private final Queue<Turn> turns = new PriorityQueue<>(ORDER);
+    private final ReplaySources sources;
+    private final NavigableSet<Turn> turns = new TreeSet<>(ORDER);
 
     /** The cursors that may not have delivered their history. */
     private final Set<ReplayCursor> withHistory = new HashSet<>();
@@ -42,8 +45,9 @@ final class ReplayMerge {
     private @Nullable Turn current;
     private long arrivals;
 
-    ReplayMerge(ReplaySession replay) {
+    ReplayMerge(ReplaySession replay, ReplaySources sources) {
         this.replay = replay;
+        this.sources = sources;
     }
 
     void add(ReplayCursor cursor) {
@@ -63,19 +67,35 @@ final class ReplayMerge {
         fetching.removeIf(cursor -> cursor.endsOverdueRequest(now));
         boolean canProceed = true;
         while (canProceed) {
-            current = current != null ? current : turns.poll();
+            current = current != null ? current : turns.pollFirst();
             canProceed = current != null && serve(current, now, out);
             if (withHistory.isEmpty() && !replay.hasEndedHistory()) {
                 replay.endHistory(out);
             }
         }
+        prefetch(now, out);
         return current == null;
+    }
+
+    private void prefetch(long now, Effects out) {
+        if (replay.demand() == 0 || sources.topology().isPartial()) {
+            return;
+        }
+        Iterator<Turn> upcoming = turns.iterator();
+        for (int left = Limits.REPLAY_PREFETCHES;
+                left > 0 && upcoming.hasNext() && sources.limiter().mayPrefetch(now);
+                left--) {
+            ReplayCursor cursor = upcoming.next().cursor;
+            if (!silent.contains(cursor.origin()) && cursor.prefetch(now, out)) {
+                fetching.add(cursor);
+            }
+        }
     }
 
     /** Returns false if the cursor must wait. */
     private boolean serve(Turn turn, long now, Effects out) {
         ReplayCursor cursor = turn.cursor;
-        Turn rival = turns.peek();
+        Turn rival = turns.isEmpty() ? null : turns.first();
         long until = rival == null || (turn.isCritical() && !rival.isCritical()) ? Long.MAX_VALUE : rival.time;
         Step step = silent.contains(cursor.origin()) ? Step.BLOCKED : cursor.advance(until, now, out);
         if (!cursor.hasHistory()) {

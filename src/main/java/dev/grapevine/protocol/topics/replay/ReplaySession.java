@@ -47,7 +47,7 @@ final class ReplaySession {
     /** The publishers with history beyond {@link Limits#REPLAY_STREAMS}, and whether that was reported. */
     private final Map<Origin, Boolean> overflowed = new LinkedHashMap<>();
 
-    private @Nullable ReplayMerge merge = new ReplayMerge(this);
+    private @Nullable ReplayMerge merge;
     private int demand;
     private boolean awaitsDemand;
     private boolean hasEndedHistory;
@@ -57,6 +57,7 @@ final class ReplaySession {
         this.topic = topic;
         this.sources = sources;
         this.startedAt = now;
+        this.merge = new ReplayMerge(this, sources);
         this.survey = new ReplaySurvey(this, sources, now);
     }
 

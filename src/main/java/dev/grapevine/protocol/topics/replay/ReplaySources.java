@@ -48,6 +48,7 @@ public final class ReplaySources {
 
     private final PeerCapabilities capabilities;
     private final HistoryRequests requests;
+    private final FetchLimiter limiter = new FetchLimiter();
     private BooleanSupplier isJoining = () -> false;
     private int inFlight;
 
@@ -217,6 +218,10 @@ public final class ReplaySources {
     void releasePermit() {
         inFlight--;
         offerPermit();
+    }
+
+    FetchLimiter limiter() {
+        return limiter;
     }
 
     private void offerPermit() {

@@ -203,6 +203,9 @@ public final class Limits {
     /** Maximum replay requests in flight; further ones wait. */
     public static final int REPLAY_REQUESTS = 16;
 
+    /** Maximum further requests in flight for streams whose turn is yet to come, so that not each costs a round trip. */
+    public static final int REPLAY_PREFETCHES = 128;
+
     /** Maximum queries for history per peer and tick, which stays below the rate at which a peer is banned. */
     public static final int HISTORY_QUERIES_PER_TICK = 128;
 
