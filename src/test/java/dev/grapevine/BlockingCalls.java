@@ -21,7 +21,10 @@ public final class BlockingCalls implements BlockHoundIntegration {
                 .allowBlockingCallsInside("java.util.concurrent.ThreadPoolExecutor", "getTask")
                 .allowBlockingCallsInside("java.util.concurrent.ThreadPoolExecutor", "processWorkerExit")
                 .allowBlockingCallsInside("java.util.concurrent.ThreadPoolExecutor", "tryTerminate")
-                .allowBlockingCallsInside("java.util.concurrent.ThreadPoolExecutor", "addWorker");
+                .allowBlockingCallsInside("java.util.concurrent.ThreadPoolExecutor", "addWorker")
+                // Cancelling any Reactor timer takes this lock. Reactor allows it only for scheduling one.
+                .allowBlockingCallsInside(
+                        "java.util.concurrent.ScheduledThreadPoolExecutor$DelayedWorkQueue", "remove");
         builder.blockingMethodCallback(method -> {
             BlockingOperationError error = new BlockingOperationError(method);
             SEEN.add(Thread.currentThread().getName() + ": " + method + " at " + caller(error));
