@@ -26,7 +26,7 @@ final class SharedCursorGuard {
             @Nullable String tag,
             String cursor) {
 
-        /** Streams with the same ids are told apart, and one stream that is subscribed twice serves two clients. */
+        /** Streams that share ids have distinct tags, and a stream that is subscribed twice serves two clients. */
         boolean conflictsWith(Claim other) {
             return !ids.equals(other.ids) && !stream.equals(other.stream);
         }
