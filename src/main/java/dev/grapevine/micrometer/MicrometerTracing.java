@@ -30,7 +30,7 @@ import reactor.util.context.ContextView;
  * }</pre>
  *
  * <p>The registry needs the propagating sender and receiver handlers of Micrometer Tracing. A failure of an observation
- * handler is logged and does not affect the message. This class is thread-safe. See {@code docs/tracing.md}.
+ * handler is logged and does not affect the message. This class is thread-safe. See {@code docs/operations/tracing.md}.
  */
 public final class MicrometerTracing implements GrapevineTracing {
 

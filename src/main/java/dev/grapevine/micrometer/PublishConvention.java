@@ -6,7 +6,7 @@ import io.micrometer.observation.ObservationConvention;
 
 /**
  * Names and tags the {@code grapevine.publish} observation by OpenTelemetry's messaging conventions. Extend it to change
- * them; see {@code docs/tracing.md#names-and-keys}.
+ * them; see {@code docs/operations/tracing.md#names-and-keys}.
  */
 public class PublishConvention implements ObservationConvention<PublishContext> {
 

@@ -11,7 +11,7 @@ import reactor.util.context.ContextView;
 
 /**
  * Carries traces from the senders of messages, requests and jobs to their handlers. {@code MicrometerTracing}
- * implements it; see {@code docs/tracing.md}.
+ * implements it; see {@code docs/operations/tracing.md}.
  *
  * <p>Applications call only {@link #process}. Implementations are thread-safe, and neither block nor throw.
  */

@@ -20,7 +20,7 @@ import reactor.core.publisher.Mono;
  * <p>Among concurrent writes of a key, the latest by hybrid logical clock (HLC) wins. A removal deletes only the writes
  * that the removing member had observed, so a concurrent write survives. Removed entries are never resurrected.
  *
- * <p>A map does not need to be closed, and an empty, unused map costs almost nothing. See {@code docs/maps.md}.
+ * <p>A map does not need to be closed, and an empty, unused map costs almost nothing. See {@code docs/guide/maps.md}.
  *
  * @param <K> type of the keys
  * @param <V> type of the values
@@ -205,7 +205,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * <p>A write acknowledged by a {@linkplain Replicas#majority majority} is visible to every member that later
      * {@linkplain #caughtUp catches up} with a majority, and is ordered after every such write or removal that
      * completed before it began. It is neither a lock nor a compare-and-set. See
-     * {@code docs/maps.md#wait-for-other-members} for the limits.
+     * {@code docs/guide/maps.md#wait-for-other-members} for the limits.
      *
      * @param key the key
      * @param value the value

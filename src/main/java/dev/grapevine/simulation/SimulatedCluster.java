@@ -31,7 +31,7 @@ import reactor.core.publisher.Mono;
  *
  * <p>Invariants are checked at each step: no member is declared dead without cause, and no dead member wrongly
  * reappears. A violation fails the call with a {@link SimulationFailure} that includes the seed. See
- * {@code docs/testing.md}.
+ * {@code docs/guide/testing.md}.
  */
 public final class SimulatedCluster {
 

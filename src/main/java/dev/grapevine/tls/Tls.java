@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Both ends of a link present a certificate. It must be signed by a trusted CA and contain one of the verifying
  * member's own names, or one of the names set with {@link #withPeerNames}. Names are DNS names or URIs, never IP
- * addresses, so all members can share a name. See {@code docs/security.md}.
+ * addresses, so all members can share a name. See {@code docs/operations/security.md}.
  */
 public final class Tls {
 

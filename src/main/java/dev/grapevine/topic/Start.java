@@ -6,7 +6,7 @@ public enum Start {
     NOW,
     /**
      * Replays each publisher's retained messages, oldest first, and then continues with live messages, with no gap or
-     * duplicate at the transition. See {@code docs/topics.md#replay-retained-messages}.
+     * duplicate at the transition. See {@code docs/guide/topics.md#replay-retained-messages}.
      */
     RETAINED
 }

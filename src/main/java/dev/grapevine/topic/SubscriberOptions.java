@@ -8,7 +8,7 @@ import reactor.core.scheduler.Scheduler;
 /**
  * Options for the subscriptions of a topic: {@code topic.with(SubscriberOptions.DEFAULT.withStart(Start.RETAINED))}.
  *
- * <p>See {@code docs/topics.md#other-ways-to-subscribe} for a table of all options and their defaults.
+ * <p>See {@code docs/guide/topics.md#other-ways-to-subscribe} for a table of all options and their defaults.
  *
  * @param start the start position; default {@link Start#NOW}
  * @param scheduler the scheduler that calls the subscriber, see {@link Topic#deliverOn}; null (the default) for the
@@ -86,7 +86,7 @@ public record SubscriberOptions(
      * {@link Topic#publishAll} requests less from its source and {@link Topic#publish} completes later.
      *
      * <p>Backpressure takes precedence over {@link #withBuffer}. It does not reach publishers of release 0.2.0, or
-     * remote publishers in partial-view mode; that is logged once. See {@code docs/backpressure.md}.
+     * remote publishers in partial-view mode; that is logged once. See {@code docs/guide/backpressure.md}.
      *
      * @param stallTimeout how long the subscriber may take no message while publishers wait for it. After that they are
      *     released until it resumes, and what the node's backlog cannot hold meanwhile becomes a {@link Gap}

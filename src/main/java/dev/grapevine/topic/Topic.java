@@ -17,7 +17,7 @@ import reactor.core.scheduler.Scheduler;
  * retransmitted as long as their publisher retains them; those that cannot be recovered are reported as a {@link Gap}.
  *
  * <p>Most subscribers should use {@link #handle}, which retries failed messages. {@link #messages()} is the plain
- * stream, without gaps. See {@code docs/topics.md}.
+ * stream, without gaps. See {@code docs/guide/topics.md}.
  *
  * @param <T> the value type
  */
@@ -40,7 +40,7 @@ public interface Topic<T> {
      *
      * <p>The returned {@code Mono} completes when the local node has accepted the message; it does not confirm
      * delivery. If the send buffers have capacity, it completes immediately. Under backpressure, it completes later and
-     * on another thread; {@code docs/topics.md#publish} lists the cases. A subscriber
+     * on another thread; {@code docs/guide/topics.md#publish} lists the cases. A subscriber
      * {@linkplain SubscriberOptions#withBackpressure with backpressure} also delays completion until it has capacity.
      *
      * <p>Values are published in call order, except that a value of at most 48 KiB may overtake larger ones that are
@@ -165,7 +165,7 @@ public interface Topic<T> {
      *
      * <p>With {@link Start#RETAINED}, a subscriber first receives the messages that the publishers still retain, in the
      * order of publication. A subscriber that is slower than the publishers never catches up, and receives gaps. See
-     * {@code docs/topics.md#replay-retained-messages}.
+     * {@code docs/guide/topics.md#replay-retained-messages}.
      *
      * @param start the start position of subscriptions
      * @return a view of the same topic. Its subscriptions fail with {@link IllegalStateException} if this node already
@@ -182,7 +182,7 @@ public interface Topic<T> {
      *
      * <p>{@link reactor.core.scheduler.Schedulers#immediate()} calls subscribers on the node's event loop. This is the
      * fastest option, but a subscriber that takes more than a few microseconds stalls the whole node. See
-     * {@code docs/topics.md#threads}.
+     * {@code docs/guide/topics.md#threads}.
      *
      * @param scheduler the scheduler. The node neither disposes it nor waits for it on shutdown. If it rejects a task,
      *     the subscription fails with {@link IllegalStateException}; if it drops a task, no error is signalled

@@ -34,7 +34,7 @@ import reactor.core.publisher.Mono;
  *
  * <p>Grapevine has no consensus. Cluster-wide locks, counters and high availability are therefore refused, and the
  * conditional writes of a map are atomic on one node only. A manager serves one {@code Vertx} instance, once. See
- * {@code docs/vertx.md}.
+ * {@code docs/guide/vertx.md}.
  */
 public final class GrapevineClusterManager implements ClusterManager {
 

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Converts batches of frames to and from wire frames. A wire frame is a format version followed by the type, length and
- * body of each frame, so a reader can skip unknown types and trailing fields. See {@code docs/wire-format.md}.
+ * body of each frame, so a reader can skip unknown types and trailing fields. See {@code docs/internals/wire-format.md}.
  *
  * <p>This class is not thread-safe: it reuses a scratch array between calls.
  */

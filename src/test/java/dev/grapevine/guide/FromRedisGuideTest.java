@@ -26,7 +26,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
-/** The example of docs/from-redis.md as it is after the change, and an event in place of a listener's message. */
+/** The example of docs/operations/from-redis.md as it is after the change, and an event in place of a listener's message. */
 class FromRedisGuideTest {
 
     private static final Duration SOON = Duration.ofSeconds(20);

@@ -15,7 +15,7 @@ final class Guides {
 
     static String text(String name) {
         try {
-            return Files.readString(Path.of("docs", name));
+            return Files.readString(Path.of("docs", "operations", name));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

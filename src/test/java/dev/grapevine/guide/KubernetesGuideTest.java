@@ -29,7 +29,7 @@ import org.springframework.core.io.ByteArrayResource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** The manifest of docs/kubernetes.md, and what the application says there. */
+/** The manifest of docs/operations/kubernetes.md, and what the application says there. */
 class KubernetesGuideTest {
 
     private static final String MANIFEST = Guides.text("kubernetes.yaml");

@@ -19,8 +19,8 @@ import tools.jackson.databind.json.JsonMapper;
  */
 record Query(String title, String expression, String template) {
 
-    static final Path ALERTS = Path.of("docs/monitoring/alerts.yml");
-    static final Path DASHBOARD = Path.of("docs/monitoring/dashboard.json");
+    static final Path ALERTS = Path.of("docs/operations/alerts.yml");
+    static final Path DASHBOARD = Path.of("docs/operations/dashboard.json");
 
     static List<JsonNode> rules() {
         return yaml(ALERTS).findValues("rules").stream()

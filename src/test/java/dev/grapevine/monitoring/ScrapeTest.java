@@ -136,7 +136,7 @@ class ScrapeTest {
 
     @Test
     void everyAlertHasASeverityASummaryARemedyAndARowInTheManual() {
-        String manual = Query.text(Path.of("docs/monitoring.md"));
+        String manual = Query.text(Path.of("docs/operations/monitoring.md"));
         assertThat(Query.rules()).allSatisfy(rule -> {
             assertThat(rule.at("/labels/severity").asString("")).isIn("warning", "critical");
             assertThat(rule.at("/annotations/summary").asString("")).isNotBlank();

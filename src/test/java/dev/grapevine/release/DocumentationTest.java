@@ -84,7 +84,7 @@ class DocumentationTest {
 
     @Test
     void everySettingAndEveryReasonIsInTheManual() {
-        String operations = text(Path.of("docs/operations.md"));
+        String operations = text(Path.of("docs/operations/operations.md"));
         List<String> names = new ArrayList<>();
         Stream.of(
                         NodeSettings.class,
@@ -106,7 +106,7 @@ class DocumentationTest {
 
     @Test
     void theArchitecturePageQuotesThePipelinesAsTheyAre() {
-        String quoted = FENCED.matcher(text(Path.of("docs/architecture.md")))
+        String quoted = FENCED.matcher(text(Path.of("docs/internals/architecture.md")))
                 .results()
                 .findFirst()
                 .orElseThrow()
@@ -120,7 +120,7 @@ class DocumentationTest {
 
     @Test
     void everyMessageThatTheOperationsPageQuotesIsInTheSources() {
-        String table = text(Path.of("docs/operations.md")).split("## Log messages|## Troubleshooting", -1)[1];
+        String table = text(Path.of("docs/operations/operations.md")).split("## Log messages|## Troubleshooting", -1)[1];
         String sources = files("src/main/java").stream()
                 .map(file -> text(file).replaceAll("\"\\s*\\+\\s*\"", ""))
                 .collect(Collectors.joining());
@@ -135,7 +135,7 @@ class DocumentationTest {
 
     @Test
     void everyPropertyIsInTheManual() {
-        String manual = text(Path.of("docs/operations.md")) + text(Path.of("docs/spring-boot.md"));
+        String manual = text(Path.of("docs/operations/operations.md")) + text(Path.of("docs/spring/boot.md"));
         assertThat(properties("grapevine.", GrapevineProperties.class))
                 .filteredOn(name -> !manual.contains('`' + name))
                 .isEmpty();

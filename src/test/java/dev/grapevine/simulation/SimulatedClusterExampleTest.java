@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.test.StepVerifier;
 
-/** Examples of simulated clusters. The first one stands in docs/testing.md too. */
+/** Examples of simulated clusters. The first one stands in docs/guide/testing.md too. */
 class SimulatedClusterExampleTest {
 
     @Test

@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds one subscription to the guarantees of {@code docs/topics.md}.
+ * Holds one subscription to the guarantees of {@code docs/guide/topics.md}.
  *
  * <p>It is owed every message that is published after it began, from the first one that a publisher publishes while it
  * sees the member. Each arrives once and in order, or a gap does, and every gap needs a cause. A replay is also

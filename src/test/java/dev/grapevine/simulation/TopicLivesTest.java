@@ -6,7 +6,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * The promises of {@code docs/topics.md} hold whatever members and subscribers do.
+ * The promises of {@code docs/guide/topics.md} hold whatever members and subscribers do.
  *
  * <p>{@link OwedStream} says what each subscriber is owed, {@link PublishedStream} what all of them agree on. Causal order itself is
  * checked by {@code CausalPropertyTest}.

@@ -1,5 +1,5 @@
 # For `promtool test rules`. Each test lists all alerts that have fired, so every other series shows that a rule is quiet.
-rule_files: [../../../../../../docs/monitoring/alerts.yml]
+rule_files: [../../../../../../docs/operations/alerts.yml]
 evaluation_interval: 1m
 tests:
   - name: Gauges fire when a fault lasts, but not when it is brief or below the threshold

@@ -9,7 +9,7 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys and values of the job store. They are stored data: see {@code docs/storage-format.md}. Bytes after the last
+ * The keys and values of the job store. They are stored data: see {@code docs/internals/storage-format.md}. Bytes after the last
  * known field are ignored, and a value of another version is left alone.
  */
 public final class JobFormat {

@@ -36,7 +36,7 @@ import reactor.core.scheduler.Scheduler;
  * }
  * }</pre>
  *
- * <p>Spring Boot provides this bean. See {@code docs/browser-streams.md}.
+ * <p>Spring Boot provides this bean. See {@code docs/spring/browser-streams.md}.
  */
 public final class BrowserStreams {
 

@@ -12,7 +12,7 @@ import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.ImportRuntimeHints;
 import org.springframework.http.ResponseEntity;
 
-/** Serves the JavaScript client for browser streams. See {@code docs/browser-client.md}. */
+/** Serves the JavaScript client for browser streams. See {@code docs/spring/browser-client.md}. */
 @AutoConfiguration
 @Conditional(OnEnabled.class)
 @ConditionalOnClass(ResponseEntity.class)

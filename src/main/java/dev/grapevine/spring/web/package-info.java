@@ -1,4 +1,4 @@
-/** Topics and maps as server-sent events that a browser can resume on any instance. See {@code docs/browser-streams.md}. */
+/** Topics and maps as server-sent events that a browser can resume on any instance. See {@code docs/spring/browser-streams.md}. */
 @NullMarked
 package dev.grapevine.spring.web;
 

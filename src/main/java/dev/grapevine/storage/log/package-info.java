@@ -1,4 +1,4 @@
-/** Internal: the checksummed logs and snapshots in a node's directory. See {@code docs/storage-format.md}. */
+/** Internal: the checksummed logs and snapshots in a node's directory. See {@code docs/internals/storage-format.md}. */
 @NullMarked
 package dev.grapevine.storage.log;
 

@@ -19,7 +19,7 @@ import org.springframework.test.context.DynamicPropertySource;
 import org.springframework.test.context.TestContext;
 import org.springframework.test.context.TestContextManager;
 
-/** A test that asks for storage, as in docs/spring-boot.md#storage-in-tests. */
+/** A test that asks for storage, as in docs/spring/boot.md#storage-in-tests. */
 class StoredApplicationTest {
 
     @TempDir
