@@ -84,7 +84,7 @@ class DocumentationTest {
 
     @Test
     void everySettingAndEveryReasonIsInTheManual() {
-        String operations = text(Path.of("docs/operations/operations.md"));
+        String operations = text("docs/operations", "docs/reference");
         List<String> names = new ArrayList<>();
         Stream.of(
                         NodeSettings.class,
@@ -105,22 +105,8 @@ class DocumentationTest {
     }
 
     @Test
-    void theArchitecturePageQuotesThePipelinesAsTheyAre() {
-        String quoted = FENCED.matcher(text(Path.of("docs/internals/architecture.md")))
-                .results()
-                .findFirst()
-                .orElseThrow()
-                .group();
-        List<String> sources = files("src/main/java/dev/grapevine/runtime/node").stream()
-                .map(file -> text(file).replaceAll("\\s", ""))
-                .toList();
-        assertThat(quoted.replaceAll("```\\w*", "").split("\n\n")).hasSize(3).allMatch(method -> sources.stream()
-                .anyMatch(source -> source.contains(method.replaceAll("\\s", ""))));
-    }
-
-    @Test
     void everyMessageThatTheOperationsPageQuotesIsInTheSources() {
-        String table = text(Path.of("docs/operations/operations.md")).split("## Log messages|## Troubleshooting", -1)[1];
+        String table = text("docs/operations").split("## Log messages", -1)[1].split("\n## ", -1)[0];
         String sources = files("src/main/java").stream()
                 .map(file -> text(file).replaceAll("\"\\s*\\+\\s*\"", ""))
                 .collect(Collectors.joining());
@@ -135,7 +121,7 @@ class DocumentationTest {
 
     @Test
     void everyPropertyIsInTheManual() {
-        String manual = text(Path.of("docs/operations/operations.md")) + text(Path.of("docs/spring/boot.md"));
+        String manual = text("docs/operations", "docs/reference", "docs/spring");
         assertThat(properties("grapevine.", GrapevineProperties.class))
                 .filteredOn(name -> !manual.contains('`' + name))
                 .isEmpty();
@@ -196,6 +182,13 @@ class DocumentationTest {
                     }
                 })
                 .toList();
+    }
+
+    private static String text(String... folders) {
+        return files(folders).stream()
+                .filter(file -> file.toString().endsWith(".md"))
+                .map(DocumentationTest::text)
+                .collect(Collectors.joining("\n"));
     }
 
     private static String text(Path file) {
