@@ -1282,45 +1282,37 @@
       </properties>
     </profile>
     <profile>
-      <!-- mvn -Pbench [-Dbench.args="Fanout -f 1"]: compiles src/jmh/java on top of the tests and runs it. -->
+      <!-- mvn -Pbench [-Dbench.main=...] [-Dbench.args=...]: compiles src/bench/java on top of the tests and runs one class. -->
       <id>bench</id>
       <properties>
         <grapevine.build>target-bench</grapevine.build>
-        <jmh.version>1.37</jmh.version>
         <bench.args/>
         <bench.main>dev.grapevine.bench.FanoutBenchmark</bench.main>
         <bench.jvm>-Xms2g -Xmx2g</bench.jvm>
       </properties>
       <dependencies>
         <dependency>
-          <groupId>org.openjdk.jmh</groupId>
-          <artifactId>jmh-core</artifactId>
-          <version>${jmh.version}</version>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
           <!-- TLS of its own beside the JDK's. -->
           <groupId>io.netty</groupId>
           <artifactId>netty-tcnative-boringssl-static</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.jfree</groupId>
+          <artifactId>jfreechart</artifactId>
+          <version>1.5.6</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.xmlgraphics</groupId>
+          <artifactId>batik-svggen</artifactId>
+          <version>1.19</version>
           <scope>test</scope>
         </dependency>
       </dependencies>
       <build>
         <defaultGoal>test-compile exec:exec@bench</defaultGoal>
         <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-compiler-plugin</artifactId>
-            <configuration>
-              <annotationProcessorPaths combine.children="append">
-                <path>
-                  <groupId>org.openjdk.jmh</groupId>
-                  <artifactId>jmh-generator-annprocess</artifactId>
-                  <version>${jmh.version}</version>
-                </path>
-              </annotationProcessorPaths>
-            </configuration>
-          </plugin>
           <plugin>
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>build-helper-maven-plugin</artifactId>
@@ -1334,7 +1326,7 @@
                 </goals>
                 <configuration>
                   <sources>
-                    <source>src/jmh/java</source>
+                    <source>src/bench/java</source>
                   </sources>
                 </configuration>
               </execution>
@@ -1451,7 +1443,7 @@
                 </goals>
                 <configuration>
                   <sources>
-                    <source>src/jmh-peers/java</source>
+                    <source>src/bench-peers/java</source>
                   </sources>
                 </configuration>
               </execution>
