@@ -14,7 +14,8 @@ import java.util.Map;
  *
  * <p>Run: {@code mvn -Pbench -Dbench.main=dev.grapevine.bench.CallBenchmark}, or {@code CallPeersBenchmark} with
  * {@code -Pbench,peers}. The default arguments are {@code --parts requests,jobs,memory --warmups 15 --rounds 9 --millis
- * 1000 --jobs 10000000}. {@code --options} adds options for the members' JVMs, separated by spaces.
+ * 1000 --jobs 10000000}. {@code --options} adds options for the members' JVMs, separated by spaces, and
+ * {@code --record} names a file for the {@link Recording}.
  */
 public final class CallBenchmark {
 
@@ -24,6 +25,7 @@ public final class CallBenchmark {
     private static final int HEAP_SAMPLES = 10;
 
     private final Arguments arguments;
+    private final Recording recording = new Recording();
     private final Map<String, Class<?>> requests = new LinkedHashMap<>(Map.of(GRAPEVINE, GrapevineRequests.class));
     private final Map<String, Class<?>> jobs = new LinkedHashMap<>(Map.of(GRAPEVINE, GrapevineJobs.class));
 
@@ -65,6 +67,7 @@ public final class CallBenchmark {
             for (CallLoad load : loads) {
                 print(load, rounds(load, clusters));
             }
+            recording.write(arguments);
         } finally {
             clusters.values().forEach(CallCluster::close);
         }
@@ -87,6 +90,7 @@ public final class CallBenchmark {
                 clusters.get(kind).verify();
                 if (round >= 0) {
                     figures.computeIfAbsent(kind, any -> new ArrayList<>()).add(taken);
+                    load.record(recording, kind, taken);
                 }
             }
         }

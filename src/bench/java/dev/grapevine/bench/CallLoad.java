@@ -2,21 +2,31 @@ package dev.grapevine.bench;
 
 import java.io.IOException;
 import java.util.Arrays;
+import java.util.List;
 
 /** The loads of {@link CallBenchmark}, each with two figures per round. */
 enum CallLoad {
-    SEQUENTIAL_REQUESTS("| One request at a time | p50, µs | p99, µs |"),
-    CONCURRENT_REQUESTS("| " + CallHost.IN_FLIGHT + " requests in flight | Thousand requests/s | CPU µs per request |"),
-    JOBS("| Acknowledged jobs | Thousand jobs/s | CPU µs per job |");
+    SEQUENTIAL_REQUESTS("One request at a time", "p50, µs", "p99, µs"),
+    CONCURRENT_REQUESTS(CallHost.IN_FLIGHT + " requests in flight", "Thousand requests/s", "CPU µs per request"),
+    JOBS("Acknowledged jobs", "Thousand jobs/s", "CPU µs per job");
 
-    private final String heading;
+    private final String title;
+    private final String first;
+    private final String second;
 
-    CallLoad(String heading) {
-        this.heading = heading;
+    CallLoad(String title, String first, String second) {
+        this.title = title;
+        this.first = first;
+        this.second = second;
     }
 
     String heading() {
-        return heading;
+        return "| %s | %s | %s |".formatted(title, first, second);
+    }
+
+    void record(Recording recording, String system, double[] figures) {
+        recording.add(first, system, List.of(figures[0]));
+        recording.add(second, system, List.of(figures[1]));
     }
 
     /** Makes {@code count} calls and returns the figures that the heading names. */

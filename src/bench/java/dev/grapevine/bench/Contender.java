@@ -19,6 +19,7 @@ final class Contender implements AutoCloseable {
     private final FanoutCluster cluster;
     private final Map<Integer, Integer> counts = new TreeMap<>();
     private final Map<String, List<Double>> samples = new TreeMap<>();
+    private final Map<String, Samples> rounds = new TreeMap<>();
     private String trouble = "";
 
     Contender(String name, FanoutCluster cluster) {
@@ -46,7 +47,10 @@ final class Contender implements AutoCloseable {
         double[] took = ask("burst " + count + " " + bytes);
         if (took.length > 0) {
             note(burstKey(bytes), count * 1e9 / took[0]);
-            note(processorKey(bytes), (double) (cluster.processorNanos() - processor) / count);
+            double processorNanos = (double) (cluster.processorNanos() - processor) / count;
+            note(processorKey(bytes), processorNanos);
+            noteRound("thousand msg/s of " + bytes + " B", count * 1e6 / took[0]);
+            noteRound("CPU µs per message of " + bytes + " B", processorNanos / 1e3);
             note(allocatedKey(bytes), (cluster.allocatedBytes() - allocated) / count);
             double fitting = count * Math.min(FASTEST_GROWTH, wantedNanos / took[0]);
             counts.put(bytes, (int) Math.max(SHORTEST_BURST, Math.min(LONGEST_BURST, fitting)));
@@ -54,8 +58,14 @@ final class Contender implements AutoCloseable {
     }
 
     void paced(int bytes, int rate, int count) {
+        Samples micros = new Samples();
         for (double nanos : ask("paced " + count + " " + bytes + " " + rate)) {
             note(pacedKey(rate), nanos);
+            micros.add(nanos / 1e3);
+        }
+        if (trouble.isEmpty()) {
+            noteRound("p50 µs at " + rate + " msg/s", micros.median());
+            noteRound("p99 µs at " + rate + " msg/s", micros.quantile(0.99));
         }
     }
 
@@ -81,9 +91,18 @@ final class Contender implements AutoCloseable {
         samples.computeIfAbsent(key, unused -> new ArrayList<>()).add(value);
     }
 
+    private void noteRound(String figure, double value) {
+        rounds.computeIfAbsent(figure, unused -> new Samples()).add(value);
+    }
+
+    void record(Recording recording, String arrangement) {
+        rounds.forEach((figure, values) -> recording.add(arrangement + ": " + figure, name, values.values()));
+    }
+
     /** What was measured so far was to warm up. */
     void forget() {
         samples.clear();
+        rounds.clear();
     }
 
     /** What went wrong, after which nothing more was measured; empty if nothing did. */

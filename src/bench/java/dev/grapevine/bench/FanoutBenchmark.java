@@ -19,6 +19,7 @@ import java.util.concurrent.TimeUnit;
  * <p>Run: {@code mvn -Pbench}; {@code -Dbench.args="--arrangements 3,8,3p --bytes 100,1024 --rates 200,5000 --rounds 5"} to
  * change; {@code 3p} are three members in processes of their own. {@code --minutes} bounds the whole run: rounds for which there
  * is no time are left out. {@code --baseline} names the jar or classes of another build, which then takes turns with this one.
+ * {@code --record} names a file for the {@link Recording}.
  */
 public final class FanoutBenchmark {
 
@@ -46,6 +47,7 @@ public final class FanoutBenchmark {
     private final String baseline;
     private final int[] sizes;
     private final int[] rates;
+    private final Recording recording = new Recording();
     private final List<String> failures = new ArrayList<>();
 
     FanoutBenchmark(Map<String, String> kinds, Arguments arguments) {
@@ -97,6 +99,7 @@ public final class FanoutBenchmark {
         if (!failures.isEmpty()) {
             throw new IllegalStateException("Not every message arrived: " + failures);
         }
+        recording.write(arguments);
     }
 
     private void compare(String arrangement, long end) throws IOException {
@@ -123,6 +126,7 @@ public final class FanoutBenchmark {
                     java.lang.management.ManagementFactory.getOperatingSystemMXBean()
                             .getSystemLoadAverage());
             System.out.print(new FanoutTable(sizes, rates).of(contenders));
+            contenders.forEach(contender -> contender.record(recording, arrangement));
             contenders.stream()
                     .filter(contender -> !contender.trouble().isEmpty())
                     .forEach(contender ->

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 
@@ -13,13 +12,12 @@ import java.util.Set;
  * Each kind of cluster has a process of its own and is asked in turn. Run: {@code mvn -Pbench
  * -Dbench.main=dev.grapevine.bench.MapsBenchmark}, with {@code -Pbench,peers} and {@code MapsPeersBenchmark} beside its peers;
  * {@code -Dbench.args="--members 8 --writes 10000 --warmups 10 --rounds 11 --entries 1000000 --kinds Grapevine"} to change.
+ * A system drops out when its puts have taken {@code --seconds} (20) in all. {@code --entries 0} leaves out heap and reads, and
+ * {@code --record} names a file for the {@link Recording} of the writes.
  */
 public final class MapsBenchmark {
 
     private static final int REST_MILLIS = 200;
-
-    /** Who has taken longer for its puts takes part in no further round. */
-    private static final long LONGEST_NANOS = 20_000_000_000L;
 
     private final Map<String, Class<?>> kinds;
     private final Arguments arguments;
@@ -50,14 +48,18 @@ public final class MapsBenchmark {
     }
 
     void run() throws IOException, InterruptedException {
-        System.out.println("| | puts by one, ms: median (least) | updates by all, ms: median (least) |");
+        System.out.println("| | puts by one, ms: median (range) | updates by all, ms: median (range) |");
         System.out.println("|---|---|---|");
         writes(arguments.number("members", 8), arguments.number("writes", 10_000));
+        int entries = arguments.number("entries", 1_000_000);
+        if (entries == 0) {
+            return;
+        }
         System.out.println();
         System.out.println("| | entries | heap an entry, B | get of a hot key, ns | of any key, ns |");
         System.out.println("|---|---|---|---|---|");
         for (String kind : kinds.keySet()) {
-            entries(kind, arguments.number("entries", 1_000_000));
+            entries(kind, entries);
         }
     }
 
@@ -71,33 +73,41 @@ public final class MapsBenchmark {
                 hosts.get(kind).answer();
             }
             int warmups = arguments.number("warmups", 10);
+            long longestNanos = arguments.number("seconds", 20) * 1_000_000_000L;
             for (int round = 0; round < warmups + arguments.number("rounds", 11); round++) {
                 for (String kind : kinds.keySet()) {
                     List<Long> putsSoFar = puts.computeIfAbsent(kind, any -> new ArrayList<>());
                     List<Long> updatesSoFar = updates.computeIfAbsent(kind, any -> new ArrayList<>());
-                    if (putsSoFar.stream().mapToLong(Long::longValue).sum() < LONGEST_NANOS) {
+                    if (putsSoFar.stream().mapToLong(Long::longValue).sum() < longestNanos) {
                         Thread.sleep(REST_MILLIS);
                         putsSoFar.add(Long.valueOf(hosts.get(kind).ask("puts " + count)));
                         updatesSoFar.add(Long.valueOf(hosts.get(kind).ask("updates " + count)));
                     }
                 }
             }
-            for (String kind : kinds.keySet()) {
-                System.out.printf(
-                        "| %s | %s | %s |%n", kind, text(puts.get(kind), warmups), text(updates.get(kind), warmups));
-            }
+            report(puts, updates, warmups);
         } finally {
             hosts.values().forEach(Host::close);
         }
     }
 
+    private void report(Map<String, List<Long>> puts, Map<String, List<Long>> updates, int warmups) throws IOException {
+        Recording recording = new Recording();
+        for (String kind : kinds.keySet()) {
+            Samples put = millis(puts.get(kind), warmups);
+            Samples updated = millis(updates.get(kind), warmups);
+            System.out.printf("| %s | %s | %s |%n", kind, put.cell(0), updated.cell(0));
+            recording.add("ms for puts by one", kind, put.values());
+            recording.add("ms for updates by all", kind, updated.values());
+        }
+        recording.write(arguments);
+    }
+
     /** Of the rounds after those to warm up; of the last one where there was no time for more. */
-    private static String text(List<Long> nanos, int warmups) {
-        List<Long> sorted = nanos.stream()
-                .skip(Math.min(warmups, nanos.size() - 1))
-                .sorted()
-                .toList();
-        return String.format(Locale.ROOT, "%.0f (%.0f)", sorted.get(sorted.size() / 2) / 1e6, sorted.get(0) / 1e6);
+    private static Samples millis(List<Long> nanos, int warmups) {
+        Samples millis = new Samples();
+        nanos.stream().skip(Math.min(warmups, nanos.size() - 1)).forEach(each -> millis.add(each / 1e6));
+        return millis;
     }
 
     private void entries(String kind, int count) throws IOException {

@@ -13,6 +13,11 @@ final class Samples {
         values.add(value);
     }
 
+    /** The values in the order in which they were added. */
+    List<Double> values() {
+        return List.copyOf(values);
+    }
+
     double quantile(double quantile) {
         return values.stream().sorted().toList().get(Math.min(values.size() - 1, (int) (values.size() * quantile)));
     }

@@ -24,6 +24,7 @@ public final class StreamBenchmark {
     private final int rate;
     private final int rounds;
     private final List<String> options;
+    private final Recording recording = new Recording();
     private long peakDirect;
 
     private StreamBenchmark(Arguments arguments) {
@@ -31,17 +32,17 @@ public final class StreamBenchmark {
         stalledCount = arguments.number("stalled", 1_000);
         rate = arguments.number("rate", 1);
         rounds = arguments.number("rounds", 5);
-        String recording = arguments.text("profile", "");
-        options = recording.isEmpty()
+        String profile = arguments.text("profile", "");
+        options = profile.isEmpty()
                 ? List.of()
-                : List.of("-XX:StartFlightRecording=settings=profile,filename=" + recording);
+                : List.of("-XX:StartFlightRecording=settings=profile,filename=" + profile);
     }
 
     /**
      * Prints the tables.
      *
      * @param args {@code --parts}, {@code --clients}, {@code --stalled} clients, {@code --rate} in messages per second, {@code --rounds},
-     *     and {@code --profile} with a file for a flight recording of the part {@code delivery}
+     *     {@code --record} with a file for the {@link Recording}, and {@code --profile} with a file for a flight recording of the part {@code delivery}
      * @throws Exception if a process fails, or a client gets a reset or does not get each message once
      */
     public static void main(String[] args) throws Exception {
@@ -58,6 +59,7 @@ public final class StreamBenchmark {
                 }
             }
         }
+        benchmark.recording.write(arguments);
     }
 
     /** The figures of one endpoint, a value for each round. */
@@ -79,7 +81,12 @@ public final class StreamBenchmark {
             }
         }
         System.out.println("| Delivery | p50, ms | p99, ms | CPU µs per event |\n|---|---|---|---|");
-        endpoints.forEach(each -> row(each.path, each.p50.cell(0), each.p99.cell(0), each.cpu.cell(0)));
+        for (Delivery each : endpoints) {
+            row(each.path, each.p50.cell(0), each.p99.cell(0), each.cpu.cell(0));
+            recording.add("p50 ms", each.path, each.p50.values());
+            recording.add("p99 ms", each.path, each.p99.values());
+            recording.add("CPU µs per event", each.path, each.cpu.values());
+        }
     }
 
     private void deliver(StreamCluster cluster, Host host, Delivery figures) throws IOException, InterruptedException {
@@ -129,6 +136,8 @@ public final class StreamBenchmark {
         publishing.dispose();
         System.out.println("| Reconnect of all | Connected, s | Caught up, s |\n|---|---|---|");
         row("/prices", connected.cell(1), caughtUp.cell(1));
+        recording.add("s until connected", "/prices", connected.values());
+        recording.add("s until caught up", "/prices", caughtUp.values());
         System.out.println(verify(clients, 0, cluster.published()));
     }
 
