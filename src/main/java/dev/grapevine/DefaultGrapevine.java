@@ -117,6 +117,7 @@ final class DefaultGrapevine implements Grapevine {
     }
 
     @Override
+    @Deprecated
     public Filling currentFilling() {
         return views.currentFilling();
     }
@@ -251,6 +252,7 @@ final class DefaultGrapevine implements Grapevine {
     }
 
     @Override
+    @SuppressWarnings("deprecation") // the released return type
     public <Q, R> Service<Q, R> service(String name, Codec<Q> requests, Codec<R> replies) {
         HandleRegistry.checkName("service", name);
         return calls.service(name, requests, replies, tracing);

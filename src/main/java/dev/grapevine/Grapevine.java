@@ -13,6 +13,7 @@ import dev.grapevine.queue.QueueOptions;
 import dev.grapevine.queue.QueueStats;
 import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.replicated.Comparison;
+import dev.grapevine.replicated.InitialSync;
 import dev.grapevine.replicated.KeyedCounters;
 import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.replicated.Presence;
@@ -22,7 +23,9 @@ import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.replicated.ReplicatedRegister;
 import dev.grapevine.replicated.ReplicatedSet;
 import dev.grapevine.replicated.StoreStats;
+import dev.grapevine.request.RequestService;
 import dev.grapevine.request.Service;
+import dev.grapevine.runtime.node.NodeCloser;
 import dev.grapevine.storage.StorageStatus;
 import dev.grapevine.tls.TlsStatus;
 import dev.grapevine.topic.Order;
@@ -46,14 +49,16 @@ import reactor.core.publisher.Mono;
  * grapevine.start().then(prices.publish("42")).block();
  * }</pre>
  *
- * <p>All methods are thread-safe and non-blocking. Streams call their subscribers on delivery threads, where blocking
- * is allowed. State streams emit the current state first and conflate updates for a slow subscriber.
+ * <p>All methods are thread-safe, and only {@link #close()} blocks. Streams call their subscribers on delivery threads,
+ * where blocking is allowed. State streams emit the current state first and conflate updates for a slow subscriber.
  * All streams complete when the node stops.
  *
  * <p>Topics, maps and streams can be opened before the node starts. Until the node is bound, publish calls wait,
  * whereas map writes complete immediately and are lost if the node is never bound.
+ *
+ * <p>Applications should not implement this interface: later releases may add methods to it.
  */
-public interface Grapevine {
+public interface Grapevine extends AutoCloseable {
 
     /**
      * Returns a builder for a node of the given cluster.
@@ -80,20 +85,28 @@ public interface Grapevine {
      *
      * <p>On completion, {@link #members()} and the quorum include the peers. A node that the cluster refuses (because
      * of TLS, an admission rule or its version) waits indefinitely, unless {@code AntiEntropySettings.readyWhenRefused}
-     * is set; {@link Filling#refusals()} reports the reason.
+     * is set; {@link InitialSync#refusals()} reports the reason.
      *
      * @return a {@code Mono} that completes after the initial sync, when no peer is found within
      *     {@code AntiEntropySettings.readyGracePeriod} (5 s), or after {@code readyTimeout} (2 min); see
-     *     {@link #currentFilling()}. It never completes before {@link #join()}, and fails with
+     *     {@link #initialSync()}. It never completes before {@link #join()}, and fails with
      *     {@link IllegalStateException} if the node stops first
      */
     default Mono<Void> ready() {
         return Mono.empty();
     }
 
+    /** {@return the progress of the initial sync of replicated maps, whose stage is {@code SEEKING} before {@link #join()}} */
+    default InitialSync initialSync() {
+        return InitialSync.from(currentFilling());
+    }
+
     /**
      * {@return the progress of the initial sync of replicated maps, or {@link Filling#SEEKING} before {@link #join()}}
+     *
+     * @deprecated use {@link #initialSync()}
      */
+    @Deprecated(since = "0.4.0")
     default Filling currentFilling() {
         return Filling.FILLED;
     }
@@ -151,6 +164,19 @@ public interface Grapevine {
      *     also wait for it, and is signalled as soon as the port is free
      */
     Mono<Void> stop();
+
+    /**
+     * {@linkplain #stop() Stops} the node and waits until it has released its port and threads. This method is
+     * idempotent, and may be called before the node has started.
+     *
+     * <p>Where waiting would hold up the stop, this method only begins it: on a non-blocking thread such as an event
+     * loop, on the threads on which this node calls subscribers and handlers, and for a simulated node, which stops as
+     * virtual time advances. An interrupt ends the wait but not the stop, and the thread stays interrupted.
+     */
+    @Override
+    default void close() {
+        NodeCloser.close(stop());
+    }
 
     /** {@return the cluster name} */
     String cluster();
@@ -388,9 +414,10 @@ public interface Grapevine {
      * @param replies the codec for the replies
      * @param <Q> the request type
      * @param <R> the reply type
-     * @return the service
+     * @return the service; declare it as a {@link RequestService}
      * @throws IllegalArgumentException if the name is blank or too long
      */
+    @SuppressWarnings("deprecation") // the released return type
     default <Q, R> Service<Q, R> service(String name, Codec<Q> requests, Codec<R> replies) {
         throw new UnsupportedOperationException(getClass().getName() + " does not support services");
     }

@@ -69,9 +69,9 @@ public final class GrapevineBuilder {
     private Map<String, String> metadata = Map.of();
     private @Nullable MemberId memberId;
     private @Nullable Long epoch;
-    private NodeSettings settings = NodeSettings.DEFAULT;
+    private NodeSettings settings = NodeSettings.defaults();
     private @Nullable Tls tls;
-    private LinkLimits links = LinkLimits.DEFAULT;
+    private LinkLimits links = LinkLimits.defaults();
     private GrapevineObserver observer = GrapevineObserver.NONE;
     private GrapevineTracing tracing = GrapevineTracing.NONE;
     private long backlogBytes = SystemEnvironment.defaultBacklogBytes();
@@ -252,7 +252,7 @@ public final class GrapevineBuilder {
     }
 
     /**
-     * Sets the protocol settings. The default is {@link NodeSettings#DEFAULT}.
+     * Sets the protocol settings. The default is {@link NodeSettings#defaults()}.
      *
      * @param settings the settings
      * @return this builder
@@ -371,7 +371,7 @@ public final class GrapevineBuilder {
     }
 
     /**
-     * Sets the limits of the links to peers. The default is {@link LinkLimits#DEFAULT}. A custom
+     * Sets the limits of the links to peers. The default is {@link LinkLimits#defaults()}. A custom
      * {@linkplain #transport(Transport) transport} uses its own limits instead.
      *
      * @param links the limits

@@ -9,7 +9,6 @@ import dev.grapevine.topic.AcknowledgeOptions;
 import dev.grapevine.topic.Acknowledgeable;
 import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Envelope;
-import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Overflow;
 import dev.grapevine.topic.Priority;
@@ -20,6 +19,7 @@ import dev.grapevine.topic.Topic;
 import dev.grapevine.topic.UndecodableHandler;
 import dev.grapevine.topic.Unhandled;
 import java.util.Objects;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.reactivestreams.Publisher;
@@ -72,18 +72,19 @@ record TracedTopic<T>(Topic<T> topic, GrapevineTracing tracing, Function<T, Enve
     @Override
     public Flux<Unhandled<T>> handle(Function<? super Message<T>, ? extends Publisher<?>> handler) {
         Objects.requireNonNull(handler, "handler");
-        return topic.envelopes()
-                .handle(message -> tracing.process(message, () -> handler.apply(unwrap(message))))
-                .map(unhandled -> new Unhandled<>(unwrap(unhandled.delivery()), unhandled.error()));
+        return handleWithHeaders((message, headers) -> handler.apply(message));
     }
 
-    @SuppressWarnings("unchecked") // a gap has no value
-    private static <T> Delivery<T> unwrap(Delivery<Envelope<T>> delivery) {
-        return delivery instanceof Message<Envelope<T>> message ? unwrap(message) : (Gap<T>) (Gap<?>) delivery;
+    @Override
+    public Flux<Unhandled<T>> handleWithHeaders(
+            BiFunction<? super Message<T>, ? super Headers, ? extends Publisher<?>> handler) {
+        Objects.requireNonNull(handler, "handler");
+        return topic.handleWithHeaders((message, headers) ->
+                tracing.process(withHeaders(message, headers), () -> handler.apply(message, headers)));
     }
 
-    private static <T> Message<T> unwrap(Message<Envelope<T>> message) {
-        T value = message.value().value();
+    private static <T> Message<Envelope<T>> withHeaders(Message<T> message, Headers headers) {
+        Envelope<T> value = new Envelope<>(message.value(), headers);
         return new Message<>(message.topic(), message.publisher(), message.priority(), message.sequence(), value);
     }
 
@@ -128,6 +129,7 @@ record TracedTopic<T>(Topic<T> topic, GrapevineTracing tracing, Function<T, Enve
     }
 
     @Override
+    @Deprecated
     public Flux<Message<T>> messages(int buffer, Overflow overflow) {
         return topic.messages(buffer, overflow);
     }
@@ -138,11 +140,13 @@ record TracedTopic<T>(Topic<T> topic, GrapevineTracing tracing, Function<T, Enve
     }
 
     @Override
+    @Deprecated
     public Flux<Delivery<T>> deliveries(int buffer, Overflow overflow) {
         return topic.deliveries(buffer, overflow);
     }
 
     @Override
+    @Deprecated
     public Flux<Delivery<T>> deliveries(int buffer, Overflow overflow, UndecodableHandler handler) {
         return topic.deliveries(buffer, overflow, handler);
     }
@@ -153,6 +157,7 @@ record TracedTopic<T>(Topic<T> topic, GrapevineTracing tracing, Function<T, Enve
     }
 
     @Override
+    @Deprecated
     public Flux<Acknowledgeable<T>> acknowledgeable(AcknowledgeOptions options) {
         return topic.acknowledgeable(options);
     }

@@ -338,7 +338,7 @@ public final class SharedCache<K> {
         if (subscription.isDisposed() && !isMocked()) {
             membership = new MembershipTracker();
             subscription = Mono.when(
-                            topic.with(SubscriberOptions.DEFAULT.withOwnMessages(false))
+                            topic.with(SubscriberOptions.defaults().withOwnMessages(false))
                                     .deliveries()
                                     .doOnNext(this::received),
                             grapevine.membership().doOnNext(membership::changed))

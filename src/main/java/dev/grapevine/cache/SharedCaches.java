@@ -110,7 +110,7 @@ public final class SharedCaches {
      * @return completes when the caches can be filled
      */
     public Mono<Void> ready() {
-        return Mono.defer(() -> grapevine.currentFilling().isReady() ? Mono.empty() : grapevine.ready())
+        return Mono.defer(() -> grapevine.initialSync().isReady() ? Mono.empty() : grapevine.ready())
                 .then(Mono.fromRunnable(() -> caches.values().forEach(SharedCache::catchUp)));
     }
 

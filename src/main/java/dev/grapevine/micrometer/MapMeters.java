@@ -1,6 +1,7 @@
 package dev.grapevine.micrometer;
 
 import dev.grapevine.protocol.step.Filling;
+import dev.grapevine.replicated.InitialSync;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -11,7 +12,7 @@ import java.util.concurrent.atomic.LongAdder;
 final class MapMeters {
 
     private final LongAdder leftBehind = new LongAdder();
-    private volatile Filling filling = Filling.SEEKING;
+    private volatile InitialSync sync = InitialSync.from(Filling.SEEKING);
     private volatile long stateBytes;
     private volatile long stateBudget;
 
@@ -20,8 +21,8 @@ final class MapMeters {
         stateBytes = bytes;
     }
 
-    void fillingChanged(Filling changed) {
-        filling = changed;
+    void initialSyncChanged(InitialSync changed) {
+        sync = changed;
     }
 
     void leftBehind(long operations) {
@@ -39,15 +40,15 @@ final class MapMeters {
                 .baseUnit("bytes")
                 .description("Size of the state beyond which local writes that grow it are refused")
                 .register(registry);
-        Gauge.builder("grapevine.maps.ready", this, meters -> meters.filling.isReady() ? 1 : 0)
+        Gauge.builder("grapevine.maps.ready", this, meters -> meters.sync.isReady() ? 1 : 0)
                 .tags(tags)
                 .description("1 once the initial sync has completed or timed out")
                 .register(registry);
-        Gauge.builder("grapevine.maps.filling.entries", this, meters -> meters.filling.entries())
+        Gauge.builder("grapevine.maps.filling.entries", this, meters -> meters.sync.entries())
                 .tags(tags)
                 .description("Entries received for the maps whose initial sync is in progress")
                 .register(registry);
-        Gauge.builder("grapevine.maps.filling.expected", this, meters -> meters.filling.expected())
+        Gauge.builder("grapevine.maps.filling.expected", this, meters -> meters.sync.expected())
                 .tags(tags)
                 .description("Entries that peers hold of the maps whose initial sync is in progress; 0 if unknown")
                 .register(registry);

@@ -13,6 +13,7 @@ import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Tuning;
 import dev.grapevine.queue.QueueStats;
 import dev.grapevine.replicated.Comparison;
+import dev.grapevine.replicated.InitialSync;
 import dev.grapevine.request.CallOutcome;
 import dev.grapevine.storage.StorageStatus;
 import dev.grapevine.tls.Distrust;
@@ -308,8 +309,19 @@ public final class MicrometerObserver implements GrapevineObserver, MeterBinder 
     }
 
     @Override
+    public void initialSyncChanged(InitialSync sync) {
+        maps.initialSyncChanged(sync);
+    }
+
+    /**
+     * Serves observers that forward only this method.
+     *
+     * @deprecated use {@link #initialSyncChanged}
+     */
+    @Override
+    @Deprecated(since = "0.4.0")
     public void fillingChanged(Filling filling) {
-        maps.fillingChanged(filling);
+        initialSyncChanged(InitialSync.from(filling));
     }
 
     @Override

@@ -12,6 +12,7 @@ import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Tuning;
 import dev.grapevine.queue.QueueStats;
 import dev.grapevine.replicated.Comparison;
+import dev.grapevine.replicated.InitialSync;
 import dev.grapevine.request.CallOutcome;
 import dev.grapevine.storage.StorageStatus;
 import dev.grapevine.tls.TlsStatus;
@@ -72,6 +73,12 @@ final class CompositeObserver implements GrapevineObserver {
     }
 
     @Override
+    public void initialSyncChanged(InitialSync sync) {
+        each(observer -> observer.initialSyncChanged(sync));
+    }
+
+    @Override
+    @Deprecated
     public void fillingChanged(Filling filling) {
         each(observer -> observer.fillingChanged(filling));
     }

@@ -11,6 +11,7 @@ import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Tuning;
 import dev.grapevine.queue.QueueStats;
 import dev.grapevine.replicated.Comparison;
+import dev.grapevine.replicated.InitialSync;
 import dev.grapevine.request.CallOutcome;
 import dev.grapevine.storage.StorageStatus;
 import dev.grapevine.tls.TlsStatus;
@@ -64,8 +65,17 @@ public interface GrapevineObserver {
     /**
      * Called when the initial sync of replicated maps makes progress.
      *
-     * @param filling the progress; assume {@link Filling#SEEKING} before the first call
+     * @param sync the progress; assume the stage {@code SEEKING} before the first call
      */
+    default void initialSyncChanged(InitialSync sync) {}
+
+    /**
+     * Called when the initial sync of replicated maps makes progress.
+     *
+     * @param filling the progress; assume {@link Filling#SEEKING} before the first call
+     * @deprecated override {@link #initialSyncChanged}. The node calls both methods for each change
+     */
+    @Deprecated(since = "0.4.0")
     default void fillingChanged(Filling filling) {}
 
     /**

@@ -66,16 +66,26 @@ public record NodeSettings(
         }
     }
 
-    /** The default settings. */
+    /**
+     * The default settings.
+     *
+     * @deprecated use {@link #defaults()}
+     */
+    @Deprecated(since = "0.4.0")
     public static final NodeSettings DEFAULT = new NodeSettings(
             Duration.ofMillis(50),
             Duration.ofMillis(100),
-            MembershipSettings.DEFAULT,
-            OverlaySettings.DEFAULT,
-            DisseminationSettings.DEFAULT,
-            AntiEntropySettings.DEFAULT,
-            RumorSettings.DEFAULT,
-            TuningSettings.DEFAULT);
+            MembershipSettings.defaults(),
+            OverlaySettings.defaults(),
+            DisseminationSettings.defaults(),
+            AntiEntropySettings.defaults(),
+            RumorSettings.defaults(),
+            TuningSettings.defaults());
+
+    /** {@return the default settings} */
+    public static NodeSettings defaults() {
+        return DEFAULT;
+    }
 
     /**
      * Returns a copy with the given {@link #tickInterval()}.

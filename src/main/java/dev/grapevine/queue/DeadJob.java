@@ -6,6 +6,8 @@ import java.time.Instant;
 /**
  * The stored dead letter of an {@linkplain WorkQueue#enqueue(Object) enqueued} job.
  *
+ * <p>Applications should not implement this interface: later releases may add methods to it.
+ *
  * @param <T> the job type
  */
 public interface DeadJob<T> {

@@ -8,6 +8,8 @@ import java.util.Locale;
 /**
  * A job as its handler receives it.
  *
+ * <p>Applications should not implement this interface: later releases may add methods to it.
+ *
  * @param <T> the job type
  */
 public interface Job<T> {

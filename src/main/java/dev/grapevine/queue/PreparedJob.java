@@ -2,7 +2,11 @@ package dev.grapevine.queue;
 
 import reactor.core.publisher.Mono;
 
-/** A job that has been {@linkplain WorkQueue#prepare encoded and checked}, but not enqueued. Thread-safe. */
+/**
+ * A job that has been {@linkplain WorkQueue#prepare encoded and checked}, but not enqueued. Thread-safe.
+ *
+ * <p>Applications should not implement this interface: later releases may add methods to it.
+ */
 public interface PreparedJob {
 
     /** {@return the id that the job will have} */

@@ -6,6 +6,8 @@ import java.util.Optional;
 /**
  * The {@linkplain WorkQueue#enqueue(Object) enqueued} jobs of one queue in the whole cluster, according to this member's
  * replica. Each job is in exactly one of the four counts. Immutable.
+ *
+ * <p>Applications should not implement this interface: later releases may add methods to it.
  */
 public interface QueueStats {
 

@@ -23,6 +23,8 @@ import reactor.core.publisher.Mono;
  * <p>A job is repeated if its handler fails or its worker is lost, so handlers must be idempotent; {@link Job#id()}
  * identifies repeats. All methods are thread-safe and non-blocking.
  *
+ * <p>Applications should not implement this interface: later releases may add methods to it.
+ *
  * @param <T> the job type
  */
 public interface WorkQueue<T> {

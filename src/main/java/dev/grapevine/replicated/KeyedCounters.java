@@ -11,6 +11,8 @@ import reactor.core.publisher.Mono;
  * extend. When the window ends, the key counts from zero again and its memory is freed. Concurrent additions on
  * different members all count.
  *
+ * <p>Applications should not implement this interface: later releases may add methods to it.
+ *
  * @param <K> type of the keys
  */
 public interface KeyedCounters<K> extends Replicated {

@@ -10,6 +10,8 @@ import reactor.core.publisher.Mono;
  * <p>Replicas are eventually consistent: members that have applied the same changes hold the same state, regardless of
  * the order of delivery. Mutating calls complete like {@link ReplicatedMap#put(Object, Object)}. Use {@link #caughtUp}
  * to wait for the writes of other members.
+ *
+ * <p>Applications should not implement this interface: later releases may add methods to it.
  */
 public interface Replicated {
 

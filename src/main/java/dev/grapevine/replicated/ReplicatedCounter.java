@@ -8,6 +8,8 @@ import reactor.core.publisher.Mono;
  *
  * <p>Each start of an instance that adds to the counter costs about 50 bytes on every member for as long as the counter
  * exists.
+ *
+ * <p>Applications should not implement this interface: later releases may add methods to it.
  */
 public interface ReplicatedCounter extends Replicated {
 

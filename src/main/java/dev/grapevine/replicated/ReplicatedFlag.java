@@ -6,6 +6,8 @@ import reactor.core.publisher.Mono;
 /**
  * A replicated enable-wins flag, initially disabled. If one member enables it while another concurrently disables it,
  * it is enabled.
+ *
+ * <p>Applications should not implement this interface: later releases may add methods to it.
  */
 public interface ReplicatedFlag extends Replicated {
 

@@ -22,6 +22,8 @@ import reactor.core.publisher.Mono;
  *
  * <p>A map does not need to be closed, and an empty, unused map costs almost nothing. See {@code docs/guide/maps.md}.
  *
+ * <p>Applications should not implement this interface: later releases may add methods to it.
+ *
  * @param <K> type of the keys
  * @param <V> type of the values
  */
@@ -261,8 +263,25 @@ public interface ReplicatedMap<K, V> extends Replicated {
     /**
      * Emits like {@link #changes()}, and marks the end of the existing entries.
      *
-     * @return the changes, and one empty element after those that describe the existing entries
+     * <p>The snapshot is that of the local replica. To include the entries of the other members, subscribe after
+     * {@code Grapevine.ready()}.
+     *
+     * @return a {@link MapEvent.Changed} for each existing entry, one {@link MapEvent.SnapshotComplete}, and then a
+     *     {@code Changed} for each change
      */
+    default Flux<MapEvent<K, V>> watch() {
+        return snapshotThenChanges()
+                .map(change ->
+                        change.isPresent() ? new MapEvent.Changed<>(change.get()) : new MapEvent.SnapshotComplete<>());
+    }
+
+    /**
+     * Emits like {@link #changes()}, and marks the end of the existing entries.
+     *
+     * @return the changes, and one empty element after those that describe the existing entries
+     * @deprecated use {@link #watch()}, whose elements have types of their own
+     */
+    @Deprecated(since = "0.4.0")
     default Flux<Optional<MapChange<K, V>>> snapshotThenChanges() {
         throw new UnsupportedOperationException(getClass().getName() + " does not support snapshotThenChanges");
     }

@@ -8,6 +8,8 @@ import reactor.core.publisher.Mono;
 /**
  * A replicated multi-value register. It holds one value, or after concurrent writes several, until it is set again.
  *
+ * <p>Applications should not implement this interface: later releases may add methods to it.
+ *
  * @param <V> type of the value
  */
 public interface ReplicatedRegister<V> extends Replicated {

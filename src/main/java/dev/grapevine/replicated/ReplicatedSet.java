@@ -8,6 +8,8 @@ import reactor.core.publisher.Mono;
  * A replicated add-wins (observed-remove) set. Every member holds a full replica. If one member adds an element while
  * another concurrently removes it, the element stays.
  *
+ * <p>Applications should not implement this interface: later releases may add methods to it.
+ *
  * @param <E> type of the elements
  */
 public interface ReplicatedSet<E> extends Replicated {

@@ -1,6 +1,10 @@
 package dev.grapevine.replicated;
 
-/** The type and size of a map or another replicated data type, as one member holds it. */
+/**
+ * The type and size of a map or another replicated data type, as one member holds it.
+ *
+ * <p>Applications should not implement this interface: later releases may add methods to it.
+ */
 public interface StoreStats {
 
     /** {@return the name under which the store is opened} */

@@ -4,7 +4,7 @@ import dev.grapevine.membership.Member;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of {@link Service#requestAll} from one responder.
+ * The result of {@link RequestService#requestAll} from one responder.
  *
  * @param member the responder
  * @param value the reply, or null if the call failed or the handler completed without a value

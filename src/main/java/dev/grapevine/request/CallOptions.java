@@ -8,7 +8,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The timeout, destination and headers of calls to a {@link Service}. Immutable.
+ * The timeout, destination and headers of calls to a {@link RequestService}. Immutable.
  *
  * <pre>{@code
  * carts.with(CallOptions.defaults().withKey(cartId).withTimeout(Duration.ofSeconds(1))).request(item)
@@ -53,7 +53,7 @@ public final class CallOptions {
     }
 
     /**
-     * Returns a copy that sends calls to the {@linkplain Service#owner owner} of a key, instead of a named member.
+     * Returns a copy that sends calls to the {@linkplain RequestService#owner owner} of a key, instead of a named member.
      *
      * @param key the key
      * @return the modified copy

@@ -8,6 +8,8 @@ import java.util.Optional;
 /**
  * A request as its handler receives it.
  *
+ * <p>Applications should not implement this interface: later releases may add methods to it.
+ *
  * @param <Q> the request type
  */
 public interface Request<Q> {
@@ -23,7 +25,7 @@ public interface Request<Q> {
         return Headers.EMPTY;
     }
 
-    /** {@return whether the caller used {@link Service#stream}, and so receives every reply instead of only the first} */
+    /** {@return whether the caller used {@link RequestService#stream}, and so receives every reply instead of only the first} */
     default boolean isStream() {
         return false;
     }

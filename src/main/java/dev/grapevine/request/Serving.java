@@ -3,7 +3,11 @@ package dev.grapevine.request;
 import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 
-/** The registration of a responder or worker on this node. Thread-safe. */
+/**
+ * The registration of a responder or worker on this node. Thread-safe.
+ *
+ * <p>Applications should not implement this interface: later releases may add methods to it.
+ */
 public interface Serving extends Disposable {
 
     /** The maximum concurrency of a handler. */

@@ -1,4 +1,4 @@
-/** Request/reply messaging. Start with {@link dev.grapevine.request.Service}. */
+/** Request/reply messaging. Start with {@link dev.grapevine.request.RequestService}. */
 @NullMarked
 package dev.grapevine.request;
 

@@ -41,6 +41,7 @@ final class ClusterObserver implements GrapevineObserver {
     }
 
     @Override
+    @SuppressWarnings("deprecation") // its text is part of the trace hash
     public void fillingChanged(Filling filling) {
         trace.accept("filling", filling.toString());
     }

@@ -11,6 +11,7 @@ import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Overflow;
 import dev.grapevine.topic.Priority;
+import dev.grapevine.topic.SubscriberOptions;
 import java.time.Duration;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -120,7 +121,8 @@ public final class ClusterWorkload {
         for (String topic : Workload.TOPICS) {
             grapevine
                     .topic(topic, Codecs.utf8())
-                    .deliveries(BUFFER, Overflow.ERROR)
+                    .with(SubscriberOptions.defaults().withBuffer(BUFFER, Overflow.ERROR))
+                    .deliveries()
                     .subscribe(delivery -> delivered(node, life, topic, delivery), cluster::broken);
         }
         for (String store : Workload.STORES) {

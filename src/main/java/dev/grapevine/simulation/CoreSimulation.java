@@ -49,7 +49,7 @@ public final class CoreSimulation {
      * @param replay instructions for reproducing the run, included in failure messages
      */
     public CoreSimulation(long seed, int members, NodeSettings settings, String replay) {
-        this.context = new SimulationContext(seed, replay, LinkLimits.DEFAULT, FrameCarrier.BY_REFERENCE);
+        this.context = new SimulationContext(seed, replay, LinkLimits.defaults(), FrameCarrier.BY_REFERENCE);
         this.faults = new Faults(context.network(), context.log(), new Nodes());
         this.workload = new Workload(new Target());
         for (int i = 0; i < members; i++) {

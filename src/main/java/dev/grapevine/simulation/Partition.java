@@ -1,6 +1,8 @@
 package dev.grapevine.simulation;
 
-/** A handle that heals one partition without affecting other faults. */
+/** A handle that heals one partition without affecting other faults. *
+ * <p>Applications should not implement this interface: later releases may add methods to it.
+ */
 @FunctionalInterface
 public interface Partition {
 

@@ -1,12 +1,12 @@
 package dev.grapevine.simulation;
 
+import dev.grapevine.runtime.SimulatedScheduler;
 import java.util.concurrent.TimeUnit;
 import reactor.core.Disposable;
 import reactor.core.Exceptions;
-import reactor.core.scheduler.Scheduler;
 
 /** One process's view of a {@link SimulationScheduler}. */
-final class ProcessScheduler implements Scheduler {
+final class ProcessScheduler implements SimulatedScheduler {
 
     /** A lane marker: each worker, and each directly scheduled task, gets its own lane. */
     static final long LANE_PER_WORKER = -1;

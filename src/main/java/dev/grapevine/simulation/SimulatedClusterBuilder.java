@@ -24,8 +24,8 @@ public final class SimulatedClusterBuilder {
     Duration latency = Duration.ofNanos(500_000);
     Duration jitter = Duration.ofNanos(500_000);
     Duration clockSkew = Duration.ofMillis(5);
-    NodeSettings settings = NodeSettings.DEFAULT;
-    LinkLimits links = LinkLimits.DEFAULT;
+    NodeSettings settings = NodeSettings.defaults();
+    LinkLimits links = LinkLimits.defaults();
     IntFunction<GrapevineObserver> observers = node -> GrapevineObserver.NONE;
     long backlogBytes = Math.min(64 << 20, SystemEnvironment.defaultBacklogBytes());
     long stateBudget = SystemEnvironment.defaultStateBudget();
@@ -117,7 +117,7 @@ public final class SimulatedClusterBuilder {
     /**
      * Sets the settings of every node.
      *
-     * @param nodes default {@link NodeSettings#DEFAULT}
+     * @param nodes default {@link NodeSettings#defaults()}
      * @return this
      */
     public SimulatedClusterBuilder settings(NodeSettings nodes) {
@@ -128,7 +128,7 @@ public final class SimulatedClusterBuilder {
     /**
      * Sets the limits of every node's links.
      *
-     * @param limits default {@link LinkLimits#DEFAULT}
+     * @param limits default {@link LinkLimits#defaults()}
      * @return this
      */
     public SimulatedClusterBuilder links(LinkLimits limits) {

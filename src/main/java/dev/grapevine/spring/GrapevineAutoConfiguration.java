@@ -52,8 +52,8 @@ public class GrapevineAutoConfiguration {
         return properties::seeds;
     }
 
-    /** Builds the node, without binding or joining it. */
-    @Bean
+    /** Builds the node, without binding or joining it. The lifecycles stop it, within Spring's timeouts. */
+    @Bean(destroyMethod = "")
     @ConditionalOnMissingBean
     Grapevine grapevine(
             GrapevineProperties properties,

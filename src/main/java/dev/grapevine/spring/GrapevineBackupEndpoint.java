@@ -31,7 +31,7 @@ final class GrapevineBackupEndpoint {
     /** Blocks, so that the timeout of an asynchronous request does not apply. */
     @WriteOperation
     public Backup backup() {
-        if (!grapevine.currentFilling().isReady()) {
+        if (!grapevine.initialSync().isReady()) {
             throw new IllegalStateException(
                     "Cannot write a backup: the node is not ready. Retry, or ask another instance");
         }

@@ -39,7 +39,7 @@ public final class GrapevineEndpoint {
      * @return the view, which has no members until the node is bound
      */
     @ReadOperation
-    @SuppressWarnings("deprecation") // the view exposes both deprecated accessors for compatibility
+    @SuppressWarnings("deprecation") // the view exposes the deprecated accessors for compatibility
     public View view() {
         NodeState state = grapevine.state();
         if (state == NodeState.NEW) {

@@ -53,6 +53,7 @@ public final class GrapevineHealthIndicator extends AbstractReactiveHealthIndica
         };
     }
 
+    @SuppressWarnings("deprecation") // the detail "filling" keeps its fields and values
     private Health joined(Health.Builder builder) {
         JoinState join = grapevine.currentState();
         NodeHealth health = grapevine.currentHealth();

@@ -221,7 +221,7 @@ public record GrapevineProperties(
 
     private static final String MEMBERSHIP = "grapevine.membership.";
     private static final Duration SHORTEST_PROBE_INTERVAL =
-            NodeSettings.DEFAULT.tickInterval().multipliedBy(4);
+            NodeSettings.defaults().tickInterval().multipliedBy(4);
     private static final String LINKS = "grapevine.links.";
 
     /**
@@ -260,7 +260,7 @@ public record GrapevineProperties(
         }
 
         MembershipSettings toSettings() {
-            return MembershipSettings.DEFAULT
+            return MembershipSettings.defaults()
                     .withProbeInterval(probeInterval)
                     .withProbeTimeout(probeTimeout)
                     .withIndirectProbes(indirectProbes)
@@ -294,7 +294,7 @@ public record GrapevineProperties(
         private static final long MIN_IN_FLIGHT = 128 << 10;
 
         LinkLimits toLimits() {
-            LinkLimits defaults = LinkLimits.DEFAULT;
+            LinkLimits defaults = LinkLimits.defaults();
             PropertyValidator.shorter(
                     LINKS + "keep-alive-interval", keepAliveInterval, LINKS + "silence-timeout", silenceTimeout);
             return new LinkLimits(
@@ -370,7 +370,7 @@ public record GrapevineProperties(
             int max = maxBytes < DisseminationFrame.MAX_CHUNK_BYTES
                     ? maxBytes
                     : DisseminationSettings.LARGEST_PAYLOAD_BYTES;
-            return DisseminationSettings.DEFAULT
+            return DisseminationSettings.defaults()
                     .withMaxPayloadBytes(PropertyValidator.between("grapevine.topics.max-payload", maxPayload, 1, max))
                     .withRetainedBytes(PropertyValidator.positive("grapevine.topics.retained", retained));
         }
@@ -416,8 +416,8 @@ public record GrapevineProperties(
                     maxMaps,
                     readyTimeout,
                     handOverTimeout,
-                    AntiEntropySettings.DEFAULT.readyGracePeriod(),
-                    AntiEntropySettings.DEFAULT.readyWhenRefused());
+                    AntiEntropySettings.defaults().readyGracePeriod(),
+                    AntiEntropySettings.defaults().readyWhenRefused());
         }
 
         /**
@@ -430,8 +430,8 @@ public record GrapevineProperties(
             this(
                     maxEntry,
                     maxMaps,
-                    AntiEntropySettings.DEFAULT.readyTimeout(),
-                    AntiEntropySettings.DEFAULT.handOverTimeout());
+                    AntiEntropySettings.defaults().readyTimeout(),
+                    AntiEntropySettings.defaults().handOverTimeout());
         }
 
         AntiEntropySettings toSettings(int maxBytes) {
@@ -439,7 +439,7 @@ public record GrapevineProperties(
             PropertyValidator.positive("grapevine.maps.ready-timeout", readyTimeout);
             PropertyValidator.atLeast("grapevine.maps.hand-over-timeout", handOverTimeout, Duration.ZERO);
             PropertyValidator.atLeast("grapevine.maps.ready-grace-period", readyGracePeriod, Duration.ZERO);
-            return AntiEntropySettings.DEFAULT
+            return AntiEntropySettings.defaults()
                     .withMaxEntryBytes(PropertyValidator.between("grapevine.maps.max-entry", maxEntry, 1, maxBytes))
                     .withMaxStores(maxMaps)
                     .withReadyTimeout(readyTimeout)
@@ -467,16 +467,13 @@ public record GrapevineProperties(
         TuningSettings toSettings() {
             long budget = PropertyValidator.warnIfTiny("grapevine.gossip.bytes-per-second", bytesPerSecond)
                     .toBytes();
-            PropertyValidator.valid(
-                    "grapevine.gossip.bytes-per-second",
-                    bytesPerSecond,
-                    () -> TuningSettings.DEFAULT.withBytesPerSecond(budget));
+            PropertyValidator.valid("grapevine.gossip.bytes-per-second", bytesPerSecond, () -> TuningSettings.defaults()
+                    .withBytesPerSecond(budget));
             long topics = PropertyValidator.warnIfTiny("grapevine.gossip.topic-bytes-per-second", topicBytesPerSecond)
                     .toBytes();
             PropertyValidator.valid(
-                    "grapevine.gossip.topic-bytes-per-second",
-                    topicBytesPerSecond,
-                    () -> TuningSettings.DEFAULT.withTopicBytesPerSecond(topics));
+                    "grapevine.gossip.topic-bytes-per-second", topicBytesPerSecond, () -> TuningSettings.defaults()
+                            .withTopicBytesPerSecond(topics));
             return new TuningSettings(adaptive, budget, topics);
         }
     }
@@ -493,7 +490,7 @@ public record GrapevineProperties(
 
     NodeSettings toSettings() {
         int maxBytes = links.toLimits().maxFrameBytes() / 2;
-        return NodeSettings.DEFAULT
+        return NodeSettings.defaults()
                 .withMembership(defaults -> membership.toSettings())
                 .withDissemination(defaults -> topics.toSettings(maxBytes))
                 .withAntiEntropy(defaults -> maps.toSettings(maxBytes))

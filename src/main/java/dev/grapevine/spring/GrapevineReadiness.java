@@ -59,7 +59,7 @@ final class GrapevineReadiness implements ApplicationRunner, Ordered {
     }
 
     private Mono<Void> ready() {
-        if (Mocks.isMock(grapevine) || grapevine.currentFilling().isReady()) {
+        if (Mocks.isMock(grapevine) || grapevine.initialSync().isReady()) {
             return Mono.empty();
         }
         LOG.info("Waiting for the Grapevine node's initial sync before accepting traffic");

@@ -21,8 +21,10 @@ final class NodeFactory {
 
     private static final String SEEDS = "grapevine.seeds";
 
-    /** Bound here, because {@link GrapevineProperties} is a public record and cannot grow. */
+    /** This property and the next are bound here, because {@link GrapevineProperties} is a public record and cannot grow. */
     static final String STATE_BUDGET = "grapevine.state.budget";
+
+    static final String MAX_PEERS = "grapevine.max-peers";
 
     private final GrapevineProperties properties;
     private final Environment environment;
@@ -64,6 +66,10 @@ final class NodeFactory {
                 .bind(STATE_BUDGET, DataSize.class)
                 .ifBound(budget ->
                         PropertyValidator.valid(STATE_BUDGET, budget, () -> builder.stateBudget(budget.toBytes())));
+        Binder.get(environment)
+                .bind(MAX_PEERS, Integer.class)
+                .map(peers -> PropertyValidator.atLeast(MAX_PEERS, peers, 1))
+                .ifBound(peers -> builder.settings(node -> node.withOverlay(overlay -> overlay.withMaxPeers(peers))));
         StorageConfigurer.configure(builder, properties.storage());
         describe(builder);
         seek(builder, PropertyText.list(seeds), seedProvider);

@@ -37,6 +37,7 @@ final class UnknownPropertyDetector {
             GrapevineTracingAutoConfiguration.ENABLED,
             "grapevine.workers.enabled",
             NodeFactory.STATE_BUDGET,
+            NodeFactory.MAX_PEERS,
             StorageConfigurer.BACKUP_PATH);
 
     /** An unknown TLS property fails startup, and Kubernetes sets the other two groups for a service named grapevine. */

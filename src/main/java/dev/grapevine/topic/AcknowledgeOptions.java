@@ -17,7 +17,12 @@ import java.time.Duration;
  * @param redeliveryDelay the delay between a rejection and the redelivery; may be zero, default 500 ms
  * @param maxAttempts the maximum number of delivery attempts per message; default 16
  * @param retention how long after its first delivery a message may still be redelivered; default 5 minutes
+ * @deprecated use {@link SubscriberOptions}, whose defaults differ. Its methods have the same names, except that
+ *     {@link SubscriberOptions#withBackoff}, {@link SubscriberOptions#withMaxAttempts} and
+ *     {@link SubscriberOptions#withMaxRetryTime} replace the three arguments of {@link #withRedelivery}. For a fixed
+ *     delay, pass it as both bounds of the backoff
  */
+@Deprecated(since = "0.4.0")
 public record AcknowledgeOptions(
         int buffer,
         Overflow overflow,

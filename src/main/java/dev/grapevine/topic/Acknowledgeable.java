@@ -7,6 +7,8 @@ package dev.grapevine.topic;
  * <p>A {@link Gap} needs no acknowledgement. Both methods can be called from any thread, and only the first call takes
  * effect.
  *
+ * <p>Applications should not implement this interface: later releases may add methods to it.
+ *
  * @param <T> the value type
  */
 public interface Acknowledgeable<T> {

@@ -6,22 +6,22 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * Options for the subscriptions of a topic: {@code topic.with(SubscriberOptions.DEFAULT.withStart(Start.RETAINED))}.
+ * Options for the subscriptions of a topic: {@code topic.with(SubscriberOptions.defaults().withStart(Start.RETAINED))}.
  *
- * <p>See {@code docs/guide/topics.md#other-ways-to-subscribe} for a table of all options and their defaults.
+ * <p>A duration longer than about 146 years is treated as infinite. See {@code docs/guide/topics.md#other-ways-to-subscribe}
+ * for a table of all options and their defaults.
  *
  * @param start the start position; default {@link Start#NOW}
  * @param scheduler the scheduler that calls the subscriber, see {@link Topic#deliverOn}; null (the default) for the
  *     node's delivery threads
  * @param undecodable the callback for messages that the codec fails to decode; null (the default) to log them
- * @param acknowledge the buffer of every subscriber, and the acknowledgement options of {@link Topic#handle} and
- *     {@link Topic#acknowledgeable()}. By default, these deliver one message at a time and make up to 10 attempts, with
- *     an initial redelivery delay of 200 ms
- * @param maxRedeliveryDelay the upper bound of the redelivery backoff; default 10 s. The delay after the n-th failure
- *     is chosen at random between the minimum delay and 2ⁿ times that delay, so that members do not retry in lockstep
+ * @param acknowledge holds the buffer and the retry limits; use the methods of this type, such as {@link #buffer()} and
+ *     {@link #withMaxAttempts}, to read and change them
+ * @param maxRedeliveryDelay the same as {@link #maxBackoff()}
  * @param stallTimeout see {@link #withBackpressure}; null (the default) for no backpressure
  * @param ownMessages whether the subscriber receives what its own node publishes; default true
  */
+@SuppressWarnings("deprecation") // a released record keeps its components
 public record SubscriberOptions(
         Start start,
         @Nullable Scheduler scheduler,
@@ -31,9 +31,21 @@ public record SubscriberOptions(
         @Nullable Duration stallTimeout,
         boolean ownMessages) {
 
+    /**
+     * The default {@link #buffer()}: messages wait in the node's shared backlog, which is bounded in bytes. The backlog
+     * drops the oldest messages, so with another overflow strategy this value stands for {@value Topic#DEFAULT_BUFFER}
+     * messages.
+     */
+    public static final int SHARED_BACKLOG = AcknowledgeOptions.SHARED_BACKLOG;
+
     private static final int MAX_BUFFER = 1 << 20;
 
-    /** The default options. */
+    /**
+     * The default options.
+     *
+     * @deprecated use {@link #defaults()}
+     */
+    @Deprecated(since = "0.4.0")
     public static final SubscriberOptions DEFAULT = new SubscriberOptions(
             Start.NOW,
             null,
@@ -49,8 +61,7 @@ public record SubscriberOptions(
      * @throws IllegalArgumentException if the buffer size, a redelivery delay or the stall timeout is out of range
      */
     public SubscriberOptions {
-        if (acknowledge.buffer() < 1
-                || (acknowledge.buffer() > MAX_BUFFER && acknowledge.buffer() != AcknowledgeOptions.SHARED_BACKLOG)) {
+        if (acknowledge.buffer() < 1 || (acknowledge.buffer() > MAX_BUFFER && acknowledge.buffer() != SHARED_BACKLOG)) {
             throw new IllegalArgumentException(
                     "buffer must be between 1 and " + MAX_BUFFER + " messages, but was " + acknowledge.buffer());
         }
@@ -61,6 +72,11 @@ public record SubscriberOptions(
         if (stallTimeout != null && (stallTimeout.isNegative() || stallTimeout.isZero())) {
             throw new IllegalArgumentException("stallTimeout must be positive, but was " + stallTimeout);
         }
+    }
+
+    /** {@return the default options} */
+    public static SubscriberOptions defaults() {
+        return DEFAULT;
     }
 
     /**
@@ -148,7 +164,8 @@ public record SubscriberOptions(
      * Returns a copy with a dedicated buffer per subscriber, which replaces the node's shared backlog and does not
      * count towards its budget.
      *
-     * @param buffer the maximum number of buffered messages, 1 to 1,048,576, plus the same number of critical messages
+     * @param buffer the maximum number of buffered messages, 1 to 1,048,576, plus the same number of critical messages.
+     *     Messages larger than 48 KiB are also limited to 128 MiB in total
      * @param overflow the strategy to apply when the buffer is full
      * @return the modified copy
      */
@@ -159,8 +176,10 @@ public record SubscriberOptions(
     /**
      * Returns a copy with the given limit on concurrently handled messages.
      *
-     * @param maxUnacknowledged the maximum number of messages that are being handled or awaiting redelivery. Above 1,
-     *     later messages overtake failed ones, so order is not preserved
+     * @param maxUnacknowledged the maximum number of messages that are being handled or awaiting redelivery, 1 to
+     *     65,536; default 1. Above 1, later messages overtake failed ones, so order is not preserved. A message larger
+     *     than 48 KiB also waits while 128 MiB of such messages are unacknowledged, and holds back later messages of the
+     *     same priority
      * @return the modified copy
      */
     public SubscriberOptions withMaxUnacknowledged(int maxUnacknowledged) {
@@ -170,11 +189,59 @@ public record SubscriberOptions(
     /**
      * Returns a copy with the given timeout for handlers and acknowledgements.
      *
-     * @param timeout how long a handler or an acknowledgement may take before the attempt counts as failed
+     * @param timeout how long a handler or an acknowledgement may take before the attempt counts as failed; at least
+     *     1 ms, default 30 s
      * @return the modified copy
      */
     public SubscriberOptions withTimeout(Duration timeout) {
         return with(acknowledge.withTimeout(timeout), maxRedeliveryDelay);
+    }
+
+    /**
+     * Returns a copy with the number of attempts after which a message is given up, unless the
+     * {@linkplain #withMaxRetryTime retry time} ends first.
+     *
+     * @param maxAttempts at least 1, including the first attempt; default 10
+     * @return the modified copy
+     * @throws IllegalArgumentException if the number is out of range
+     */
+    public SubscriberOptions withMaxAttempts(int maxAttempts) {
+        return with(acknowledge.withRedelivery(minBackoff(), maxAttempts, maxRetryTime()), maxRedeliveryDelay);
+    }
+
+    /**
+     * Returns a copy with the delay before a retry. The delay after the n-th failure is chosen at random between
+     * {@code min} and 2ⁿ times {@code min}, so that members do not retry in lockstep.
+     *
+     * @param min the shortest delay, which may be zero; default 200 ms
+     * @param max the limit of the doubling; default 10 s. Pass {@code min} for a fixed delay
+     * @return the modified copy
+     * @throws IllegalArgumentException if {@code min} is negative or exceeds {@code max}
+     */
+    public SubscriberOptions withBackoff(Duration min, Duration max) {
+        if (min.isNegative()) {
+            throw new IllegalArgumentException("The minimum backoff must not be negative, but was " + min);
+        }
+        if (max.compareTo(min) < 0) {
+            throw new IllegalArgumentException(
+                    "The maximum backoff must be at least the minimum of " + min + ", but was " + max);
+        }
+        return with(acknowledge.withRedelivery(min, maxAttempts(), maxRetryTime()), max);
+    }
+
+    /**
+     * Returns a copy with the time after its first delivery within which a message may be retried. A message whose next
+     * attempt would be due later is given up, even if it has {@linkplain #withMaxAttempts attempts} left.
+     *
+     * @param maxRetryTime zero or more; default 5 minutes
+     * @return the modified copy
+     * @throws IllegalArgumentException if the time is negative
+     */
+    public SubscriberOptions withMaxRetryTime(Duration maxRetryTime) {
+        if (maxRetryTime.isNegative()) {
+            throw new IllegalArgumentException("maxRetryTime must not be negative, but was " + maxRetryTime);
+        }
+        return with(acknowledge.withRedelivery(minBackoff(), maxAttempts(), maxRetryTime), maxRedeliveryDelay);
     }
 
     /**
@@ -184,7 +251,9 @@ public record SubscriberOptions(
      * @param maxRedeliveryDelay see {@link #maxRedeliveryDelay()}; pass {@code redeliveryDelay} for a fixed delay
      * @param maxAttempts the maximum number of delivery attempts per message
      * @return the modified copy
+     * @deprecated use {@link #withBackoff} and {@link #withMaxAttempts}
      */
+    @Deprecated(since = "0.4.0")
     public SubscriberOptions withRedelivery(Duration redeliveryDelay, Duration maxRedeliveryDelay, int maxAttempts) {
         return with(
                 acknowledge.withRedelivery(redeliveryDelay, maxAttempts, acknowledge.retention()), maxRedeliveryDelay);
@@ -195,9 +264,51 @@ public record SubscriberOptions(
      *
      * @param acknowledge see {@link #acknowledge()}
      * @return the modified copy
+     * @deprecated use the methods that {@link AcknowledgeOptions} names
      */
+    @Deprecated(since = "0.4.0")
     public SubscriberOptions withAcknowledge(AcknowledgeOptions acknowledge) {
         return with(acknowledge, acknowledge.redeliveryDelay());
+    }
+
+    /** {@return the size of the subscriber's buffer in messages, or {@link #SHARED_BACKLOG}} */
+    public int buffer() {
+        return acknowledge.buffer();
+    }
+
+    /** {@return the strategy to apply when the buffer is full; default {@link Overflow#DROP_OLDEST}} */
+    public Overflow overflow() {
+        return acknowledge.overflow();
+    }
+
+    /** {@return the maximum number of messages that are being handled or awaiting redelivery} */
+    public int maxUnacknowledged() {
+        return acknowledge.maxUnacknowledged();
+    }
+
+    /** {@return the timeout of one attempt} */
+    public Duration timeout() {
+        return acknowledge.timeout();
+    }
+
+    /** {@return the number of attempts after which a message is given up} */
+    public int maxAttempts() {
+        return acknowledge.maxAttempts();
+    }
+
+    /** {@return the shortest delay before a retry} */
+    public Duration minBackoff() {
+        return acknowledge.redeliveryDelay();
+    }
+
+    /** {@return the longest delay before a retry} */
+    public Duration maxBackoff() {
+        return maxRedeliveryDelay;
+    }
+
+    /** {@return the time after its first delivery within which a message may be retried} */
+    public Duration maxRetryTime() {
+        return acknowledge.retention();
     }
 
     private SubscriberOptions with(AcknowledgeOptions other, Duration longest) {

@@ -2,6 +2,7 @@ package dev.grapevine.topic;
 
 import dev.grapevine.codec.Codec;
 import dev.grapevine.header.Headers;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.reactivestreams.Publisher;
@@ -18,6 +19,8 @@ import reactor.core.scheduler.Scheduler;
  *
  * <p>Most subscribers should use {@link #handle}, which retries failed messages. {@link #messages()} is the plain
  * stream, without gaps. See {@code docs/guide/topics.md}.
+ *
+ * <p>Applications should not implement this interface: later releases may add methods to it.
  *
  * @param <T> the value type
  */
@@ -69,7 +72,7 @@ public interface Topic<T> {
      * Publishes a value with headers. For other priorities and for {@code publishAll}, use {@link #envelopes()}.
      *
      * @param value the value
-     * @param headers the headers, which subscribers read through {@link #envelopes()}
+     * @param headers the headers, which subscribers read through {@link #handleWithHeaders} or {@link #envelopes()}
      * @return a {@code Mono}, as for {@link #publish(Object)}
      */
     default Mono<Void> publish(T value, Headers headers) {
@@ -77,8 +80,8 @@ public interface Topic<T> {
     }
 
     /**
-     * Returns a view of this topic that publishes and delivers each value together with its headers:
-     * {@code topic.envelopes().handle(message -> store(message.value().value(), message.value().headers()))}.
+     * Returns a view of this topic that publishes and delivers each value together with its headers. A handler
+     * needs only {@link #handleWithHeaders}.
      *
      * <p>Subscribers that do not use this view receive the same values without their headers.
      *
@@ -146,10 +149,21 @@ public interface Topic<T> {
     }
 
     /**
+     * Invokes a handler like {@link #handle}, and passes it the headers of each message too:
+     * {@code topic.handleWithHeaders((message, headers) -> store(message.value(), headers))}.
+     *
+     * @param handler the handler, as for {@link #handle}. The headers are empty if the message has none
+     * @return a {@code Flux} as for {@link #handle}
+     */
+    default Flux<Unhandled<T>> handleWithHeaders(
+            BiFunction<? super Message<T>, ? super Headers, ? extends Publisher<?>> handler) {
+        return envelopes().handle(new EnvelopeHandler<T>(handler)).map(EnvelopeHandler::unwrap);
+    }
+
+    /**
      * Returns a view of this topic with the given subscriber options.
      *
-     * <p>{@link #from}, {@link #deliverOn} and the arguments of {@link #messages(int, Overflow)} are shortcuts for this
-     * method. The options do not affect publishing.
+     * <p>{@link #from} and {@link #deliverOn} are shortcuts for this method. The options do not affect publishing.
      *
      * @param options the options, which replace all previously chosen ones
      * @return a view of the same topic
@@ -196,8 +210,9 @@ public interface Topic<T> {
      *
      * <p>Skipped gaps are counted and logged as warnings. Use {@link #deliveries()} or {@link #handle} to receive them.
      *
-     * @return a stream as for {@link #messages(int, Overflow)}, except that messages wait in the node's shared backlog
-     *     unless the {@linkplain #with options} specify otherwise
+     * @return a hot stream whose messages wait in the node's shared backlog, unless the {@linkplain #with options}
+     *     specify a buffer. It calls subscribers on a delivery thread, where blocking is allowed, unless
+     *     {@link #deliverOn} selects a scheduler. It completes when the node stops
      */
     default Flux<Message<T>> messages() {
         return messages(DEFAULT_BUFFER, Overflow.DROP_OLDEST);
@@ -209,9 +224,10 @@ public interface Topic<T> {
      * @param buffer the maximum number of messages buffered for this subscriber, 1 to 1,048,576, plus the same number
      *     of critical messages. Messages larger than 48 KiB are also limited to 128 MiB in total
      * @param overflow the strategy to apply when the buffer is full
-     * @return a hot stream with one buffer per subscriber. It calls subscribers on a delivery thread, where blocking is
-     *     allowed, unless {@link #deliverOn} selects a scheduler. It completes when the node stops
+     * @return a stream as for {@link #messages()}, with one buffer per subscriber
+     * @deprecated use {@code with(options.withBuffer(buffer, overflow)).messages()}
      */
+    @Deprecated(since = "0.4.0")
     Flux<Message<T>> messages(int buffer, Overflow overflow);
 
     /**
@@ -229,7 +245,9 @@ public interface Topic<T> {
      * @param buffer the buffer size, as for {@link #messages(int, Overflow)}
      * @param overflow the strategy to apply when the buffer is full
      * @return a stream as for {@link #messages(int, Overflow)}
+     * @deprecated use {@code with(options.withBuffer(buffer, overflow)).deliveries()}
      */
+    @Deprecated(since = "0.4.0")
     Flux<Delivery<T>> deliveries(int buffer, Overflow overflow);
 
     /**
@@ -240,30 +258,34 @@ public interface Topic<T> {
      * @param overflow the strategy to apply when the buffer is full
      * @param handler the callback that receives each undecodable message, which would otherwise be logged
      * @return a stream as for {@link #messages(int, Overflow)}
+     * @deprecated use {@code with(options.withBuffer(buffer, overflow).withUndecodable(handler)).deliveries()}
      */
+    @Deprecated(since = "0.4.0")
     Flux<Delivery<T>> deliveries(int buffer, Overflow overflow, UndecodableHandler handler);
 
     /**
-     * Streams messages for manual acknowledgement, by default one at a time.
-     *
-     * @return a stream as for {@link #acknowledgeable(AcknowledgeOptions)}, with the {@linkplain #with options} of this
-     *     topic
-     */
-    default Flux<Acknowledgeable<T>> acknowledgeable() {
-        return acknowledgeable(SubscriberOptions.DEFAULT.acknowledge());
-    }
-
-    /**
      * Streams messages for manual acknowledgement, and redelivers those that are rejected or not acknowledged in time.
+     * The {@linkplain #with options} set the limits; by default, one message is unacknowledged at a time.
      *
      * <p>A redelivered message follows any messages that were delivered in the meantime. When the last attempt fails,
      * the stream emits a {@link Gap} with reason {@link Gap.Reason#GIVEN_UP}. Acknowledgements are local: nothing is
      * written to disk, and the publisher is not notified.
      *
-     * @param options the limit on unacknowledged messages and the redelivery policy
-     * @return a stream as for {@link #messages(int, Overflow)}. When the node stops, unacknowledged messages are not
-     *     redelivered and rejected messages are given up
+     * @return a stream as for {@link #messages()}. When the node stops, unacknowledged messages are not redelivered and
+     *     rejected messages are given up
      */
+    default Flux<Acknowledgeable<T>> acknowledgeable() {
+        return acknowledgeable(SubscriberOptions.defaults().acknowledge());
+    }
+
+    /**
+     * Streams messages like {@link #acknowledgeable()}, with the given limits and a fixed redelivery delay.
+     *
+     * @param options the limit on unacknowledged messages and the redelivery policy
+     * @return a stream as for {@link #acknowledgeable()}
+     * @deprecated use {@code with(options).acknowledgeable()}; {@link AcknowledgeOptions} names the corresponding options
+     */
+    @Deprecated(since = "0.4.0")
     Flux<Acknowledgeable<T>> acknowledgeable(AcknowledgeOptions options);
 
     /**

@@ -1,5 +1,7 @@
 package dev.grapevine.topic;
 
+import dev.grapevine.header.Headers;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
@@ -13,6 +15,8 @@ import reactor.core.publisher.Flux;
  *
  * <p>Each matching topic keeps the guarantees of {@link Topic}, and each {@link Message} and {@link Gap} names its
  * topic. A gap that may concern any of the topics is open-ended and names the pattern. See {@code docs/guide/patterns.md}.
+ *
+ * <p>Applications should not implement this interface: later releases may add methods to it.
  *
  * @param <T> the value type of all matching topics
  */
@@ -39,6 +43,17 @@ public interface TopicPattern<T> {
      * @return a {@code Flux} as for {@link Topic#handle}
      */
     Flux<Unhandled<T>> handle(Function<? super Message<T>, ? extends Publisher<?>> handler);
+
+    /**
+     * Invokes a handler like {@link #handle}, and passes it the headers of each message too.
+     *
+     * @param handler the handler
+     * @return a {@code Flux} as for {@link Topic#handleWithHeaders}
+     */
+    default Flux<Unhandled<T>> handleWithHeaders(
+            BiFunction<? super Message<T>, ? super Headers, ? extends Publisher<?>> handler) {
+        return envelopes().handle(new EnvelopeHandler<T>(handler)).map(EnvelopeHandler::unwrap);
+    }
 
     /** {@return the messages that arrive after subscribing, as for {@link Topic#messages()}} */
     Flux<Message<T>> messages();

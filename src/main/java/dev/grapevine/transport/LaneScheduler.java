@@ -10,8 +10,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A weighted scheduler that decides which lane of a link, if any, sends the next batch. All lanes share one limit on
- * the bytes in flight.
+ * Internal, not API: a weighted scheduler that decides which lane of a link, if any, sends the next batch. All lanes
+ * share one limit on the bytes in flight.
  *
  * <p>Busy lanes share the link by weight, using surplus round robin (Adiseshu, Parulkar and Varghese, "A reliable and
  * scalable striping protocol", 1996). This is a variant of deficit round robin (Shreedhar and Varghese, 1995) for

@@ -18,8 +18,11 @@ public record LaneWeights(int control, int critical, int data, int bulk) {
     public static final int MAX_WEIGHT = 64;
 
     /**
-     * The default weights. When all lanes are busy, control and critical get 36 % each, data gets 18 %, and bulk 9 %.
+     * The default weights.
+     *
+     * @deprecated use {@link #defaults()}
      */
+    @Deprecated(since = "0.4.0")
     public static final LaneWeights DEFAULT = new LaneWeights(4, 4, 2, 1);
 
     /**
@@ -34,6 +37,11 @@ public record LaneWeights(int control, int critical, int data, int bulk) {
                         "A lane weight must be between 1 and " + MAX_WEIGHT + ", but was " + weight);
             }
         }
+    }
+
+    /** {@return the default weights} When all lanes are busy, control and critical get 36 % each, data gets 18 %, and bulk 9 %. */
+    public static LaneWeights defaults() {
+        return DEFAULT;
     }
 
     int of(Lane lane) {

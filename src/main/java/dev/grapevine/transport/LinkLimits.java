@@ -37,13 +37,18 @@ public record LinkLimits(
     /** The largest frame that RSocket can carry, in bytes: 16 MiB minus 64 bytes for its header. */
     public static final int LARGEST_FRAME_BYTES = (1 << 24) - 64;
 
-    /** The default limits. */
+    /**
+     * The default limits.
+     *
+     * @deprecated use {@link #defaults()}
+     */
+    @Deprecated(since = "0.4.0")
     public static final LinkLimits DEFAULT = new LinkLimits(
             1 << 20,
             64 << 10,
             32,
             2 << 20,
-            LaneWeights.DEFAULT,
+            LaneWeights.defaults(),
             512,
             256,
             Duration.ofSeconds(5),
@@ -82,5 +87,10 @@ public record LinkLimits(
                             + " but they were " + handshakeTimeout + ", " + keepAliveInterval + " and "
                             + silenceTimeout);
         }
+    }
+
+    /** {@return the default limits} */
+    public static LinkLimits defaults() {
+        return DEFAULT;
     }
 }

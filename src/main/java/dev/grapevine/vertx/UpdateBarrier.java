@@ -9,7 +9,7 @@ import dev.grapevine.replicated.Presence;
 import dev.grapevine.request.CallOptions;
 import dev.grapevine.request.Request;
 import dev.grapevine.request.RequestException;
-import dev.grapevine.request.Service;
+import dev.grapevine.request.RequestService;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -40,7 +40,7 @@ final class UpdateBarrier {
     private static final Logger log = LoggerFactory.getLogger(UpdateBarrier.class);
 
     private final Grapevine grapevine;
-    private final Service<Update, Bytes> service;
+    private final RequestService<Update, Bytes> service;
     private final Presence<String, Bytes> nodes;
     private final Presence<String, ConsumerCount> counts;
     private final ConsumerTable consumers;

@@ -17,6 +17,7 @@ import dev.grapevine.protocol.step.TopicPace;
 import dev.grapevine.protocol.step.Tuning;
 import dev.grapevine.queue.FixedStats;
 import dev.grapevine.replicated.Comparison;
+import dev.grapevine.replicated.InitialSync;
 import dev.grapevine.request.CallOutcome;
 import dev.grapevine.storage.StorageStatus;
 import dev.grapevine.storage.SyncPolicy;
@@ -72,6 +73,7 @@ class CompositeObserverTest {
         observer.memberChanged(FakeGrapevine.member(1, "a"), MemberStatus.ALIVE);
         observer.joinChanged(JoinState.JOINED);
         observer.healthChanged(NodeHealth.GOOD);
+        observer.initialSyncChanged(InitialSync.from(Filling.FILLED));
         observer.fillingChanged(Filling.FILLED);
         observer.leftBehind(1);
         observer.compared(new Comparison(

@@ -45,7 +45,12 @@ public record AntiEntropySettings(
         Duration readyGracePeriod,
         boolean readyWhenRefused) {
 
-    /** The default settings. */
+    /**
+     * The default settings.
+     *
+     * @deprecated use {@link #defaults()}
+     */
+    @Deprecated(since = "0.4.0")
     public static final AntiEntropySettings DEFAULT = new AntiEntropySettings(
             256 << 10,
             16L << 20,
@@ -88,6 +93,11 @@ public record AntiEntropySettings(
                 cloudDots <= AntiEntropyFrame.MAX_RANGES,
                 "cloudDots must be at most " + AntiEntropyFrame.MAX_RANGES,
                 cloudDots);
+    }
+
+    /** {@return the default settings} */
+    public static AntiEntropySettings defaults() {
+        return DEFAULT;
     }
 
     /**

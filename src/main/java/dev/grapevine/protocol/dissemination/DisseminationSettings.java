@@ -44,7 +44,12 @@ public record DisseminationSettings(
     /** Bytes reserved in every message of a causal topic for its dependencies. */
     private static final int CAUSES_BYTES = 1024;
 
-    /** The default settings. */
+    /**
+     * The default settings.
+     *
+     * @deprecated use {@link #defaults()}
+     */
+    @Deprecated(since = "0.4.0")
     public static final DisseminationSettings DEFAULT = new DisseminationSettings(
             4 << 20,
             16L << 20,
@@ -78,6 +83,11 @@ public record DisseminationSettings(
         atLeast(1, digestInterval.toNanos(), "digestInterval");
         atLeast(1, idleDigestInterval.toNanos(), "idleDigestInterval");
         atLeast(1, maxStreams, "maxStreams");
+    }
+
+    /** {@return the default settings} */
+    public static DisseminationSettings defaults() {
+        return DEFAULT;
     }
 
     /**

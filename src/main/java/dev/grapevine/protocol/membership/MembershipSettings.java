@@ -40,7 +40,12 @@ public record MembershipSettings(
         Duration leaveTimeout,
         int maxMembers) {
 
-    /** The default settings. */
+    /**
+     * The default settings.
+     *
+     * @deprecated use {@link #defaults()}
+     */
+    @Deprecated(since = "0.4.0")
     public static final MembershipSettings DEFAULT = new MembershipSettings(
             Duration.ofSeconds(1),
             Duration.ofMillis(400),
@@ -74,6 +79,11 @@ public record MembershipSettings(
         positive(deadRetention, "deadRetention");
         positive(leaveTimeout, "leaveTimeout");
         atLeast(1, maxMembers, "maxMembers");
+    }
+
+    /** {@return the default settings} */
+    public static MembershipSettings defaults() {
+        return DEFAULT;
     }
 
     private static void positive(Duration value, String name) {

@@ -25,7 +25,12 @@ public record OverlaySettings(
         Duration linkIdle,
         ViewSettings views) {
 
-    /** The default settings. */
+    /**
+     * The default settings.
+     *
+     * @deprecated use {@link #defaults()}
+     */
+    @Deprecated(since = "0.4.0")
     public static final OverlaySettings DEFAULT = new OverlaySettings(
             Duration.ofMillis(200),
             Duration.ofSeconds(10),
@@ -33,7 +38,7 @@ public record OverlaySettings(
             256,
             Duration.ofHours(24),
             Duration.ofSeconds(10),
-            ViewSettings.DEFAULT);
+            ViewSettings.defaults());
 
     /**
      * Validates the settings.
@@ -47,6 +52,11 @@ public record OverlaySettings(
         atLeast(1, maxPeers, "maxPeers");
         positive(lostRetention, "lostRetention");
         positive(linkIdle, "linkIdle");
+    }
+
+    /** {@return the default settings} */
+    public static OverlaySettings defaults() {
+        return DEFAULT;
     }
 
     private static void positive(Duration value, String name) {

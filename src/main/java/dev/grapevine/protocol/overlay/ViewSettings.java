@@ -34,7 +34,12 @@ public record ViewSettings(
         Duration shuffleInterval,
         Duration renewInterval) {
 
-    /** The default settings. */
+    /**
+     * The default settings.
+     *
+     * @deprecated use {@link #defaults()}
+     */
+    @Deprecated(since = "0.4.0")
     public static final ViewSettings DEFAULT =
             new ViewSettings(10, 60, 6, 3, 3, 4, Duration.ofSeconds(30), Duration.ofMinutes(5));
 
@@ -54,6 +59,11 @@ public record ViewSettings(
         between(0, shufflePassive, OverlayFrame.MAX_SAMPLE - 1 - shuffleActive, "shufflePassive");
         positive(shuffleInterval, "shuffleInterval");
         positive(renewInterval, "renewInterval");
+    }
+
+    /** {@return the default settings} */
+    public static ViewSettings defaults() {
+        return DEFAULT;
     }
 
     private static void positive(Duration value, String name) {

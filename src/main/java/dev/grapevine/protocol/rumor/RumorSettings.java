@@ -24,7 +24,12 @@ public record RumorSettings(
         long maxBytes,
         int maxKnown) {
 
-    /** The default settings. */
+    /**
+     * The default settings.
+     *
+     * @deprecated use {@link #defaults()}
+     */
+    @Deprecated(since = "0.4.0")
     public static final RumorSettings DEFAULT = new RumorSettings(
             Strategy.RUMOR_MONGERING, 1, Duration.ofMillis(100), Duration.ofMillis(500), 4_096, 4L << 20, 65_536);
 
@@ -50,6 +55,11 @@ public record RumorSettings(
         check(maxRumors > 0, "maxRumors must be at least 1", maxRumors);
         check(maxBytes > 0, "maxBytes must be at least 1", maxBytes);
         check(maxKnown > 0, "maxKnown must be at least 1", maxKnown);
+    }
+
+    /** {@return the default settings} */
+    public static RumorSettings defaults() {
+        return DEFAULT;
     }
 
     private static void check(boolean valid, String rule, Object value) {

@@ -5,6 +5,8 @@ import java.util.List;
 /**
  * The progress of a node's initial sync: the transfer of the replicated state that its peers held when it joined.
  *
+ * <p>Applications use {@code InitialSync}. This record remains the form of the Actuator endpoint and the health details.
+ *
  * @param stage the current stage
  * @param missing human-readable descriptions of what is outstanding: store names, members whose store list or member
  *     list has not arrived, or {@link #refusals()}; at most {@value #MAX_MISSING}

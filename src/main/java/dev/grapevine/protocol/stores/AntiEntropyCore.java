@@ -143,7 +143,7 @@ public final class AntiEntropyCore {
      * writes, so concurrent writers, or both sides of a partition together, can exceed that.
      */
     public static long maxOpenStores(int maxStores) {
-        return 64L * Math.max(maxStores, AntiEntropySettings.DEFAULT.maxStores());
+        return 64L * Math.max(maxStores, AntiEntropySettings.defaults().maxStores());
     }
 
     /** Restores the stored state, and starts the journal. */

@@ -24,7 +24,12 @@ public record TuningSettings(boolean adaptive, long bytesPerSecond, long topicBy
      */
     public static final long LEAST_TOPIC_BYTES_PER_SECOND = 16 << 10;
 
-    /** The default settings. */
+    /**
+     * The default settings.
+     *
+     * @deprecated use {@link #defaults()}
+     */
+    @Deprecated(since = "0.4.0")
     public static final TuningSettings DEFAULT = new TuningSettings(true, 0, 0);
 
     /**
@@ -36,6 +41,11 @@ public record TuningSettings(boolean adaptive, long bytesPerSecond, long topicBy
     public TuningSettings {
         zeroOrAtLeast(LEAST_BYTES_PER_SECOND, bytesPerSecond, "bytesPerSecond");
         zeroOrAtLeast(LEAST_TOPIC_BYTES_PER_SECOND, topicBytesPerSecond, "topicBytesPerSecond");
+    }
+
+    /** {@return the default settings} */
+    public static TuningSettings defaults() {
+        return DEFAULT;
     }
 
     private static void zeroOrAtLeast(long min, long value, String name) {

@@ -92,6 +92,7 @@ public final class CallRuntime {
         return threads;
     }
 
+    @SuppressWarnings("deprecation") // the released return type
     public <Q, R> Service<Q, R> service(
             String name, Codec<Q> requestCodec, Codec<R> replyCodec, GrapevineTracing tracing) {
         activate();

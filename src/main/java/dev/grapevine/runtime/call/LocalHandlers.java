@@ -6,7 +6,7 @@ import dev.grapevine.protocol.calls.CallCore;
 import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.protocol.step.CallCommand;
 import dev.grapevine.protocol.step.CallEvent;
-import dev.grapevine.request.Service;
+import dev.grapevine.request.RequestService;
 import dev.grapevine.request.Serving;
 import dev.grapevine.runtime.UserThreads;
 import dev.grapevine.runtime.support.StoppedErrors;
@@ -29,7 +29,7 @@ import reactor.util.context.ContextView;
 final class LocalHandlers {
 
     /** The limit of threads that one handler can block, so that it does not starve the others. */
-    private static final int MAX_THREADS = Service.DEFAULT_CONCURRENCY;
+    private static final int MAX_THREADS = RequestService.DEFAULT_CONCURRENCY;
 
     private final CallContext context;
     private final CallGateway gateway;

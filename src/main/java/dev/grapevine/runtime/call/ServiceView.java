@@ -37,6 +37,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** A service with its codecs and call options. It has no state of its own. */
+@SuppressWarnings("deprecation") // Grapevine.service returns the deprecated subtype
 record ServiceView<Q, R>(
         CallContext context,
         LocalHandlers handlers,

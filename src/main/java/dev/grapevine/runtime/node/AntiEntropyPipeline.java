@@ -3,7 +3,9 @@ package dev.grapevine.runtime.node;
 import dev.grapevine.crdt.TypedValue;
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.protocol.step.Effect;
+import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.replicated.InitialSync;
 import dev.grapevine.runtime.store.StoreViews;
 import dev.grapevine.runtime.support.CommandQueue;
 import java.time.Duration;
@@ -60,9 +62,7 @@ final class AntiEntropyPipeline {
         } else if (effect instanceof Effect.StaleEntriesDropped dropped) {
             log.staleEntriesDropped(TypedValue.name(dropped.store()), dropped.count());
         } else if (effect instanceof Effect.FillingChanged changed) {
-            log.fillingChanged(changed.filling());
-            views.fillingChanged(changed.filling());
-            observer.fillingChanged(changed.filling());
+            initialSyncChanged(changed.filling());
         } else if (effect instanceof Effect.Confirmed confirmed) {
             views.confirmations().confirmed(confirmed);
         } else if (effect instanceof Effect.HandedOver over) {
@@ -80,5 +80,13 @@ final class AntiEntropyPipeline {
         if (diff.contains(UNFINISHED)) {
             eventLoop.schedule(() -> commands.accept(new Input.Proceed()), 1, TimeUnit.NANOSECONDS);
         }
+    }
+
+    @SuppressWarnings("deprecation") // an observer may override either method
+    private void initialSyncChanged(Filling progress) {
+        log.fillingChanged(progress);
+        views.fillingChanged(progress);
+        observer.initialSyncChanged(InitialSync.from(progress));
+        observer.fillingChanged(progress);
     }
 }

@@ -90,7 +90,7 @@ public final class HandleRegistry {
         }
         checkTopic(pattern);
         return channel(StreamName.pattern(pattern, false), codec, false)
-                .view(Objects.requireNonNull(codec, "codec"), SubscriberOptions.DEFAULT);
+                .view(Objects.requireNonNull(codec, "codec"), SubscriberOptions.defaults());
     }
 
     private TopicChannel<?> channel(String name, Codec<?> codec, boolean isCausal) {

@@ -1,5 +1,6 @@
 package dev.grapevine.runtime.node;
 
+import dev.grapevine.runtime.SimulatedScheduler;
 import dev.grapevine.runtime.UserThreads;
 import java.time.Duration;
 import java.util.Collections;
@@ -47,7 +48,14 @@ public final class NodeShutdown {
      * threads may block there, so its result completes before those threads are disposed.
      */
     public Mono<Void> stop() {
-        return Mono.defer(() -> isOnUsersThread() ? stopWithoutAwaitingThreads() : stopped);
+        return Mono.deferContextual(subscriber -> {
+            boolean isOwnThread = isOnUsersThread();
+            // The drain would wait for a handler that waits for it.
+            if (isOwnThread || node.config().environment().lifecycle() instanceof SimulatedScheduler) {
+                NodeCloser.forbidWaiting(subscriber);
+            }
+            return isOwnThread ? stopWithoutAwaitingThreads() : stopped;
+        });
     }
 
     /** Leaves the cluster and drains the requests and jobs ahead of the stop; idempotent. */

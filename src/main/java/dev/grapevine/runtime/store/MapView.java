@@ -9,6 +9,7 @@ import dev.grapevine.crdt.TypedValue;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.Input.Confirm.What;
 import dev.grapevine.replicated.MapChange;
+import dev.grapevine.replicated.MapEvent;
 import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.replicated.NotConfirmedException;
 import dev.grapevine.replicated.Replicas;
@@ -508,12 +509,23 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
 
     @Override
     @SuppressWarnings("ReferenceEquality") // a marker
-    public Flux<Optional<MapChange<K, V>>> snapshotThenChanges() {
+    public Flux<MapEvent<K, V>> watch() {
         return store.view()
                 .snapshotThenChanges(options.conflicts().isTold(), store.delivery())
                 .mapNotNull(change -> change == StoreView.Change.END_OF_SNAPSHOT
-                        ? Optional.empty()
-                        : Optional.ofNullable(read(change)).map(Optional::of).orElse(null));
+                        ? new MapEvent.SnapshotComplete<>()
+                        : changed(read(change)));
+    }
+
+    private @Nullable MapEvent<K, V> changed(@Nullable MapChange<K, V> change) {
+        return change == null ? null : new MapEvent.Changed<>(change);
+    }
+
+    @Override
+    @Deprecated
+    public Flux<Optional<MapChange<K, V>>> snapshotThenChanges() {
+        return watch().map(event ->
+                event instanceof MapEvent.Changed<K, V> changed ? Optional.of(changed.change()) : Optional.empty());
     }
 
     private Flux<MapChange<K, V>> read(Flux<StoreView.Change> changes) {

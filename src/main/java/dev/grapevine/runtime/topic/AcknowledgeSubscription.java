@@ -2,7 +2,6 @@ package dev.grapevine.runtime.topic;
 
 import dev.grapevine.runtime.support.DrainSubscription;
 import dev.grapevine.runtime.support.FeedbackDetector;
-import dev.grapevine.topic.AcknowledgeOptions;
 import dev.grapevine.topic.Acknowledgeable;
 import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Gap;
@@ -45,7 +44,7 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
     /** A delivery that has not been emitted yet, with its size if it is a large message. */
     private record Arrived<T>(Delivery<T> delivery, int largeBytes) {}
 
-    private final AcknowledgeOptions options;
+    private final SubscriberOptions options;
     private final long timeout;
     private final RetryBackoff backoff;
     private final long retention;
@@ -92,14 +91,14 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
         super(actual, delivery);
         this.timeouts = timeouts;
         this.nanos = timeouts.nanos();
-        this.options = subscriberOptions.acknowledge();
+        this.options = subscriberOptions;
         this.timeout = nanos(options.timeout());
         // Capped at half the range of a long, so that the time differences computed from them cannot overflow.
         this.backoff = new RetryBackoff(
-                Math.min(nanos(options.redeliveryDelay()), Long.MAX_VALUE / 2),
-                Math.min(nanos(subscriberOptions.maxRedeliveryDelay()), Long.MAX_VALUE / 2),
+                Math.min(nanos(options.minBackoff()), Long.MAX_VALUE / 2),
+                Math.min(nanos(options.maxBackoff()), Long.MAX_VALUE / 2),
                 nanos.getAsLong());
-        this.retention = nanos(options.retention());
+        this.retention = nanos(options.maxRetryTime());
         this.onGivenUp = onGivenUp;
         this.ending = ending;
         this.pacedTopic = pacedTopic;

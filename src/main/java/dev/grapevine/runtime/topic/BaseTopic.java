@@ -101,22 +101,26 @@ public interface BaseTopic<T> extends Topic<T> {
     }
 
     @Override
+    @Deprecated
     default Flux<Message<T>> messages(int buffer, Overflow overflow) {
         return with(options().withBuffer(buffer, overflow)).messages();
     }
 
     @Override
+    @Deprecated
     default Flux<Delivery<T>> deliveries(int buffer, Overflow overflow) {
         return with(options().withBuffer(buffer, overflow)).deliveries();
     }
 
     @Override
+    @Deprecated
     default Flux<Delivery<T>> deliveries(int buffer, Overflow overflow, UndecodableHandler handler) {
         return with(options().withBuffer(buffer, overflow).withUndecodable(handler))
                 .deliveries();
     }
 
     @Override
+    @Deprecated
     default Flux<Acknowledgeable<T>> acknowledgeable(AcknowledgeOptions acknowledge) {
         return with(options().withAcknowledge(acknowledge)).acknowledgeable();
     }

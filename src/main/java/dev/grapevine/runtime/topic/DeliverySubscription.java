@@ -7,7 +7,6 @@ import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.runtime.support.DecodingErrors;
 import dev.grapevine.runtime.support.DrainSubscription;
-import dev.grapevine.topic.AcknowledgeOptions;
 import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Message;
@@ -69,7 +68,7 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
             @Nullable ReplayReporter reporter) {
         super(actual, channel.delivery(options));
         this.channel = channel;
-        this.buffer = options.acknowledge().buffer();
+        this.buffer = options.buffer();
         this.showGaps = showGaps;
         UndecodableHandler custom = options.undecodable();
         this.undecodable = custom != null ? custom : (message, error) -> channel.logUndecodable(codec, message, error);
@@ -85,12 +84,12 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
     private DeliveryQueue openQueue(Priority priority) {
         return usesBacklog()
                 ? channel.backlog(priority).open(this, options)
-                : new DeliveryBuffer(buffer, options.acknowledge().overflow());
+                : new DeliveryBuffer(buffer, options.overflow());
     }
 
     /** Returns whether messages wait in the node's backlog rather than in the subscriber's own buffer. */
     boolean usesBacklog() {
-        return buffer == AcknowledgeOptions.SHARED_BACKLOG || options.stallTimeout() != null;
+        return buffer == SubscriberOptions.SHARED_BACKLOG || options.stallTimeout() != null;
     }
 
     boolean showsGaps() {

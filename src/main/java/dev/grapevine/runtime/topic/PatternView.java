@@ -1,5 +1,6 @@
 package dev.grapevine.runtime.topic;
 
+import dev.grapevine.header.Headers;
 import dev.grapevine.topic.Acknowledgeable;
 import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Envelope;
@@ -8,6 +9,7 @@ import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
 import dev.grapevine.topic.TopicPattern;
 import dev.grapevine.topic.Unhandled;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
@@ -33,6 +35,12 @@ public record PatternView<T>(Topic<T> topics) implements TopicPattern<T> {
     @Override
     public Flux<Unhandled<T>> handle(Function<? super Message<T>, ? extends Publisher<?>> handler) {
         return topics.handle(handler);
+    }
+
+    @Override
+    public Flux<Unhandled<T>> handleWithHeaders(
+            BiFunction<? super Message<T>, ? super Headers, ? extends Publisher<?>> handler) {
+        return topics.handleWithHeaders(handler);
     }
 
     @Override

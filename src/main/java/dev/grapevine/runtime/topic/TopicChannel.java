@@ -209,7 +209,7 @@ public final class TopicChannel<T> implements BaseTopic<T> {
 
     @Override
     public SubscriberOptions options() {
-        return SubscriberOptions.DEFAULT;
+        return SubscriberOptions.defaults();
     }
 
     public <V> Topic<V> view(Codec<V> format, SubscriberOptions options) {

@@ -103,7 +103,7 @@ public class GrapevineCacheAutoConfiguration {
     @Order(Ordered.HIGHEST_PRECEDENCE + 1)
     ApplicationRunner grapevineCachesReadiness(Grapevine grapevine, SharedCaches caches) {
         return arguments -> {
-            if (!Mocks.isMock(grapevine) && grapevine.currentFilling().isReady()) {
+            if (!Mocks.isMock(grapevine) && grapevine.initialSync().isReady()) {
                 caches.ready().block();
             }
         };

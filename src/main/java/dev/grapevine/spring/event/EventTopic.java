@@ -10,7 +10,6 @@ import dev.grapevine.observe.TraceSpan;
 import dev.grapevine.spring.GrapevineLifecycle;
 import dev.grapevine.spring.event.EventCounts.Outcome;
 import dev.grapevine.spring.support.Mocks;
-import dev.grapevine.topic.AcknowledgeOptions;
 import dev.grapevine.topic.Acknowledgeable;
 import dev.grapevine.topic.Envelope;
 import dev.grapevine.topic.Gap;
@@ -63,10 +62,8 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
     /** The time for which shutdown waits for listeners, as the node does for other subscribers. */
     private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(2);
 
-    private static final AcknowledgeOptions ONE_BY_ONE = AcknowledgeOptions.DEFAULT
-            .withMaxUnacknowledged(1)
-            .withTimeout(LISTENER_TIMEOUT)
-            .withRedelivery(Duration.ZERO, 1, Duration.ZERO);
+    private static final SubscriberOptions ONE_BY_ONE =
+            SubscriberOptions.defaults().withTimeout(LISTENER_TIMEOUT).withMaxAttempts(1);
 
     /** A listener invocation in progress. */
     private record Call(Thread thread, CountDownLatch done) {}
@@ -175,8 +172,8 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
         subscription.update(Disposables.disposed());
         running = true;
         subscription.update(opened.envelopes()
-                .with(SubscriberOptions.DEFAULT.withOwnMessages(echo))
-                .acknowledgeable(ONE_BY_ONE)
+                .with(ONE_BY_ONE.withOwnMessages(echo))
+                .acknowledgeable()
                 .doFinally(end -> reportAbandoned())
                 .subscribe(this::next));
     }

@@ -1,6 +1,6 @@
 package dev.grapevine.spring.handler;
 
-import dev.grapevine.request.Service;
+import dev.grapevine.request.RequestService;
 import java.lang.annotation.Documented;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
@@ -8,7 +8,7 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Marks a bean method as a responder of a {@link Service} whose requests and replies are JSON.
+ * Marks a bean method as a responder of a {@link RequestService} whose requests and replies are JSON.
  *
  * <pre>{@code
  * @GrapevineResponder("prices")
@@ -42,5 +42,5 @@ public @interface GrapevineResponder {
      *
      * @return a number from 1 to {@value dev.grapevine.request.Serving#MAX_CONCURRENCY}
      */
-    String concurrency() default "" + Service.DEFAULT_CONCURRENCY;
+    String concurrency() default "" + RequestService.DEFAULT_CONCURRENCY;
 }

@@ -3,7 +3,7 @@ package dev.grapevine.spring.handler;
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.queue.WorkQueue;
-import dev.grapevine.request.Service;
+import dev.grapevine.request.RequestService;
 import dev.grapevine.request.Serving;
 import dev.grapevine.spring.GrapevineJson;
 import java.lang.reflect.Type;
@@ -109,7 +109,7 @@ final class HandlerScanner {
             GrapevineResponder responder = (GrapevineResponder) method.annotation();
             String name = resolve(responder.value());
             int concurrency = concurrency(responder.concurrency());
-            Service<Object, Object> service = grapevine.service(name, values, replies);
+            RequestService<Object, Object> service = grapevine.service(name, values, replies);
             return new Handler(method, "service '" + name + "'", Mono.defer(() -> service.serve(concurrency, call)));
         } catch (IllegalArgumentException wrong) {
             throw method.invalid(String.valueOf(wrong.getMessage()), wrong);

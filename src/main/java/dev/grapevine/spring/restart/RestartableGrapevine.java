@@ -15,6 +15,7 @@ import dev.grapevine.queue.QueueOptions;
 import dev.grapevine.queue.QueueStats;
 import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.replicated.Comparison;
+import dev.grapevine.replicated.InitialSync;
 import dev.grapevine.replicated.KeyedCounters;
 import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.replicated.Presence;
@@ -76,6 +77,12 @@ public final class RestartableGrapevine implements Grapevine {
     }
 
     @Override
+    public InitialSync initialSync() {
+        return node.initialSync();
+    }
+
+    @Override
+    @Deprecated
     public Filling currentFilling() {
         return node.currentFilling();
     }
@@ -103,6 +110,11 @@ public final class RestartableGrapevine implements Grapevine {
     @Override
     public Mono<Void> stop() {
         return node.stop();
+    }
+
+    @Override
+    public void close() {
+        node.close();
     }
 
     @Override
@@ -229,6 +241,7 @@ public final class RestartableGrapevine implements Grapevine {
     }
 
     @Override
+    @SuppressWarnings("deprecation") // the released return type
     public <Q, R> Service<Q, R> service(String name, Codec<Q> requests, Codec<R> replies) {
         return new RestartableService<>(new NodeScoped<>(() -> node, now -> now.service(name, requests, replies)));
     }

@@ -1,6 +1,7 @@
 package dev.grapevine.spring.restart;
 
 import dev.grapevine.replicated.MapChange;
+import dev.grapevine.replicated.MapEvent;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.replicated.ReplicatedMap;
 import java.time.Duration;
@@ -116,6 +117,12 @@ final class RestartableMap<K, V> extends RestartableType<ReplicatedMap<K, V>> im
     }
 
     @Override
+    public Flux<MapEvent<K, V>> watch() {
+        return type.stream(ReplicatedMap::watch);
+    }
+
+    @Override
+    @Deprecated
     public Flux<Optional<MapChange<K, V>>> snapshotThenChanges() {
         return type.stream(ReplicatedMap::snapshotThenChanges);
     }

@@ -1,5 +1,6 @@
 package dev.grapevine.spring.restart;
 
+import dev.grapevine.header.Headers;
 import dev.grapevine.topic.Acknowledgeable;
 import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Envelope;
@@ -7,6 +8,7 @@ import dev.grapevine.topic.Message;
 import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.TopicPattern;
 import dev.grapevine.topic.Unhandled;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
@@ -32,6 +34,12 @@ record RestartablePattern<T>(NodeScoped<TopicPattern<T>> topics) implements Topi
     @Override
     public Flux<Unhandled<T>> handle(Function<? super Message<T>, ? extends Publisher<?>> handler) {
         return topics.stream(now -> now.handle(handler));
+    }
+
+    @Override
+    public Flux<Unhandled<T>> handleWithHeaders(
+            BiFunction<? super Message<T>, ? super Headers, ? extends Publisher<?>> handler) {
+        return topics.stream(now -> now.handleWithHeaders(handler));
     }
 
     @Override

@@ -14,6 +14,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** A service that forwards to the application's current node. */
+@SuppressWarnings("deprecation") // Grapevine.service returns the deprecated subtype
 record RestartableService<Q, R>(NodeScoped<Service<Q, R>> service) implements Service<Q, R> {
 
     @Override

@@ -15,6 +15,7 @@ import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
 import dev.grapevine.topic.UndecodableHandler;
 import dev.grapevine.topic.Unhandled;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.reactivestreams.Publisher;
@@ -56,6 +57,12 @@ record RestartableTopic<T>(NodeScoped<Topic<T>> topic) implements Topic<T> {
     }
 
     @Override
+    public Flux<Unhandled<T>> handleWithHeaders(
+            BiFunction<? super Message<T>, ? super Headers, ? extends Publisher<?>> handler) {
+        return topic.stream(now -> now.handleWithHeaders(handler));
+    }
+
+    @Override
     public Topic<T> with(SubscriberOptions options) {
         return new RestartableTopic<>(topic.then(now -> now.with(options)));
     }
@@ -91,6 +98,7 @@ record RestartableTopic<T>(NodeScoped<Topic<T>> topic) implements Topic<T> {
     }
 
     @Override
+    @Deprecated
     public Flux<Message<T>> messages(int buffer, Overflow overflow) {
         return topic.stream(now -> now.messages(buffer, overflow));
     }
@@ -101,11 +109,13 @@ record RestartableTopic<T>(NodeScoped<Topic<T>> topic) implements Topic<T> {
     }
 
     @Override
+    @Deprecated
     public Flux<Delivery<T>> deliveries(int buffer, Overflow overflow) {
         return topic.stream(now -> now.deliveries(buffer, overflow));
     }
 
     @Override
+    @Deprecated
     public Flux<Delivery<T>> deliveries(int buffer, Overflow overflow, UndecodableHandler handler) {
         return topic.stream(now -> now.deliveries(buffer, overflow, handler));
     }
@@ -116,6 +126,7 @@ record RestartableTopic<T>(NodeScoped<Topic<T>> topic) implements Topic<T> {
     }
 
     @Override
+    @Deprecated
     public Flux<Acknowledgeable<T>> acknowledgeable(AcknowledgeOptions options) {
         return topic.stream(now -> now.acknowledgeable(options));
     }

@@ -56,7 +56,7 @@ public class GrapevineSliceAutoConfiguration {
         @Bean(initMethod = "start", destroyMethod = "stop")
         @ConditionalOnMissingBean
         BrowserStreams grapevineBrowserStreams(Grapevine grapevine) {
-            return new BrowserStreams(grapevine, GrapevineStreamsProperties.DEFAULT, thread, null);
+            return new BrowserStreams(grapevine, GrapevineStreamsProperties.defaults(), thread, null);
         }
     }
 }

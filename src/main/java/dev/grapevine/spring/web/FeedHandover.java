@@ -4,7 +4,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.membership.Member;
 import dev.grapevine.request.CallOptions;
-import dev.grapevine.request.Service;
+import dev.grapevine.request.RequestService;
 import dev.grapevine.request.Serving;
 import java.time.Duration;
 import java.util.Comparator;
@@ -49,7 +49,7 @@ final class FeedHandover {
     private static final Duration REPAIR_DELAY = Duration.ofMillis(200);
 
     private final Grapevine grapevine;
-    private final Service<byte[], byte[]> service;
+    private final RequestService<byte[], byte[]> service;
     private final Scheduler scheduler;
 
     FeedHandover(Grapevine grapevine, Scheduler scheduler) {

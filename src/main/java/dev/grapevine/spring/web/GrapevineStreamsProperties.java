@@ -22,7 +22,12 @@ public record GrapevineStreamsProperties(
         @DefaultValue("32MB") DataSize bufferSize,
         @DefaultValue("50000") int maxClients) {
 
-    /** The default settings. */
+    /**
+     * The default settings.
+     *
+     * @deprecated use {@link #defaults()}
+     */
+    @Deprecated(since = "0.4.0")
     public static final GrapevineStreamsProperties DEFAULT = new GrapevineStreamsProperties(
             Duration.ofSeconds(15), Duration.ofSeconds(2), Duration.ofMinutes(5), DataSize.ofMegabytes(32), 50_000);
 
@@ -41,6 +46,11 @@ public record GrapevineStreamsProperties(
         check(retry.toMillis() >= 100, "retry", "at least 100ms", retry.toMillis() + "ms");
         check(bufferSize.toKilobytes() >= 64, "buffer-size", "at least 64KB", bufferSize);
         check(maxClients >= 1, "max-clients", "at least 1", maxClients);
+    }
+
+    /** {@return the default settings} */
+    public static GrapevineStreamsProperties defaults() {
+        return DEFAULT;
     }
 
     private static void check(boolean isValid, String name, String range, Object value) {

@@ -7,7 +7,7 @@ import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.request.CallOptions;
-import dev.grapevine.request.Service;
+import dev.grapevine.request.RequestService;
 import dev.grapevine.request.Serving;
 import java.time.Duration;
 import java.util.Comparator;
@@ -47,7 +47,7 @@ final class KeyLookup {
         this.scheduler = scheduler;
     }
 
-    private Service<byte[], byte[]> service() {
+    private RequestService<byte[], byte[]> service() {
         return grapevine.service(SERVICE, Codecs.byteArray(), Codecs.byteArray());
     }
 
@@ -85,7 +85,7 @@ final class KeyLookup {
      */
     Mono<Optional<String>> find(Request request, Origin publisher) {
         return Mono.defer(() -> {
-                    Service<byte[], byte[]> service = service();
+                    RequestService<byte[], byte[]> service = service();
                     byte[] encoded = HandoverFormat.encode(request);
                     return Flux.fromIterable(peers(service, publisher))
                             .concatMap(
@@ -109,7 +109,7 @@ final class KeyLookup {
     }
 
     /** The publisher first, and then the youngest, which most likely have its version. */
-    private List<Member> peers(Service<?, ?> service, Origin publisher) {
+    private List<Member> peers(RequestService<?, ?> service, Origin publisher) {
         return service.responders().stream()
                 .filter(peer -> !peer.origin().equals(grapevine.self().origin()))
                 .sorted(Comparator.comparing((Member peer) -> !peer.origin().equals(publisher))

@@ -1,6 +1,6 @@
 package dev.grapevine.spring.web;
 
-import dev.grapevine.replicated.MapChange;
+import dev.grapevine.replicated.MapEvent;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.spring.web.StreamEvent.Kind;
 import java.nio.ByteBuffer;
@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -84,7 +83,7 @@ final class MapSource<K, V, T> implements BrowserStream.Source<T> {
         Sinks.Empty<Void> stopped = Sinks.empty();
         return Flux.defer(() -> {
                     Page<R> page = new Page<>(last);
-                    return map.snapshotThenChanges()
+                    return map.watch()
                             .doOnComplete(stopped::tryEmitEmpty)
                             .takeUntilOther(page.outdated.asMono().then(Mono.delay(SNAPSHOT_DELAY, host.scheduler())))
                             .concatMapIterable(page::apply, 1)
@@ -124,13 +123,13 @@ final class MapSource<K, V, T> implements BrowserStream.Source<T> {
             this.last = last;
         }
 
-        List<StreamEvent<R>> apply(Optional<MapChange<K, V>> change) {
-            if (change.isEmpty()) {
+        List<StreamEvent<R>> apply(MapEvent<K, V> event) {
+            if (!(event instanceof MapEvent.Changed<K, V> changed)) {
                 return List.of(signal(Kind.SYNCED));
             }
-            K key = change.get().key();
+            K key = changed.change().key();
             try {
-                return message(update(new MapEntry<>(key, change.get().value())));
+                return message(update(new MapEntry<>(key, changed.change().value())));
             } catch (Throwable error) { // also a LinkageError, or a checked exception of Kotlin
                 host.counts().failed(error);
                 host.counts().reset(ResetReason.GAP);

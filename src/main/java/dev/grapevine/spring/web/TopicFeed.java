@@ -63,7 +63,7 @@ final class TopicFeed<T> {
     TopicFeed(FeedRegistry.Source<T> source, ReplayBuffer<T> buffer, Host host) {
         // The default options, since a cursor needs every message.
         this.topic = source.topic()
-                .with(SubscriberOptions.DEFAULT)
+                .with(SubscriberOptions.defaults())
                 .withCodec(Codecs.bytes())
                 .envelopes();
         this.source = source;

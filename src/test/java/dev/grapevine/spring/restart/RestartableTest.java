@@ -16,6 +16,7 @@ import dev.grapevine.replicated.ReplicatedFlag;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.replicated.ReplicatedRegister;
 import dev.grapevine.replicated.ReplicatedSet;
+import dev.grapevine.request.RequestService;
 import dev.grapevine.request.Service;
 import dev.grapevine.topic.Start;
 import dev.grapevine.topic.SubscriberOptions;
@@ -42,6 +43,7 @@ class RestartableTest {
             Map.entry(Grapevine.class, RestartableGrapevine.class),
             Map.entry(Topic.class, RestartableTopic.class),
             Map.entry(TopicPattern.class, RestartablePattern.class),
+            Map.entry(RequestService.class, RestartableService.class),
             Map.entry(Service.class, RestartableService.class),
             Map.entry(WorkQueue.class, RestartableQueue.class),
             Map.entry(ReplicatedMap.class, RestartableMap.class),

@@ -20,7 +20,7 @@ class PartitionSwitch implements GrapevineBuilderCustomizer {
     @Override
     public void customize(GrapevineBuilder builder) {
         transport =
-                new PartitionableTransport(RSocketTransport.create(LinkLimits.DEFAULT, "live", true, DemoTls.get()));
+                new PartitionableTransport(RSocketTransport.create(LinkLimits.defaults(), "live", true, DemoTls.get()));
         builder.transport(transport);
     }
 

@@ -1,0 +1,102 @@
+package dev.grapevine.replicated;
+
+import dev.grapevine.protocol.step.Filling;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The progress of a node's initial sync: the transfer of the replicated state that its peers held when it joined.
+ * Immutable.
+ */
+public final class InitialSync {
+
+    /** A stage of the initial sync. */
+    public enum Stage {
+        /** The node has not joined, has not found a peer yet, or is refused by its cluster. */
+        SEEKING,
+        /** The node has found peers, and is comparing and fetching their state. */
+        SYNCING,
+        /** The node has received everything that a peer held, or there were no peers. */
+        COMPLETE,
+        /** The sync exceeded its timeout. The missing data continues to arrive in the background. */
+        TIMED_OUT
+    }
+
+    private final Filling progress;
+
+    private InitialSync(Filling progress) {
+        this.progress = Objects.requireNonNull(progress, "progress");
+    }
+
+    /**
+     * Converts the form that the Actuator endpoint and the deprecated methods report.
+     *
+     * @param progress the progress
+     * @return the same progress
+     */
+    public static InitialSync from(Filling progress) {
+        return new InitialSync(progress);
+    }
+
+    /** {@return the current stage} */
+    public Stage stage() {
+        return switch (progress.stage()) {
+            case SEEKING -> Stage.SEEKING;
+            case FILLING -> Stage.SYNCING;
+            case FILLED -> Stage.COMPLETE;
+            case TIMED_OUT -> Stage.TIMED_OUT;
+        };
+    }
+
+    /** {@return whether the node is ready, because the sync has completed or timed out} */
+    public boolean isReady() {
+        return progress.isReady();
+    }
+
+    /**
+     * Describes what is outstanding, for display only.
+     *
+     * @return at most {@value Filling#MAX_MISSING} store names, members whose store list or member list has not arrived,
+     *     or {@link #refusals()}
+     */
+    public List<String> missing() {
+        return progress.missing();
+    }
+
+    /** {@return the number of entries received so far for the missing stores} */
+    public long entries() {
+        return progress.entries();
+    }
+
+    /** {@return the number of entries that the missing stores have at their source peers, or 0 if it is unknown} */
+    public long expected() {
+        return progress.expected();
+    }
+
+    /**
+     * Returns the reasons why the node stays unready if its cluster refuses it.
+     *
+     * @return the address and reason of each refusal, or else each linked peer that is refused, for display only; empty
+     *     if no refusal delays readiness
+     */
+    public List<String> refusals() {
+        return progress.refusals();
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof InitialSync sync && progress.equals(sync.progress);
+    }
+
+    @Override
+    public int hashCode() {
+        return progress.hashCode();
+    }
+
+    @Override
+    public String toString() {
+        return "InitialSync[stage=" + stage() + ", missing=" + missing() + ", entries=" + entries() + ", expected="
+                + expected() + "]";
+    }
+}
