@@ -10,10 +10,14 @@ import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.domain.JavaType;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -59,6 +63,32 @@ class PublicApiTest {
                                 .as("%s is marked as internal", name)
                                 .isEqualTo(!listed.contains(name));
                     });
+        }
+    }
+
+    @Test
+    void theJavadocOverviewLinksToExactlyThePublicTypes() throws Exception {
+        Set<String> listed = listed();
+        List<String> types = new ClassFileImporter()
+                .withImportOption(location -> !location.contains("/test-classes/")).importPackages(ROOT).stream()
+                        .filter(type -> type.isTopLevelClass() && isListed(type, listed) && isVisible(type))
+                        .map(JavaClass::getName)
+                        .filter(name -> !isMarkedInternal(name))
+                        .toList();
+
+        Stream<String> linked = Pattern.compile("\\{@link ([\\w.]+)}")
+                .matcher(Files.readString(Path.of("src/main/javadoc/overview.html")))
+                .results()
+                .map(link -> link.group(1));
+        assertThat(linked.distinct()).containsExactlyInAnyOrderElementsOf(types);
+    }
+
+    private static boolean isMarkedInternal(String type) {
+        try {
+            return Files.readString(Path.of("src/main/java", type.replace('.', '/') + ".java"))
+                    .contains("* Internal, not API");
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

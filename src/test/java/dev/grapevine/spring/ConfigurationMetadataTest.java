@@ -39,6 +39,7 @@ class ConfigurationMetadataTest {
                         "grapevine.maps.max-entry",
                         "grapevine.maps.ready-timeout",
                         "grapevine.maps.hand-over-timeout",
+                        "grapevine.max-peers",
                         "grapevine.state.budget",
                         "grapevine.backup.path",
                         "grapevine.storage.path",

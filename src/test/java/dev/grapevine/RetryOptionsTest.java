@@ -1,0 +1,98 @@
+package dev.grapevine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import dev.grapevine.codec.Codecs;
+import dev.grapevine.queue.QueueOptions;
+import dev.grapevine.simulation.SimulatedCluster;
+import dev.grapevine.topic.AcknowledgeOptions;
+import dev.grapevine.topic.Overflow;
+import dev.grapevine.topic.SubscriberOptions;
+import dev.grapevine.topic.Topic;
+import dev.grapevine.topic.Unhandled;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+@NullMarked
+class RetryOptionsTest {
+
+    private static final Duration SECOND = Duration.ofSeconds(1);
+    private static final Duration MINUTE = Duration.ofMinutes(1);
+    private static final Duration HOUR = Duration.ofHours(1);
+
+    private final SubscriberOptions defaults = SubscriberOptions.defaults();
+
+    @Test
+    void theOrderOfTheCallsDoesNotMatter() {
+        SubscriberOptions options =
+                defaults.withBackoff(SECOND, MINUTE).withMaxAttempts(3).withMaxRetryTime(HOUR);
+
+        assertThat(options)
+                .isEqualTo(defaults.withMaxRetryTime(HOUR).withMaxAttempts(3).withBackoff(SECOND, MINUTE))
+                .isEqualTo(defaults.withBackoff(HOUR, HOUR)
+                        .withMaxRetryTime(HOUR)
+                        .withBackoff(SECOND, MINUTE)
+                        .withMaxAttempts(3))
+                .returns(SECOND, SubscriberOptions::minBackoff)
+                .returns(MINUTE, SubscriberOptions::maxBackoff)
+                .returns(3, SubscriberOptions::maxAttempts)
+                .returns(HOUR, SubscriberOptions::maxRetryTime);
+    }
+
+    @Test
+    @SuppressWarnings("deprecation")
+    void thePreferredMethodsExpressEveryDeprecatedOption() {
+        AcknowledgeOptions old = new AcknowledgeOptions(7, Overflow.ERROR, 5, MINUTE, SECOND, 3, HOUR);
+
+        assertThat(defaults.withBuffer(7, Overflow.ERROR)
+                        .withMaxUnacknowledged(5)
+                        .withTimeout(MINUTE)
+                        .withBackoff(SECOND, SECOND)
+                        .withMaxAttempts(3)
+                        .withMaxRetryTime(HOUR))
+                .isEqualTo(defaults.withAcknowledge(old));
+        assertThat(defaults.withBackoff(SECOND, MINUTE).withMaxAttempts(3))
+                .isEqualTo(defaults.withRedelivery(SECOND, MINUTE, 3));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"PT-1S, PT1S, 1", "PT2S, PT1S, 1", "PT0S, PT0S, 0"})
+    void topicsAndQueuesRejectTheSameValuesWithTheSameMessage(Duration min, Duration max, int attempts) {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> QueueOptions.defaults().withBackoff(min, max).withMaxAttempts(attempts))
+                .satisfies(ofQueue -> assertThatIllegalArgumentException()
+                        .isThrownBy(() -> defaults.withBackoff(min, max).withMaxAttempts(attempts))
+                        .withMessage(ofQueue.getMessage()));
+    }
+
+    @Test
+    void aNegativeRetryTimeIsRejected() {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> defaults.withMaxRetryTime(SECOND.negated()))
+                .withMessageContaining("maxRetryTime");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3, PT1H, 3", "100, PT0S, 1", "100, PT4M30S, 5", "20, PT1H, 20"})
+    void aMessageIsGivenUpAtWhicheverLimitComesFirst(int maxAttempts, Duration maxRetryTime, int expected) {
+        SimulatedCluster cluster = SimulatedCluster.builder().members(1).start();
+        cluster.awaitMembership(MINUTE);
+        Topic<String> topic = cluster.node(0).topic("t", Codecs.utf8());
+        AtomicInteger attempts = new AtomicInteger();
+        Flux<Unhandled<String>> givenUp = topic.with(defaults.withBackoff(MINUTE, MINUTE)
+                        .withMaxAttempts(maxAttempts)
+                        .withMaxRetryTime(maxRetryTime))
+                .handle(message -> Mono.error(new IllegalStateException("attempt " + attempts.incrementAndGet())));
+
+        cluster.await(givenUp.next().and(topic.publish("x")), HOUR);
+
+        assertThat(attempts).hasValue(expected);
+    }
+}
