@@ -59,7 +59,7 @@ class CloseTest {
         }
 
         assertThat(node.currentState()).isEqualTo(JoinState.STOPPED);
-        new ServerSocket(node.self().address().port(), 1, InetAddress.getByName("127.0.0.1")).close();
+        new ServerSocket(node.self().address().port(), 1, InetAddress.getLoopbackAddress()).close();
         assertThatCode(node::close).doesNotThrowAnyException();
     }
 

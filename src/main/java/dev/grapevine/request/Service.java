@@ -11,6 +11,9 @@ package dev.grapevine.request;
 @Deprecated(since = "0.4.0")
 public interface Service<Q, R> extends RequestService<Q, R> {
 
+    /** The same as {@link RequestService#DEFAULT_CONCURRENCY}. */
+    int DEFAULT_CONCURRENCY = RequestService.DEFAULT_CONCURRENCY;
+
     @Override
     Service<Q, R> with(CallOptions options);
 }
