@@ -27,6 +27,7 @@
 
   <modules>
     <module>..</module>
+    <module>basics</module>
     <module>live</module>
     <module>shop</module>
   </modules>
