@@ -1488,6 +1488,29 @@
       </build>
     </profile>
     <profile>
+      <!-- mvn -Prun-basics -Dexample=Topics: one example of samples/basics. -->
+      <id>run-basics</id>
+      <properties>
+        <example>Gossip</example>
+      </properties>
+      <build>
+        <defaultGoal>invoker:run@run-sample</defaultGoal>
+        <plugins>
+          <plugin>
+            <artifactId>maven-invoker-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>run-sample</id>
+                <configuration>
+                  <goals>--quiet,--projects=basics,--also-make,compile,-Dexample=${example}</goals>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!-- Before JDK 25, doclint asks a record's compact constructor to repeat the record's own @param tags. -->
       <id>before-jdk-25</id>
       <activation>
