@@ -123,7 +123,7 @@ class KubernetesGuideTest {
     void theStatefulSetHasThePodOfTheDeploymentExceptForItsStorage() {
         JsonNode deployment = named("Deployment", "orders").at("/spec");
         JsonNode pod = STATEFUL_SET.at("/spec/template").deepCopy();
-        pod.withObject("/spec").put("terminationGracePeriodSeconds", 95).remove("securityContext");
+        pod.withObject("/spec").remove("securityContext");
         pod.withObject("/spec/containers/0").remove("env");
         pod.withArray("/spec/containers/0/volumeMounts").remove(1);
         pod.withObject("/spec/containers/0/startupProbe").put("failureThreshold", 60);
