@@ -39,12 +39,22 @@ final class Recording {
         return name.replaceAll("[,`]", "");
     }
 
-    List<Double> rounds(String figure, String system) {
+    /** The systems that have this figure, in the order in which they ran. */
+    List<String> systems(String figure) {
+        return rows.keySet().stream()
+                .filter(names -> names.get(0).equals(figure))
+                .map(names -> names.get(1))
+                .toList();
+    }
+
+    Samples rounds(String figure, String system) {
         List<Double> rounds = rows.get(List.of(figure, system));
         if (rounds == null) {
             throw new IllegalArgumentException("The recording has no '" + figure + "' for " + system);
         }
-        return rounds;
+        Samples samples = new Samples();
+        rounds.forEach(samples::add);
+        return samples;
     }
 
     /** Replaces the file that {@code --record} names. Does nothing without that argument. */

@@ -24,7 +24,6 @@ public final class StreamBenchmark {
     private final int rate;
     private final int rounds;
     private final List<String> options;
-    private final Recording recording = new Recording();
     private long peakDirect;
 
     private StreamBenchmark(Arguments arguments) {
@@ -32,18 +31,18 @@ public final class StreamBenchmark {
         stalledCount = arguments.number("stalled", 1_000);
         rate = arguments.number("rate", 1);
         rounds = arguments.number("rounds", 5);
-        String profile = arguments.text("profile", "");
-        options = profile.isEmpty()
+        String recording = arguments.text("profile", "");
+        options = recording.isEmpty()
                 ? List.of()
-                : List.of("-XX:StartFlightRecording=settings=profile,filename=" + profile);
+                : List.of("-XX:StartFlightRecording=settings=profile,filename=" + recording);
     }
 
     /**
      * Prints the tables.
      *
      * @param args {@code --parts}, {@code --clients}, {@code --stalled} clients, {@code --rate} in messages per second, {@code --rounds},
-     *     {@code --record} with a file for the {@link Recording}, and {@code --profile} with a file for a flight recording of the part {@code delivery}
-     * @throws Exception if a process fails, or a client gets a reset or does not get each message once
+     *     and {@code --profile} with a file for a flight recording of the part {@code delivery}
+     * @throws Exception if a process fails, or a client gets a reset without a crash or does not get each message once
      */
     public static void main(String[] args) throws Exception {
         Arguments arguments = new Arguments(args);
@@ -59,7 +58,6 @@ public final class StreamBenchmark {
                 }
             }
         }
-        benchmark.recording.write(arguments);
     }
 
     /** The figures of one endpoint, a value for each round. */
@@ -81,12 +79,7 @@ public final class StreamBenchmark {
             }
         }
         System.out.println("| Delivery | p50, ms | p99, ms | CPU µs per event |\n|---|---|---|---|");
-        for (Delivery each : endpoints) {
-            row(each.path, each.p50.cell(0), each.p99.cell(0), each.cpu.cell(0));
-            recording.add("p50 ms", each.path, each.p50.values());
-            recording.add("p99 ms", each.path, each.p99.values());
-            recording.add("CPU µs per event", each.path, each.cpu.values());
-        }
+        endpoints.forEach(each -> row(each.path, each.p50.cell(0), each.p99.cell(0), each.cpu.cell(0)));
     }
 
     private void deliver(StreamCluster cluster, Host host, Delivery figures) throws IOException, InterruptedException {
@@ -97,7 +90,7 @@ public final class StreamBenchmark {
         int first = cluster.published();
         long cpu = host.processorNanos();
         ticks().take(10L * rate).doOnNext(tick -> cluster.publish(1)).blockLast();
-        verify(clients, first, cluster.published());
+        verify(clients, first, cluster.published(), 0);
         figures.cpu.add((host.processorNanos() - cpu) / 1e3 / clientCount / (cluster.published() - first));
         figures.p50.add(millis.median());
         figures.p99.add(millis.quantile(0.99));
@@ -136,9 +129,8 @@ public final class StreamBenchmark {
         publishing.dispose();
         System.out.println("| Reconnect of all | Connected, s | Caught up, s |\n|---|---|---|");
         row("/prices", connected.cell(1), caughtUp.cell(1));
-        recording.add("s until connected", "/prices", connected.values());
-        recording.add("s until caught up", "/prices", caughtUp.values());
-        System.out.println(verify(clients, 0, cluster.published()));
+        // Each crash may reset every client once, since the killed member could have published.
+        System.out.println(verify(clients, 0, cluster.published(), rounds * clientCount));
     }
 
     /** Waits until every client has a message that is at most a second older than the newest. */
@@ -153,7 +145,8 @@ public final class StreamBenchmark {
         throw new IllegalStateException("The instance does not keep up with " + rate + " msg/s; lower --rate");
     }
 
-    private static String verify(List<StreamClient> clients, int from, int to) throws InterruptedException {
+    private static String verify(List<StreamClient> clients, int from, int to, int allowedResets)
+            throws InterruptedException {
         StreamCluster.await(clients, client -> client.has(to - 1));
         int missing = clients.stream().mapToInt(each -> each.missing(from, to)).sum();
         int repeats = clients.stream().mapToInt(StreamClient::repeats).sum();
@@ -166,7 +159,7 @@ public final class StreamBenchmark {
                 missing,
                 repeats,
                 resets);
-        if (missing + repeats + resets > 0) {
+        if (missing + repeats > 0 || resets > allowedResets) {
             throw new IllegalStateException(account);
         }
         return account;
