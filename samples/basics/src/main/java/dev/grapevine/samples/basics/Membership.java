@@ -3,7 +3,6 @@ package dev.grapevine.samples.basics;
 import dev.grapevine.Grapevine;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
-import dev.grapevine.membership.MembershipEvent.Type;
 import java.util.Map;
 import reactor.core.publisher.Flux;
 
@@ -28,7 +27,7 @@ public final class Membership {
             }
 
             // Closing a node announces its departure. A member that crashes is reported as DIED instead.
-            events.any(event -> event.type() == Type.LEFT).block();
+            events.any(event -> event.type() == MembershipEvent.Type.LEFT).block();
         }
     }
 
