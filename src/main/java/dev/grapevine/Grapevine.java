@@ -157,7 +157,7 @@ public interface Grapevine extends AutoCloseable {
      * Stops the node: {@linkplain GrapevineBuilder#drainTimeout drains} its requests and jobs, leaves the cluster, hands
      * over any writes made since leaving, completes all streams, and releases the port and threads. This method is idempotent.
      *
-     * <p>Stopping usually takes milliseconds; see {@code docs/operations/operations.md#shutdown-time} for the upper
+     * <p>Stopping usually takes milliseconds; see {@code docs/operations/shutdown.md#shutdown-time} for the upper
      * bounds.
      *
      * @return a {@code Mono} that completes when all resources are released. One of this node's own subscribers may
@@ -367,7 +367,7 @@ public interface Grapevine extends AutoCloseable {
      * received, so an answer never precedes its question.
      *
      * <p>All members must open the topic as causal. A causal topic supports neither critical messages nor
-     * {@linkplain Topic#from replay of retained messages}. See {@code docs/guide/topics.md#causal-order} for the cost.
+     * {@linkplain Topic#from replay of retained messages}. See {@code docs/reference/topics.md#causal-topics} for the cost.
      *
      * @param name the topic name, 1 to 128 characters
      * @param codec the codec for the values

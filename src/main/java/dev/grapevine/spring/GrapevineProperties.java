@@ -20,7 +20,7 @@ import org.springframework.boot.context.properties.source.InvalidConfigurationPr
 import org.springframework.util.unit.DataSize;
 
 /**
- * Configuration properties of the application's node, as listed in {@code docs/spring/boot.md#properties}.
+ * Configuration properties of the application's node, as listed in {@code docs/reference/properties.md}.
  *
  * @param enabled Whether to create a Grapevine node.
  * @param cluster Cluster name. Only instances with the same name connect. Defaults to spring.application.name.

@@ -8,7 +8,7 @@ import reactor.core.scheduler.Scheduler;
 /**
  * Options for the subscriptions of a topic: {@code topic.with(SubscriberOptions.defaults().withStart(Start.RETAINED))}.
  *
- * <p>A duration longer than about 146 years is treated as infinite. See {@code docs/guide/topics.md#other-ways-to-subscribe}
+ * <p>A duration longer than about 146 years is treated as infinite. See {@code docs/reference/topics.md#subscriber-options}
  * for a table of all options and their defaults.
  *
  * @param start the start position; default {@link Start#NOW}

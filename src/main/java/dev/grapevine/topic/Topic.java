@@ -43,7 +43,7 @@ public interface Topic<T> {
      *
      * <p>The returned {@code Mono} completes when the local node has accepted the message; it does not confirm
      * delivery. If the send buffers have capacity, it completes immediately. Under backpressure, it completes later and
-     * on another thread; {@code docs/guide/topics.md#publish} lists the cases. A subscriber
+     * on another thread; {@code docs/reference/topics.md#completion-of-publish} lists the cases. A subscriber
      * {@linkplain SubscriberOptions#withBackpressure with backpressure} also delays completion until it has capacity.
      *
      * <p>Values are published in call order, except that a value of at most 48 KiB may overtake larger ones that are
@@ -196,7 +196,7 @@ public interface Topic<T> {
      *
      * <p>{@link reactor.core.scheduler.Schedulers#immediate()} calls subscribers on the node's event loop. This is the
      * fastest option, but a subscriber that takes more than a few microseconds stalls the whole node. See
-     * {@code docs/guide/topics.md#threads}.
+     * {@code docs/reference/topics.md#threads}.
      *
      * @param scheduler the scheduler. The node neither disposes it nor waits for it on shutdown. If it rejects a task,
      *     the subscription fails with {@link IllegalStateException}; if it drops a task, no error is signalled

@@ -14,7 +14,7 @@ import reactor.core.publisher.Flux;
  * }</pre>
  *
  * <p>Each matching topic keeps the guarantees of {@link Topic}, and each {@link Message} and {@link Gap} names its
- * topic. A gap that may concern any of the topics is open-ended and names the pattern. See {@code docs/guide/patterns.md}.
+ * topic. A gap that may concern any of the topics is open-ended and names the pattern. See {@code docs/guide/patterns-and-headers.md}.
  *
  * <p>Applications should not implement this interface: later releases may add methods to it.
  *

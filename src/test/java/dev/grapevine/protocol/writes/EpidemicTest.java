@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * The cores spread a rumor as the published algorithms do: within 3 standard errors of what an independent simulation of these
- * gave. {@code EpidemicBenchmark} does the same with more runs and members; see {@code docs/benchmarks.md#rumors}.
+ * gave. {@code EpidemicBenchmark} does the same with more runs and members; see {@code docs/benchmarks/cluster.md#rumors}.
  */
 class EpidemicTest {
 
