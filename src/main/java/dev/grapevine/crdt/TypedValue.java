@@ -1,7 +1,8 @@
 package dev.grapevine.crdt;
 
 import dev.grapevine.bytes.Bytes;
-import java.io.ByteArrayOutputStream;
+import dev.grapevine.internal.Varints;
+import java.util.Arrays;
 
 /**
  * A value of a typed store, consisting of its data type, its time to live and its content. All of it is encoded in the
@@ -57,18 +58,13 @@ public record TypedValue(int type, boolean isPresence, long timeToLive, Bytes co
 
     /** Encodes this value for {@link #read(Bytes)}. */
     public Bytes toBytes() {
-        ByteArrayOutputStream out = new ByteArrayOutputStream(12 + content.length());
-        out.write(type);
-        out.write((timeToLive == FOR_EVER ? 0 : EXPIRES) | (isPresence ? PRESENCE : 0));
-        if (timeToLive != FOR_EVER) {
-            long rest = timeToLive;
-            for (; rest > 0x7f; rest >>>= 7) {
-                out.write((int) (rest & 0x7f) | 0x80);
-            }
-            out.write((int) rest);
-        }
-        out.writeBytes(content.toArray());
-        return Bytes.wrap(out.toByteArray());
+        byte[] head = new byte[12];
+        head[0] = (byte) type;
+        head[1] = (byte) ((timeToLive == FOR_EVER ? 0 : EXPIRES) | (isPresence ? PRESENCE : 0));
+        int length = timeToLive == FOR_EVER ? 2 : Varints.write(head, 2, timeToLive);
+        byte[] encoded = Arrays.copyOf(head, length + content.length());
+        content.copyTo(encoded, length);
+        return Bytes.wrap(encoded);
     }
 
     /**

@@ -1,5 +1,7 @@
 package dev.grapevine.protocol;
 
+import static dev.grapevine.internal.Arguments.check;
+
 import dev.grapevine.protocol.antientropy.AntiEntropySettings;
 import dev.grapevine.protocol.dissemination.DisseminationSettings;
 import dev.grapevine.protocol.membership.MembershipSettings;
@@ -58,12 +60,6 @@ public record NodeSettings(
                 overlay.retryMax().compareTo(overlay.retryMin()) >= 0,
                 "retryMax must be at least retryMin (" + overlay.retryMin() + ")",
                 overlay.retryMax());
-    }
-
-    private static void check(boolean fits, String rule, Object value) {
-        if (!fits) {
-            throw new IllegalArgumentException(rule + ", but was " + value);
-        }
     }
 
     /**

@@ -1,5 +1,7 @@
 package dev.grapevine.queue;
 
+import static dev.grapevine.internal.Arguments.check;
+
 import java.time.Duration;
 import java.util.Objects;
 import java.util.function.Function;
@@ -172,12 +174,6 @@ public final class QueueOptions<T> {
         check(!retention.isNegative(), "The retention of dead letters must not be negative", retention);
         return new QueueOptions<>(
                 key, maxAttempts, minBackoff, maxBackoff, timeout, backlogBytes, capacityBytes, retention);
-    }
-
-    private static void check(boolean holds, String requirement, Object value) {
-        if (!holds) {
-            throw new IllegalArgumentException(requirement + ", but was " + value);
-        }
     }
 
     /** {@return the function that gives the key of a job, or null if jobs are not ordered} */

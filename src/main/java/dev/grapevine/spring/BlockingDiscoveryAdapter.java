@@ -1,13 +1,11 @@
 package dev.grapevine.spring;
 
-import java.util.concurrent.ScheduledThreadPoolExecutor;
+import dev.grapevine.spring.support.DaemonPools;
 import org.springframework.cloud.client.ServiceInstance;
 import org.springframework.cloud.client.discovery.DiscoveryClient;
-import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
-import reactor.core.scheduler.Schedulers;
 
 /**
  * Calls a blocking {@link DiscoveryClient} on a single daemon thread. Cancelling a lookup interrupts it or removes it
@@ -21,12 +19,7 @@ final class BlockingDiscoveryAdapter {
 
     BlockingDiscoveryAdapter(DiscoveryClient client) {
         this.client = client;
-        CustomizableThreadFactory daemons = new CustomizableThreadFactory("grapevine-discovery-");
-        daemons.setDaemon(true);
-        ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(1, daemons);
-        executor.setRemoveOnCancelPolicy(true);
-        executor.allowCoreThreadTimeOut(true);
-        this.scheduler = Schedulers.fromExecutorService(executor);
+        this.scheduler = DaemonPools.scheduler("grapevine-discovery-", 1);
     }
 
     Flux<ServiceInstance> getInstances(String service) {

@@ -1,5 +1,7 @@
 package dev.grapevine.topic;
 
+import static dev.grapevine.internal.Arguments.check;
+
 import java.time.Duration;
 
 /**
@@ -68,12 +70,6 @@ public record AcknowledgeOptions(
         check(!redeliveryDelay.isNegative(), "redeliveryDelay must not be negative", redeliveryDelay);
         check(maxAttempts >= 1, "maxAttempts must be at least 1", maxAttempts);
         check(!retention.isNegative(), "retention must not be negative", retention);
-    }
-
-    private static void check(boolean holds, String requirement, Object value) {
-        if (!holds) {
-            throw new IllegalArgumentException(requirement + ", but was " + value);
-        }
     }
 
     /**

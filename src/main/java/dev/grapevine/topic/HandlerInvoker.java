@@ -1,5 +1,6 @@
 package dev.grapevine.topic;
 
+import dev.grapevine.internal.LogSanitizer;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
@@ -93,15 +94,10 @@ final class HandlerInvoker<T> {
             nextWarningAt = 2 * missed;
             log.warn(
                     "The handler of topic {} has missed {} messages so far; latest gap: {}",
-                    printable(gap.topic()),
+                    LogSanitizer.sanitize(gap.topic()),
                     missed,
-                    printable(gap));
+                    LogSanitizer.sanitize(gap.toString()));
         }
-    }
-
-    /** With a pattern, topic names come from other members and often from their users. */
-    private static String printable(Object text) {
-        return text.toString().replaceAll("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]", "?");
     }
 
     /** Records the subscription's error, which is propagated after the running invocations finish. */
@@ -164,7 +160,7 @@ final class HandlerInvoker<T> {
             if (thrown != null) {
                 log.debug(
                         "The handler of topic {} failed on attempt {}",
-                        printable(message.topic()),
+                        LogSanitizer.sanitize(message.topic()),
                         acknowledgeable.attempt(),
                         thrown);
                 acknowledgeable.reject();
@@ -186,7 +182,7 @@ final class HandlerInvoker<T> {
                     "Giving up on message {} from {} on topic {} after {} attempts",
                     message.sequence(),
                     message.publisher(),
-                    printable(message.topic()),
+                    LogSanitizer.sanitize(message.topic()),
                     acknowledgeable.attempt(),
                     cause);
             return new Unhandled<>(message, cause);

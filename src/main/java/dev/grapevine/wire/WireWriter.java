@@ -1,6 +1,7 @@
 package dev.grapevine.wire;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.internal.Varints;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.nio.charset.StandardCharsets;
@@ -78,15 +79,7 @@ final class WireWriter {
     }
 
     private void writeVarintUnchecked(long value) {
-        byte[] target = scratch;
-        int at = position;
-        long rest = value;
-        while (rest > 0x7f) {
-            target[at++] = (byte) (rest | 0x80);
-            rest >>>= 7;
-        }
-        target[at++] = (byte) rest;
-        position = at;
+        position = Varints.write(scratch, position, value);
     }
 
     void writeCount(int count, int max, String field) {

@@ -9,9 +9,12 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
 import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaMethodCall;
 import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.CompositeArchRule;
+import com.tngtech.archunit.library.dependencies.SliceAssignment;
+import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import com.tngtech.archunit.library.dependencies.SliceRule;
 import com.tngtech.archunit.library.dependencies.SlicesRuleDefinition;
 import java.util.ArrayList;
@@ -30,6 +33,7 @@ final class ArchitectureRules {
 
     /** From the bottom up: a line may use its own line and the lines before it. {@code ""} is the root package. */
     private static final List<List<String>> ORDER = List.of(
+            List.of("internal"),
             List.of("bytes"),
             List.of("membership", "header"),
             List.of("clock"),
@@ -63,7 +67,8 @@ final class ArchitectureRules {
                             List.of("causal", "replay"),
                             List.of("")));
 
-    private static final List<String> PURE = List.of("bytes", "header", "membership", "clock", "crdt", "protocol");
+    private static final List<String> PURE =
+            List.of("internal", "bytes", "header", "membership", "clock", "crdt", "protocol");
 
     private static final List<String> CORES = List.of(
             "membership", "topics", "stores", "overlay", "health", "writes", "tuning", "conduct", "calls", "jobs");
@@ -86,6 +91,7 @@ final class ArchitectureRules {
         Stream.of(
                         everyPackageHasAPlace(),
                         noCycles(),
+                        ingressRunsOneWay(),
                         pureCores(),
                         coresDoNotMeet(),
                         onlyTestsUseTheSimulation(),
@@ -168,6 +174,28 @@ final class ArchitectureRules {
                 .as("packages are free of cycles");
     }
 
+    private ArchRule ingressRunsOneWay() {
+        String ingress = root + ".runtime.ingress";
+        SliceAssignment topLevelClasses = new SliceAssignment() {
+            @Override
+            public SliceIdentifier getIdentifierOf(JavaClass type) {
+                return type.getPackageName().equals(ingress)
+                        ? SliceIdentifier.of(type.getName().replaceFirst("\\$.*", ""))
+                        : SliceIdentifier.ignore();
+            }
+
+            @Override
+            public String getDescription() {
+                return ingress;
+            }
+        };
+        return SlicesRuleDefinition.slices()
+                .assignedFrom(topLevelClasses)
+                .should()
+                .beFreeOfCycles()
+                .as("the classes of runtime.ingress are free of cycles");
+    }
+
     private ArchRule pureCores() {
         return noClasses()
                 .that()
@@ -214,7 +242,7 @@ final class ArchitectureRules {
     }
 
     private ArchRule vertxUsesOnlyThePublicApi() {
-        String[] internal = Stream.of("clock", "crdt", "protocol", "wire", "transport", "runtime")
+        String[] internal = Stream.of("internal", "clock", "crdt", "protocol", "wire", "transport", "runtime")
                 .map(this::within)
                 .toArray(String[]::new);
         return noClasses()

@@ -36,6 +36,11 @@ final class Counterexamples {
                 "fixture.topic.CyclePartner",
                 "package fixture.topic; public class CyclePartner { fixture.codec.Breaks%d back; }"
                         .formatted(sourceByClass.size() - 1));
+        breaks("the classes of runtime.ingress are free of cycles", "runtime.ingress", "Partner partner");
+        sourceByClass.put(
+                "fixture.runtime.ingress.Partner",
+                "package fixture.runtime.ingress; public class Partner { Breaks%d back; }"
+                        .formatted(sourceByClass.size() - 1));
         breaks(
                 "decisions are pure: no streams, sockets, threads or logs in the cores and their values",
                 "crdt",
@@ -85,6 +90,7 @@ final class Counterexamples {
 
     private void upward() {
         List<String> lines = List.of(
+                "internal",
                 "bytes",
                 "membership, header",
                 "clock",

@@ -1,5 +1,7 @@
 package dev.grapevine.protocol.antientropy;
 
+import static dev.grapevine.internal.Arguments.check;
+
 import dev.grapevine.protocol.frame.AntiEntropyFrame;
 import java.time.Duration;
 
@@ -182,12 +184,6 @@ public record AntiEntropySettings(
 
     private static boolean isPositive(Duration time) {
         return !time.isZero() && !time.isNegative();
-    }
-
-    private static void check(boolean valid, String rule, Object value) {
-        if (!valid) {
-            throw new IllegalArgumentException(rule + ", but was " + value);
-        }
     }
 
     /**

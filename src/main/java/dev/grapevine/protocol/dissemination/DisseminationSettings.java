@@ -1,5 +1,7 @@
 package dev.grapevine.protocol.dissemination;
 
+import static dev.grapevine.internal.Arguments.atLeast;
+
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import java.time.Duration;
 
@@ -112,12 +114,6 @@ public record DisseminationSettings(
     public int longestCausalMessage() {
         int longestSealed = Math.max(longestMessage(), DisseminationFrame.MAX_CHUNK_BYTES);
         return Math.min(longestMessage(), longestSealed - CAUSES_BYTES);
-    }
-
-    private static void atLeast(long least, long value, String name) {
-        if (value < least) {
-            throw new IllegalArgumentException(name + " must be at least " + least + ", but was " + value);
-        }
     }
 
     /**

@@ -1,5 +1,8 @@
 package dev.grapevine.protocol.overlay;
 
+import static dev.grapevine.internal.Arguments.atLeast;
+import static dev.grapevine.internal.Arguments.positive;
+
 import java.time.Duration;
 import java.util.function.UnaryOperator;
 
@@ -57,18 +60,6 @@ public record OverlaySettings(
     /** {@return the default settings} */
     public static OverlaySettings defaults() {
         return DEFAULT;
-    }
-
-    private static void positive(Duration value, String name) {
-        if (value.toNanos() < 1) {
-            throw new IllegalArgumentException(name + " must be positive, but was " + value);
-        }
-    }
-
-    private static void atLeast(long min, long value, String name) {
-        if (value < min) {
-            throw new IllegalArgumentException(name + " must be at least " + min + ", but was " + value);
-        }
     }
 
     /**

@@ -1,5 +1,8 @@
 package dev.grapevine.protocol.overlay;
 
+import static dev.grapevine.internal.Arguments.between;
+import static dev.grapevine.internal.Arguments.positive;
+
 import dev.grapevine.protocol.frame.OverlayFrame;
 import java.time.Duration;
 
@@ -64,19 +67,6 @@ public record ViewSettings(
     /** {@return the default settings} */
     public static ViewSettings defaults() {
         return DEFAULT;
-    }
-
-    private static void positive(Duration value, String name) {
-        if (value.toNanos() < 1) {
-            throw new IllegalArgumentException(name + " must be positive, but was " + value);
-        }
-    }
-
-    private static void between(long min, long value, long max, String name) {
-        if (value < min || value > max) {
-            String bound = value < min ? " must be at least " + min : " must be at most " + max;
-            throw new IllegalArgumentException(name + bound + ", but was " + value);
-        }
     }
 
     /**

@@ -1,5 +1,7 @@
 package dev.grapevine.protocol.rumor;
 
+import static dev.grapevine.internal.Arguments.check;
+
 import java.time.Duration;
 
 /**
@@ -60,12 +62,6 @@ public record RumorSettings(
     /** {@return the default settings} */
     public static RumorSettings defaults() {
         return DEFAULT;
-    }
-
-    private static void check(boolean valid, String rule, Object value) {
-        if (!valid) {
-            throw new IllegalArgumentException(rule + ", but was " + value);
-        }
     }
 
     /**

@@ -1,5 +1,6 @@
 package dev.grapevine.protocol.rumor;
 
+import dev.grapevine.internal.Arguments;
 import java.util.random.RandomGenerator;
 
 /**
@@ -162,9 +163,6 @@ public sealed interface StopRule {
     }
 
     private static void check(int least, int value, int most, String name) {
-        if (value < least || value > most) {
-            throw new IllegalArgumentException(
-                    name + " must be between " + least + " and " + most + ", but was " + value);
-        }
+        Arguments.check(value >= least && value <= most, name + " must be between " + least + " and " + most, value);
     }
 }

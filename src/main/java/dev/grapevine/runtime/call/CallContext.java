@@ -4,6 +4,7 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.header.Headers;
+import dev.grapevine.internal.Durations;
 import dev.grapevine.membership.Member;
 import dev.grapevine.observe.Destination;
 import dev.grapevine.observe.GrapevineObserver;
@@ -37,10 +38,10 @@ record CallContext(
         Map<CallName, List<Member>> responders) {
 
     /** About 73 years, which can be added to the clock and doubled without overflow. */
-    private static final Duration LONGEST = Duration.ofNanos(Long.MAX_VALUE / 4);
+    private static final long MAX_NANOS = Long.MAX_VALUE / 4;
 
     static long toNanos(Duration duration) {
-        return (duration.compareTo(LONGEST) > 0 ? LONGEST : duration).toNanos();
+        return Durations.toNanos(duration, MAX_NANOS);
     }
 
     /** Returns a function that starts the span of a handler's invocation. */

@@ -1,5 +1,6 @@
 package dev.grapevine.runtime.call;
 
+import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.protocol.frame.CallName;
@@ -8,7 +9,6 @@ import dev.grapevine.request.CallOutcome;
 import dev.grapevine.request.NoResponderException;
 import dev.grapevine.request.OutcomeUnknownException;
 import dev.grapevine.request.RemoteFailureException;
-import dev.grapevine.runtime.support.LogSanitizer;
 import dev.grapevine.runtime.support.StoppedErrors;
 import java.time.Duration;
 import java.util.concurrent.CompletionException;

@@ -1,6 +1,7 @@
 package dev.grapevine.runtime.call;
 
 import dev.grapevine.codec.Codec;
+import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.observe.GrapevineTracing;
@@ -17,7 +18,6 @@ import dev.grapevine.runtime.SystemEnvironment;
 import dev.grapevine.runtime.ingress.StateBudget;
 import dev.grapevine.runtime.support.CommandQueue;
 import dev.grapevine.runtime.support.InFlightCalls;
-import dev.grapevine.runtime.support.LogSanitizer;
 import dev.grapevine.runtime.support.StoppedErrors;
 import java.time.Duration;
 import java.util.Collections;

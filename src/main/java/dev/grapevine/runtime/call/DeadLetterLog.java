@@ -1,8 +1,8 @@
 package dev.grapevine.runtime.call;
 
+import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.protocol.frame.CallName;
 import dev.grapevine.queue.DeadLetter;
-import dev.grapevine.runtime.support.LogSanitizer;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

@@ -1,6 +1,7 @@
 package dev.grapevine.runtime.call;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.observe.TraceSpan;
 import dev.grapevine.protocol.frame.CallMessage;
 import dev.grapevine.protocol.frame.CallMessage.Status;
@@ -8,7 +9,6 @@ import dev.grapevine.protocol.jobs.JobTag;
 import dev.grapevine.protocol.step.CallCommand;
 import dev.grapevine.protocol.step.CallEvent;
 import dev.grapevine.queue.NonRetryableException;
-import dev.grapevine.runtime.support.LogSanitizer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

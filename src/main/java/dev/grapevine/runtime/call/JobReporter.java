@@ -1,10 +1,10 @@
 package dev.grapevine.runtime.call;
 
+import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.jobs.DeadEntry;
 import dev.grapevine.queue.QueueStats;
 import dev.grapevine.request.CallOutcome;
-import dev.grapevine.runtime.support.LogSanitizer;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;

@@ -1,6 +1,7 @@
 package dev.grapevine.runtime.link;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.observe.GrapevineObserver;
@@ -10,7 +11,6 @@ import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.runtime.cluster.MembershipLog;
-import dev.grapevine.runtime.support.LogSanitizer;
 import dev.grapevine.transport.Handshake;
 import dev.grapevine.wire.AffiliationCodec;
 import dev.grapevine.wire.Hello;

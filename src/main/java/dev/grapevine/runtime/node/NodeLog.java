@@ -1,5 +1,6 @@
 package dev.grapevine.runtime.node;
 
+import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
@@ -11,7 +12,6 @@ import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.runtime.cluster.MembershipLog;
 import dev.grapevine.runtime.link.RefusalLog;
-import dev.grapevine.runtime.support.LogSanitizer;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.IntSupplier;

@@ -1,5 +1,6 @@
 package dev.grapevine.runtime.node;
 
+import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.NodeCore;
@@ -11,7 +12,6 @@ import dev.grapevine.protocol.step.Time;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.ingress.AdmissionController;
 import dev.grapevine.runtime.link.PeerLinks;
-import dev.grapevine.runtime.support.LogSanitizer;
 import dev.grapevine.transport.Endpoint;
 import dev.grapevine.transport.LinkRefusedException;
 import org.slf4j.Logger;

@@ -1,6 +1,7 @@
 package dev.grapevine.runtime.store;
 
 import dev.grapevine.crdt.TypedValue;
+import dev.grapevine.internal.Durations;
 import dev.grapevine.membership.Member;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
@@ -122,17 +123,11 @@ public final class ConfirmationTracker {
                     replicas.isOfAll(),
                     replicas.needsExpected(),
                     condition,
-                    nanos(timeout));
+                    Durations.toNanos(timeout, Duration.ofDays(365).toNanos()));
             if (closed || !commands.accept(input.apply(request))) {
                 sink.error(StoppedErrors.create());
             }
         });
-    }
-
-    private static long nanos(Duration timeout) {
-        return timeout.compareTo(Duration.ofDays(365)) > 0
-                ? Duration.ofDays(365).toNanos()
-                : timeout.toNanos();
     }
 
     /** Completes or fails a call with the core's verdict. */

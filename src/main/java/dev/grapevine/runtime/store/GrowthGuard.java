@@ -5,9 +5,9 @@ import dev.grapevine.crdt.HeapWeights;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
 import dev.grapevine.crdt.TypedValue;
+import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.replicated.StateFullException;
 import dev.grapevine.runtime.ingress.StateBudget;
-import dev.grapevine.runtime.support.LogSanitizer;
 import org.jspecify.annotations.Nullable;
 
 /** Enforces the {@link StateBudget} on the local writes to one store. */

@@ -1,5 +1,6 @@
 package dev.grapevine.runtime.topic;
 
+import dev.grapevine.internal.Durations;
 import dev.grapevine.runtime.support.DrainSubscription;
 import dev.grapevine.runtime.support.FeedbackDetector;
 import dev.grapevine.topic.Acknowledgeable;
@@ -7,7 +8,6 @@ import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.SubscriberOptions;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -92,13 +92,13 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
         this.timeouts = timeouts;
         this.nanos = timeouts.nanos();
         this.options = subscriberOptions;
-        this.timeout = nanos(options.timeout());
+        this.timeout = Durations.toNanos(options.timeout(), Long.MAX_VALUE);
         // Capped at half the range of a long, so that the time differences computed from them cannot overflow.
         this.backoff = new RetryBackoff(
-                Math.min(nanos(options.minBackoff()), Long.MAX_VALUE / 2),
-                Math.min(nanos(options.maxBackoff()), Long.MAX_VALUE / 2),
+                Durations.toNanos(options.minBackoff(), Long.MAX_VALUE / 2),
+                Durations.toNanos(options.maxBackoff(), Long.MAX_VALUE / 2),
                 nanos.getAsLong());
-        this.retention = nanos(options.maxRetryTime());
+        this.retention = Durations.toNanos(options.maxRetryTime(), Long.MAX_VALUE);
         this.onGivenUp = onGivenUp;
         this.ending = ending;
         this.pacedTopic = pacedTopic;
@@ -107,11 +107,6 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
     @Override
     public @Nullable TopicChannel<?> pacedTopic() {
         return pacedTopic;
-    }
-
-    /** Converts to nanoseconds, saturating at {@code Long.MAX_VALUE}. */
-    private static long nanos(Duration time) {
-        return time.compareTo(Duration.ofNanos(Long.MAX_VALUE)) < 0 ? time.toNanos() : Long.MAX_VALUE;
     }
 
     /** Returns the quota that the upstream subscription must respect. */

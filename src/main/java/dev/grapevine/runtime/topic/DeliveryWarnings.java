@@ -1,7 +1,7 @@
 package dev.grapevine.runtime.topic;
 
+import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.membership.Origin;
-import dev.grapevine.runtime.support.LogSanitizer;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;

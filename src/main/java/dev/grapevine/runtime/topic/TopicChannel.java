@@ -2,6 +2,7 @@ package dev.grapevine.runtime.topic;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codec;
+import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.protocol.frame.Demand;
 import dev.grapevine.protocol.frame.StreamName;
@@ -10,7 +11,6 @@ import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.runtime.ingress.PublishIngress;
 import dev.grapevine.runtime.support.DrainSubscription;
 import dev.grapevine.runtime.support.FeedbackDetector;
-import dev.grapevine.runtime.support.LogSanitizer;
 import dev.grapevine.runtime.support.ValueEncoder;
 import dev.grapevine.topic.Acknowledgeable;
 import dev.grapevine.topic.Delivery;

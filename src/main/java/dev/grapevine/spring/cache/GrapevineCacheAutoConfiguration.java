@@ -4,12 +4,11 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.cache.SharedCaches;
 import dev.grapevine.spring.GrapevineAutoConfiguration;
 import dev.grapevine.spring.GrapevineLifecycle;
+import dev.grapevine.spring.support.DaemonPools;
 import dev.grapevine.spring.support.Mocks;
 import dev.grapevine.spring.support.OnEnabled;
 import dev.grapevine.spring.support.PendingSends;
 import dev.grapevine.spring.support.TransactionTracker;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -37,11 +36,9 @@ import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Role;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
-import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
 import org.springframework.util.function.SingletonSupplier;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
-import reactor.core.scheduler.Schedulers;
 
 /**
  * Auto-configures cluster-wide cache eviction.
@@ -71,14 +68,8 @@ public class GrapevineCacheAutoConfiguration {
         return new SharedCaches(grapevine, application.getIfAvailable(GrapevineCacheAutoConfiguration::threads));
     }
 
-    /** Idle threads terminate, so the scheduler needs no disposal. */
     private static Scheduler threads() {
-        CustomizableThreadFactory factory = new CustomizableThreadFactory("grapevine-caches-");
-        factory.setDaemon(true);
-        ScheduledThreadPoolExecutor threads = new ScheduledThreadPoolExecutor(THREADS, factory);
-        threads.setKeepAliveTime(10, TimeUnit.SECONDS);
-        threads.allowCoreThreadTimeOut(true);
-        return Schedulers.fromExecutorService(threads);
+        return DaemonPools.scheduler("grapevine-caches-", THREADS);
     }
 
     /**

@@ -1,5 +1,6 @@
 package dev.grapevine.spring.event;
 
+import dev.grapevine.internal.LogSanitizer;
 import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;
@@ -72,7 +73,7 @@ final class EventCounts {
             // Deserialization errors quote the payload, and their stack trace adds nothing.
             LOG.warn(
                     "{}. Further occurrences are counted but not logged: grapevine.events has {} with outcome {}.",
-                    Printable.of(cause == null ? kind : kind + ": " + cause),
+                    LogSanitizer.sanitize(cause == null ? kind : kind + ": " + cause),
                     tally.count.sum(),
                     outcome.name().toLowerCase(Locale.ROOT),
                     outcome == Outcome.UNREADABLE ? null : cause);

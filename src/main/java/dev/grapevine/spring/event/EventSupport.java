@@ -2,6 +2,7 @@ package dev.grapevine.spring.event;
 
 import dev.grapevine.spring.GrapevineAutoConfiguration;
 import dev.grapevine.spring.GrapevineLifecycle;
+import dev.grapevine.spring.support.DaemonPools;
 import dev.grapevine.spring.support.PendingSends;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
@@ -15,7 +16,6 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
@@ -39,15 +39,13 @@ class EventSupport {
 
     /** Idle threads terminate, so the scheduler needs no disposal. */
     private static Scheduler threads() {
-        CustomizableThreadFactory daemons = new CustomizableThreadFactory("grapevine-events-");
-        daemons.setDaemon(true);
         ThreadPoolExecutor threads = new ThreadPoolExecutor(
                 0,
                 MAX_THREADS,
                 IDLE_SECONDS,
                 TimeUnit.SECONDS,
                 new SynchronousQueue<>(),
-                daemons,
+                DaemonPools.threadFactory("grapevine-events-"),
                 EventSupport::awaitThread);
         return Schedulers.fromExecutorService(threads);
     }

@@ -1,5 +1,6 @@
 package dev.grapevine.spring.event;
 
+import dev.grapevine.internal.LogSanitizer;
 import org.springframework.core.ParameterizedTypeReference;
 
 /**
@@ -28,10 +29,10 @@ public record SharedEvent<T>(String name, ParameterizedTypeReference<T> type) {
      * @throws IllegalArgumentException if it is blank, too long, or contains control characters
      */
     public SharedEvent {
-        if (name.isBlank() || name.length() > MAX_NAME_LENGTH || !name.equals(Printable.of(name))) {
+        if (name.isBlank() || name.length() > MAX_NAME_LENGTH || !name.equals(LogSanitizer.sanitize(name))) {
             throw new IllegalArgumentException("The name of a shared type must have 1 to " + MAX_NAME_LENGTH
                     + " printable characters, but that of " + type.getType().getTypeName() + " is '"
-                    + Printable.of(name)
+                    + LogSanitizer.sanitize(name)
                     + "'");
         }
     }

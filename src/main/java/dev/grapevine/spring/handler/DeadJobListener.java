@@ -1,5 +1,6 @@
 package dev.grapevine.spring.handler;
 
+import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.queue.DeadJob;
 import dev.grapevine.queue.WorkQueue;
 import java.util.function.Function;
@@ -36,8 +37,7 @@ record DeadJobListener(HandlerMethod method, WorkQueue<Object> queue, Function<O
                         sink.error(fatal);
                     }
                 })
-                .doOnError(error ->
-                        LOG.error("{} failed for job '{}'", method, job.id().replaceAll("\\p{Cntrl}", "?"), error))
+                .doOnError(error -> LOG.error("{} failed for job '{}'", method, LogSanitizer.sanitize(job.id()), error))
                 .onErrorComplete();
     }
 }

@@ -1,5 +1,6 @@
 package dev.grapevine.spring.support;
 
+import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.queue.BacklogFullException;
 import dev.grapevine.replicated.NotConfirmedException;
 import dev.grapevine.spring.support.Transactions.End;
@@ -39,7 +40,7 @@ final class JobBuffer {
 
         @Override
         public String toString() {
-            return method + " '" + id.replaceAll("\\p{Cntrl}", "?") + "' in queue '" + queue + "'";
+            return method + " '" + LogSanitizer.sanitize(id) + "' in queue '" + queue + "'";
         }
     }
 

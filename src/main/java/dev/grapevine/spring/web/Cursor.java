@@ -1,5 +1,6 @@
 package dev.grapevine.spring.web;
 
+import dev.grapevine.internal.Varints;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.topic.Priority;
 import java.nio.BufferUnderflowException;
@@ -87,16 +88,16 @@ final class Cursor {
 
     String encode(byte[] scope) {
         ByteBuffer out = ByteBuffer.allocate(16 + 3 * witnessed.size() + positions.size() * MAX_STREAM_BYTES);
-        putNumber(out, time);
+        Varints.write(out, time);
         out.put((byte) witnessed.size());
         witnessed.forEach(member -> out.put((byte) (member >>> 16)).putShort(member.shortValue()));
         positions.forEach((key, position) -> {
             int flags = (position.departedAt != 0 ? DEPARTED : 0) | (position.lostAt != 0 ? LOST : 0);
             if (flags != 0 || position.sequence > 0) {
                 out.putShort((short) (key >>> 33)).putInt((int) (key >>> 1)).put((byte) (flags | (key & CRITICAL)));
-                putNumber(out, position.sequence);
+                Varints.write(out, position.sequence);
                 if (position.departedAt != 0) {
-                    putNumber(out, Math.max(0, time - position.departedAt + 999) / 1000);
+                    Varints.write(out, Math.max(0, time - position.departedAt + 999) / 1000);
                 }
             }
         });
@@ -148,14 +149,6 @@ final class Cursor {
         crc.update(scope);
         crc.update(bytes, 0, length);
         return (int) crc.getValue();
-    }
-
-    private static void putNumber(ByteBuffer out, long number) {
-        long rest = number;
-        for (; (rest & ~0x7fL) != 0; rest >>>= 7) {
-            out.put((byte) (rest | 0x80));
-        }
-        out.put((byte) rest);
     }
 
     /** Reads at most 49 bits, so that arithmetic on the result cannot overflow. */

@@ -1,6 +1,7 @@
 package dev.grapevine.storage.log;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.internal.Varints;
 import dev.grapevine.storage.DiskFile;
 import dev.grapevine.storage.StorageException;
 import java.nio.ByteBuffer;
@@ -68,11 +69,7 @@ final class BlockWriter {
 
     void writeVarint(long value) {
         ensure(10);
-        long rest = value;
-        for (; (rest & ~0x7fL) != 0; rest >>>= 7) {
-            block[position++] = (byte) (rest | 0x80);
-        }
-        block[position++] = (byte) rest;
+        position = Varints.write(block, position, value);
     }
 
     void writeLong(long value) {

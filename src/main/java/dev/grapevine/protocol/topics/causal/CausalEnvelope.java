@@ -2,6 +2,7 @@ package dev.grapevine.protocol.topics.causal;
 
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.bytes.HeaderedBytes;
+import dev.grapevine.internal.Varints;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.topics.stream.Limits;
@@ -47,25 +48,16 @@ final class CausalEnvelope {
 
     static Bytes seal(List<Cause> causes, Bytes payload) {
         ByteBuffer head = ByteBuffer.allocate(COUNT_BYTES + causes.size() * ENTRY_BYTES);
-        putNumber(head, causes.size());
+        Varints.write(head, causes.size());
         for (Cause cause : causes) {
             head.putLong(cause.origin().id().high()).putLong(cause.origin().id().low());
-            putNumber(head, cause.origin().epoch());
-            putNumber(head, cause.sequence());
+            Varints.write(head, cause.origin().epoch());
+            Varints.write(head, cause.sequence());
         }
         byte[] sealed = new byte[head.position() + payload.length()];
         head.flip().get(sealed, 0, head.limit());
         payload.copyTo(sealed, head.limit());
         return HeaderedBytes.of(Bytes.wrap(sealed), HeaderedBytes.headersOf(payload));
-    }
-
-    private static void putNumber(ByteBuffer buffer, long number) {
-        long rest = number;
-        while (rest > 0x7f) {
-            buffer.put((byte) (rest | 0x80));
-            rest >>>= 7;
-        }
-        buffer.put((byte) rest);
     }
 
     /** Decodes the result of {@link #seal}, or returns null if the bytes are malformed. */

@@ -94,7 +94,7 @@ final class Hole {
 
     /** Records a retry, and doubles the timeout. */
     void askAgain(long now) {
-        ask(now, Math.max(timeout, Math.min(2 * timeout, Limits.MAX_BACKOFF_NANOS)));
+        ask(now, Limits.backOff(timeout));
     }
 
     /** Restarts the timeout, because part of the response arrived. */

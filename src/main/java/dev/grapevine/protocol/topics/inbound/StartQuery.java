@@ -29,7 +29,7 @@ final class StartQuery {
     void sent(long now) {
         wasSent = true;
         due = now + timeout;
-        timeout = Math.max(timeout, Math.min(2 * timeout, Limits.MAX_BACKOFF_NANOS));
+        timeout = Limits.backOff(timeout);
     }
 
     /** Resets the backoff, and schedules a query to another peer for the given time. */

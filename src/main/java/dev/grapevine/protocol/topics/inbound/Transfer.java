@@ -232,7 +232,7 @@ public final class Transfer implements BufferEntry {
 
     /** Doubles the timeout after a stall. */
     void stalled() {
-        timeout = Math.max(timeout, Math.min(2 * timeout, Limits.MAX_BACKOFF_NANOS));
+        timeout = Limits.backOff(timeout);
     }
 
     /** Returns whether the timeout has reached its maximum, so that further waiting is pointless. */

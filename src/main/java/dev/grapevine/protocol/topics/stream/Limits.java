@@ -247,6 +247,11 @@ public final class Limits {
 
     private Limits() {}
 
+    /** Doubles a timeout up to {@link #MAX_BACKOFF_NANOS}. A timeout that is already longer stays as it is. */
+    public static long backOff(long timeoutNanos) {
+        return Math.max(timeoutNanos, Math.min(2 * timeoutNanos, MAX_BACKOFF_NANOS));
+    }
+
     public static long cost(Bytes payload) {
         return Demand.cost(payload);
     }

@@ -1,4 +1,4 @@
-package dev.grapevine.runtime.support;
+package dev.grapevine.internal;
 
 /** Prevents log injection: untrusted text, such as a peer's description of itself, cannot start a log line. */
 public final class LogSanitizer {
@@ -10,7 +10,7 @@ public final class LogSanitizer {
      *
      * @param text untrusted text, typically received from the network
      * @return the text with a question mark in place of each control, format, line separator, paragraph separator,
-     *     unpaired surrogate or unassigned character
+     *     private-use, unpaired surrogate or unassigned character
      */
     public static String sanitize(String text) {
         StringBuilder printable = new StringBuilder(text.length());
@@ -24,6 +24,7 @@ public final class LogSanitizer {
                     Character.FORMAT,
                     Character.LINE_SEPARATOR,
                     Character.PARAGRAPH_SEPARATOR,
+                    Character.PRIVATE_USE,
                     Character.SURROGATE,
                     Character.UNASSIGNED -> false;
             default -> true;

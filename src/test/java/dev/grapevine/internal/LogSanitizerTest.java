@@ -1,4 +1,4 @@
-package dev.grapevine.runtime.support;
+package dev.grapevine.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,6 +10,11 @@ class LogSanitizerTest {
     void whatAStrangerSaysOfItselfBeginsNoLineAndMovesNoCursor() {
         assertThat(LogSanitizer.sanitize("y\r\n2026-11-27 ERROR: all members died\u001b[2J\u2028\u202e"))
                 .isEqualTo("y??2026-11-27 ERROR: all members died?[2J??");
+    }
+
+    @Test
+    void privateUseUnassignedAndUnpairedCharactersAreReplaced() {
+        assertThat(LogSanitizer.sanitize("a\ue000b\uffffc\ud800d\u0085")).isEqualTo("a?b?c?d?");
     }
 
     @Test

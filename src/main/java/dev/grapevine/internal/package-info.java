@@ -1,0 +1,5 @@
+/** Internal: small helpers without state or dependencies, for use in every layer. */
+@NullMarked
+package dev.grapevine.internal;
+
+import org.jspecify.annotations.NullMarked;
