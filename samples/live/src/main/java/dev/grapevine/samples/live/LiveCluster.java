@@ -103,7 +103,8 @@ public final class LiveCluster {
         }
         text.append("\nIsolate an instance on any page, change flags on both sides, then heal the partition.\n");
         text.append("Enqueue jobs on the first page, then kill their sender. The others finish them.\n");
-        text.append("Kill the first instance:                kill -9 ")
+        text.append("Kill the first instance:                ")
+                .append(System.getProperty("os.name").startsWith("Windows") ? "taskkill /F /PID " : "kill -9 ")
                 .append(instances[0].pid())
                 .append('\n');
         text.append("Add a fourth from a second terminal:    mvn -Prun-live,one -Dport=8084")

@@ -105,9 +105,13 @@ final class LiveInstance {
         process.destroyForcibly();
     }
 
-    /** Requests a graceful shutdown. {@link Process#destroy()} would close the streams and lose the last output. */
+    /** Requests a graceful shutdown through {@link ParentProcessWatcher}. On Windows, {@code destroy()} would kill. */
     void stop() {
-        process.toHandle().destroy();
+        try {
+            process.getOutputStream().close();
+        } catch (IOException e) {
+            kill();
+        }
     }
 
     /** Waits for the process to exit, and kills it after the timeout. */

@@ -1,5 +1,6 @@
 package dev.grapevine.samples.live;
 
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.mapping;
 import static java.util.stream.Collectors.toList;
@@ -141,7 +142,7 @@ class StreamFailoverTest {
     @Test
     @Order(2)
     void aGracefulStopLosesNothingAndIsNotDelayedByTheStreams() throws InterruptedException {
-        failOver("first", "second", process -> process.toHandle().destroy());
+        failOver("first", "second", StreamFailoverTest::stopGracefully);
 
         assertThat(log("first")).content().contains("Graceful shutdown complete");
         assertEveryNumberArrivesOnce(0);
@@ -156,6 +157,15 @@ class StreamFailoverTest {
 
         assertEveryTickArrivesOnce(List.of("third"), 1);
         assertEveryNumberArrivesOnce(1);
+    }
+
+    /** On Windows {@code destroy()} kills, but the end of the input makes the instance exit. */
+    private static void stopGracefully(Process process) {
+        if (process.supportsNormalTermination()) {
+            process.toHandle().destroy();
+        } else {
+            assertThatCode(process.getOutputStream()::close).doesNotThrowAnyException();
+        }
     }
 
     /** Ends an instance, and lets the pages reach the next only after they have missed every kind of payload. */

@@ -102,10 +102,10 @@ public final class ShopCluster implements AutoCloseable {
         instances.get(index).toHandle().destroyForcibly();
     }
 
-    /** Stops all instances gracefully. {@link Process#destroy()} would close the streams and lose the last output. */
+    /** Stops all instances gracefully, by closing their input. On Windows, {@code destroy()} would kill them. */
     @Override
     public void close() {
-        instances.forEach(each -> each.toHandle().destroy());
+        instances.forEach(ShopCluster::closeInput);
         try {
             for (Process each : instances) {
                 each.waitFor(SECONDS_TO_STOP, TimeUnit.SECONDS);
@@ -116,14 +116,23 @@ public final class ShopCluster implements AutoCloseable {
         instances.forEach(each -> each.toHandle().destroyForcibly());
     }
 
-    /** The entry point of a child process, which exits when its parent terminates for any reason. */
+    private static void closeInput(Process process) {
+        try {
+            process.getOutputStream().close();
+        } catch (IOException e) {
+            process.toHandle().destroyForcibly();
+        }
+    }
+
+    /** The entry point of a child process, which exits when its parent closes its input or terminates. */
     static final class Instance {
 
         private Instance() {}
 
-        public static void main(String[] args) {
-            ProcessHandle.current().parent().orElseThrow().onExit().thenRun(() -> System.exit(0));
+        public static void main(String[] args) throws IOException {
             ShopApplication.main(args);
+            System.in.readAllBytes();
+            System.exit(0);
         }
     }
 }
