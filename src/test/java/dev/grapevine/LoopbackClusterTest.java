@@ -120,6 +120,7 @@ class LoopbackClusterTest extends LoopbackNodes {
 
     @Test
     void aSeedThatIsAnotherNameOfALinkedMemberCostsNoLink() {
+        Platform.assumeLoopbackAddresses("127.0.0.2");
         Grapevine first = keep(Grapevine.builder("test").bind("0.0.0.0:0").advertise("127.0.0.1"));
         first.start().block(PATIENCE);
         List<Integer> links = Collections.synchronizedList(new ArrayList<>());

@@ -65,7 +65,7 @@ class StorageInspectorTest {
     private Map<Path, ByteBuffer> contents() throws IOException {
         Map<Path, ByteBuffer> contents = new TreeMap<>();
         try (Stream<Path> files = Files.list(directory)) {
-            for (Path file : files.toList()) {
+            for (Path file : files.filter(Platform::isReadableWhileInUse).toList()) {
                 contents.put(file, ByteBuffer.wrap(Files.readAllBytes(file)));
             }
         }

@@ -1,5 +1,7 @@
 package dev.grapevine.process;
 
+import org.junit.jupiter.api.BeforeAll;
+import dev.grapevine.Platform;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -41,6 +43,11 @@ class DeploymentProcessTest {
     private PageWorkload pages;
     private DeploymentLoad load;
     private DeploymentAuditor auditor;
+
+    @BeforeAll
+    static void needsSignals() {
+        Platform.assumeSignals();
+    }
 
     private void deploy(int instances, Method method) throws Exception {
         ledger = new DeploymentLedger(new EffectLog(folder.resolve("effects")));

@@ -1,5 +1,6 @@
 package dev.grapevine.process;
 
+import dev.grapevine.Platform;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -147,6 +148,7 @@ final class ProcessCluster implements AutoCloseable {
     }
 
     static void signal(String signal, MemberProcess to) throws InterruptedException {
+        Platform.assumeSignals();
         int result;
         try {
             // The shell's own, so that no package has to be there.

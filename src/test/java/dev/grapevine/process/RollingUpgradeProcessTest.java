@@ -136,6 +136,6 @@ class RollingUpgradeProcessTest {
                 .getCodeSource()
                 .getLocation()
                 .toURI());
-        return tests + File.pathSeparator + Path.of(jars, "*");
+        return tests + File.pathSeparator + jars + File.separator + "*";
     }
 }

@@ -1,5 +1,6 @@
 package dev.grapevine.process;
 
+import dev.grapevine.Platform;
 import static dev.grapevine.Await.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -78,6 +79,7 @@ class StorageProcessTest {
     @Test
     @Tag("full")
     void theNextWriteTakesBackALockThatACopyInsideTheJvmHasReleased() throws IOException {
+        Platform.assumeUnixFiles();
         Grapevine node = startAlways();
         Files.readAllBytes(directory.resolve("grapevine.lock"));
         node.map("written", Codecs.utf8()).put("key", "value").block(PATIENCE);

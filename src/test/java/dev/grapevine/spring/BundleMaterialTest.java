@@ -1,5 +1,6 @@
 package dev.grapevine.spring;
 
+import dev.grapevine.Platform;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -202,6 +203,7 @@ class BundleMaterialTest {
     /** Kubernetes renews a mounted Secret by turning a link to another folder. */
     @Test
     void aBundleThatIsReloadedGivesTheNewCertificate() throws IOException {
+        Platform.assumeUnixFiles();
         Path data = folder.resolve("..data");
         Files.createSymbolicLink(data, secret("..1", OWN));
         for (String name : List.of("tls.crt", "tls.key", "ca.crt")) {

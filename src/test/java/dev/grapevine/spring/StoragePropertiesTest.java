@@ -1,5 +1,6 @@
 package dev.grapevine.spring;
 
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatException;
 
@@ -85,7 +86,9 @@ class StoragePropertiesTest {
 
     @Test
     void aRelativePathStartsAtTheWorkingDirectory() {
-        Path relative = Path.of("").toAbsolutePath().relativize(directory);
+        Path working = Path.of("").toAbsolutePath();
+        assumeTrue(working.getRoot().equals(directory.getRoot()), "No relative path leads to another drive");
+        Path relative = working.relativize(directory);
         try (ConfigurableApplicationContext context = run(PATH + relative)) {
             assertThat(Path.of(storage(context).location()).normalize()).isEqualTo(directory);
             assertThat(directory.resolve("grapevine.lock")).exists();

@@ -1,5 +1,6 @@
 package dev.grapevine.storage;
 
+import dev.grapevine.Platform;
 import static dev.grapevine.Await.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -115,7 +116,10 @@ class BackupCallTest extends StoredNodes {
     @ValueSource(strings = {"a/backup", "a/new/backup", "link/backup", "new/../a/backup"})
     void aPathInsideTheLiveDirectoryIsRefused(String path) throws IOException {
         Grapevine node = start(stored("a"));
-        Files.createSymbolicLink(root.resolve("link"), root.resolve("a"));
+        if (path.startsWith("link/")) {
+            Platform.assumeUnixFiles();
+            Files.createSymbolicLink(root.resolve("link"), root.resolve("a"));
+        }
 
         assertThatThrownBy(() -> backUp(node, path))
                 .isInstanceOf(StorageException.class)

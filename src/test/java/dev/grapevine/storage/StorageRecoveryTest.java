@@ -1,5 +1,6 @@
 package dev.grapevine.storage;
 
+import dev.grapevine.Platform;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -24,6 +25,7 @@ class StorageRecoveryTest extends StoredNodes {
 
     @Test
     void aDirectoryThatWasDeletedUnderARunningNodeIsWrittenAgain() throws IOException {
+        Platform.assumeUnixFiles();
         Grapevine node = start(inMemory().storage(root.resolve("a"), SyncPolicy.ALWAYS));
         put(node, "kept");
         try (Stream<Path> files = Files.list(root.resolve("a"))) {

@@ -1,5 +1,6 @@
 package dev.grapevine.storage;
 
+import dev.grapevine.Platform;
 import static dev.grapevine.Await.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -158,7 +159,9 @@ abstract class StoredNodes {
         Path target = Files.createDirectory(root.resolve(to));
         for (Path file : files) {
             try {
-                Files.copy(file, target.resolve(file.getFileName()));
+                if (Platform.isReadableWhileInUse(file)) {
+                    Files.copy(file, target.resolve(file.getFileName()));
+                }
             } catch (NoSuchFileException deletedMeanwhile) {
                 // a snapshot has replaced it
             }

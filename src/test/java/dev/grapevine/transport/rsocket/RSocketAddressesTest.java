@@ -1,5 +1,6 @@
 package dev.grapevine.transport.rsocket;
 
+import dev.grapevine.Platform;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -36,15 +37,7 @@ class RSocketAddressesTest {
 
     @BeforeAll
     static void needsMoreThanOneLoopbackAddress() {
-        assumeTrue(canBind(FIRST) && canBind(LAST), "this system has one loopback address only");
-    }
-
-    private static boolean canBind(String host) {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getByName(host))) {
-            return socket.isBound();
-        } catch (IOException e) {
-            return false;
-        }
+        Platform.assumeLoopbackAddresses(FIRST, LAST);
     }
 
     private static Node at(String name, String cluster, String host, int port) {
