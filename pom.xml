@@ -6,7 +6,6 @@
   <groupId>dev.grapevine</groupId>
   <artifactId>grapevine</artifactId>
   <version>0.4.0-SNAPSHOT</version>
-  <packaging>jar</packaging>
 
   <name>Grapevine</name>
   <description>Turns the instances of a service into their own event bus: brokerless membership, topics and
@@ -31,31 +30,31 @@
   </scm>
 
   <properties>
-    <!-- Whoever publishes the library puts the address of its repository here: this is the name of no host. -->
+    <!-- A placeholder: set it to the repository's URL before publishing. -->
     <grapevine.address>https://grapevine.example</grapevine.address>
-    <!-- The time of all entries of all jars, so that the same sources give the same bytes. -->
+    <!-- The timestamp of all jar entries, for reproducible builds. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- Another directory lets two JDKs build the same tree: -Dgrapevine.build=target-25 -->
     <grapevine.build>target</grapevine.build>
     <skipTests>false</skipTests>
-    <!-- Ours alone, so that a build of the samples can skip the library's tests and still run its own. -->
+    <!-- Separate from skipTests, so that a build of the samples can skip only the library's tests. -->
     <grapevine.tests.skip>${skipTests}</grapevine.tests.skip>
-    <!-- The executions with a class path or JVM of their own; switched off when -Dtest names single tests. -->
+    <!-- The executions with their own class path or JVM; skipped when -Dtest selects tests. -->
     <grapevine.special-tests.skip>${grapevine.tests.skip}</grapevine.special-tests.skip>
-    <!-- Vert.x's own suites, which only the full run has. -->
+    <!-- Vert.x's own suites are only in the full run. -->
     <grapevine.vertx-suites.skip>true</grapevine.vertx-suites.skip>
     <!-- The short run: no tests tagged "full", and fewer seeds (see TestScale). -Pfull and -Dtest lift both limits. -->
     <grapevine.excluded-tags>full</grapevine.excluded-tags>
     <grapevine.full>false</grapevine.full>
     <!-- Test output goes to surefire-reports/*-output.txt. Failures and their stack traces stay on the console. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
-    <!-- For a build inside this build, which must not compile again what stands in the build directory. -->
+    <!-- For nested builds, which must not recompile the classes in the build directory. -->
     <grapevine.main.skip>false</grapevine.main.skip>
-    <!-- The samples are built together with the library, and only they are run. -->
+    <!-- The library is a module of the samples' build, but is not an application. -->
     <spring-boot.run.skip>true</spring-boot.run.skip>
-    <!-- What a profile such as run-live sets: which sample is run, and how. -->
+    <!-- The sample to run and its arguments, set by profiles such as run-live. -->
     <sample/>
     <sample.main/>
     <sample.arguments/>
@@ -65,9 +64,9 @@
     <grapevine.released.jars>${project.basedir}/target-released/${grapevine.released}</grapevine.released.jars>
     <!-- After the unit tests, unless they include tests that need the release. -->
     <grapevine.released.phase>pre-integration-test</grapevine.released.phase>
-    <!-- Whether the build fails where that history is not there, rather than leave these comparisons out. -->
+    <!-- Whether to fail, instead of skipping the comparisons, if the release cannot be built. -->
     <grapevine.released.required>false</grapevine.released.required>
-    <!-- What it counts makes simulations slower by a third: -Djacoco.skip=false for the report. -->
+    <!-- Coverage slows simulations by a third. -Djacoco.skip=false enables it. -->
     <jacoco.skip>true</jacoco.skip>
     <jacoco.agent/>
     <errorprone.disabled>-Xep:MissingSummary:OFF -Xep:InvalidBlockTag:OFF -Xep:EqualsGetClass:OFF -Xep:StringSplitter:OFF -Xep:AnnotateFormatMethod:OFF -Xep:InlineMeSuggester:OFF -Xep:UnnecessaryParentheses:OFF -Xep:EmptyBlockTag:OFF -Xep:EscapedEntity:OFF</errorprone.disabled>
@@ -78,28 +77,16 @@
     <!-- Only the full run builds the Javadoc. -->
     <javadoc.phase>none</javadoc.phase>
     <javadoc.doclint>all</javadoc.doclint>
-    <!-- Without C2, which takes a second core to compile what runs for seconds only. -->
+    <!-- Without C2, which occupies a second core and does not pay off in short tests. -->
     <test.jvm>-Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MarkSweepDeadRatio=0 --enable-native-access=ALL-UNNAMED</test.jvm>
 
-    <!-- The oldest that is supported. Reactor, Netty, RSocket, Jackson and Micrometer are the ones that it manages, for
-         consumers too. .ci/run tests the newest one besides: -Dspring-boot.version=4.2.0 -->
+    <!-- The oldest supported version, which also manages Reactor, Netty, RSocket, Jackson and Micrometer. .ci/run adds the newest. -->
     <spring-boot.version>4.0.10</spring-boot.version>
-    <!-- The one of the Spring Cloud that goes with it; 5.1.0 with Spring Boot 4.2. -->
+    <!-- The version that matches Spring Boot's; 5.1.0 for Spring Boot 4.2. -->
     <spring-cloud-bus.version>5.0.1</spring-cloud-bus.version>
     <vertx.version>5.1.5</vertx.version>
-
-    <reactive-streams.version>1.0.4</reactive-streams.version>
-    <testng.version>7.12.0</testng.version>
-    <testng-engine.version>1.0.6</testng-engine.version>
-    <junit-vintage.version>6.0.3</junit-vintage.version>
-    <kubernetes-client.version>27.0.1</kubernetes-client.version>
-    <archunit.version>1.4.1</archunit.version>
     <surefire.version>3.5.4</surefire.version>
     <blockhound.version>1.0.15.RELEASE</blockhound.version>
-    <netty-tcnative.version>2.0.85.Final</netty-tcnative.version>
-    <errorprone.version>2.42.0</errorprone.version>
-    <nullaway.version>0.12.10</nullaway.version>
-    <palantir-java-format.version>2.81.0</palantir-java-format.version>
   </properties>
 
   <dependencyManagement>
@@ -123,15 +110,12 @@
       <groupId>io.projectreactor.netty</groupId>
       <artifactId>reactor-netty-core</artifactId>
     </dependency>
-    <!-- RSocket names an older Netty; ours comes from the entries around it. -->
+    <!-- RSocket declares an older Netty; the entries below replace it. -->
     <dependency>
       <groupId>io.rsocket</groupId>
       <artifactId>rsocket-core</artifactId>
       <exclusions>
-        <exclusion>
-          <groupId>io.netty</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
+        <exclusion><groupId>io.netty</groupId><artifactId>*</artifactId></exclusion>
       </exclusions>
     </dependency>
     <dependency>
@@ -171,10 +155,7 @@
       <optional>true</optional>
       <exclusions>
         <!-- It would hide spring-aop's copy of these interfaces, which declares their nullness. -->
-        <exclusion>
-          <groupId>aopalliance</groupId>
-          <artifactId>aopalliance</artifactId>
-        </exclusion>
+        <exclusion><groupId>aopalliance</groupId><artifactId>aopalliance</artifactId></exclusion>
       </exclusions>
     </dependency>
     <dependency>
@@ -248,10 +229,7 @@
       <version>${spring-cloud-bus.version}</version>
       <optional>true</optional>
       <exclusions>
-        <exclusion>
-          <groupId>org.springframework.boot</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
+        <exclusion><groupId>org.springframework.boot</groupId><artifactId>*</artifactId></exclusion>
       </exclusions>
     </dependency>
     <dependency>
@@ -292,39 +270,33 @@
       <artifactId>reactor-test</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- How strangers reach a node: RSocket's own transport. -->
+    <!-- RSocket's standard transport, for tests that connect as a foreign client. -->
     <dependency>
       <groupId>io.rsocket</groupId>
       <artifactId>rsocket-transport-netty</artifactId>
       <scope>test</scope>
       <exclusions>
-        <exclusion>
-          <groupId>io.netty</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>io.projectreactor.netty</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
+        <exclusion><groupId>io.netty</groupId><artifactId>*</artifactId></exclusion>
+        <exclusion><groupId>io.projectreactor.netty</groupId><artifactId>*</artifactId></exclusion>
       </exclusions>
     </dependency>
-    <!-- The rules of Reactive Streams as tests. They are TestNG's, and run on the JUnit platform like all others. -->
+    <!-- The Reactive Streams TCK. Its TestNG tests run on the JUnit platform. -->
     <dependency>
       <groupId>org.reactivestreams</groupId>
       <artifactId>reactive-streams-tck</artifactId>
-      <version>${reactive-streams.version}</version>
+      <version>1.0.4</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.testng</groupId>
       <artifactId>testng</artifactId>
-      <version>${testng.version}</version>
+      <version>7.12.0</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.junit.support</groupId>
       <artifactId>testng-engine</artifactId>
-      <version>${testng-engine.version}</version>
+      <version>1.0.6</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -335,7 +307,7 @@
     <dependency>
       <groupId>com.tngtech.archunit</groupId>
       <artifactId>archunit-junit5</artifactId>
-      <version>${archunit.version}</version>
+      <version>1.4.1</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -416,33 +388,18 @@
       <artifactId>logback-classic</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- The schema of Kubernetes, as classes, and YAML: what the guide's manifest is held to. -->
+    <!-- The Kubernetes model and a YAML parser, to validate the manifest in the manual. -->
     <dependency>
       <groupId>io.kubernetes</groupId>
       <artifactId>client-java-api</artifactId>
-      <version>${kubernetes-client.version}</version>
+      <version>27.0.1</version>
       <scope>test</scope>
       <exclusions>
-        <exclusion>
-          <groupId>com.fasterxml.jackson.core</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>com.squareup.okhttp3</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>io.swagger</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>jakarta.annotation</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>org.apache.commons</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
+        <exclusion><groupId>com.fasterxml.jackson.core</groupId><artifactId>*</artifactId></exclusion>
+        <exclusion><groupId>com.squareup.okhttp3</groupId><artifactId>*</artifactId></exclusion>
+        <exclusion><groupId>io.swagger</groupId><artifactId>*</artifactId></exclusion>
+        <exclusion><groupId>jakarta.annotation</groupId><artifactId>*</artifactId></exclusion>
+        <exclusion><groupId>org.apache.commons</groupId><artifactId>*</artifactId></exclusion>
       </exclusions>
     </dependency>
     <dependency>
@@ -463,7 +420,7 @@
       <artifactId>junit</artifactId>
       <scope>test</scope>
     </dependency>
-    <!-- The scrape that the dashboard and the alert rules are held to. -->
+    <!-- To check the dashboard and the alert rules against a real scrape. -->
     <dependency>
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-registry-prometheus</artifactId>
@@ -496,15 +453,12 @@
     </pluginManagement>
     <plugins>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
         <version>3.6.2</version>
         <executions>
           <execution>
             <id>prerequisites</id>
-            <goals>
-              <goal>enforce</goal>
-            </goals>
+            <goals><goal>enforce</goal></goals>
             <configuration>
               <rules>
                 <requireJavaVersion>
@@ -526,7 +480,6 @@
         </executions>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <version>3.14.0</version>
         <configuration>
@@ -536,22 +489,20 @@
             <path>
               <groupId>com.google.errorprone</groupId>
               <artifactId>error_prone_core</artifactId>
-              <version>${errorprone.version}</version>
+              <version>2.42.0</version>
             </path>
             <path>
               <groupId>com.uber.nullaway</groupId>
               <artifactId>nullaway</artifactId>
-              <version>${nullaway.version}</version>
+              <version>0.12.10</version>
             </path>
             <path>
               <groupId>org.springframework.boot</groupId>
               <artifactId>spring-boot-configuration-processor</artifactId>
-              <version>${spring-boot.version}</version>
             </path>
             <path>
               <groupId>org.springframework.boot</groupId>
               <artifactId>spring-boot-autoconfigure-processor</artifactId>
-              <version>${spring-boot.version}</version>
             </path>
           </annotationProcessorPaths>
         </configuration>
@@ -594,7 +545,7 @@
               <include>samples/*/src/**/*.java</include>
             </includes>
             <palantirJavaFormat>
-              <version>${palantir-java-format.version}</version>
+              <version>2.81.0</version>
             </palantirJavaFormat>
             <formatAnnotations/>
           </java>
@@ -602,15 +553,11 @@
         <executions>
           <execution>
             <id>format-check</id>
-            <phase>verify</phase>
-            <goals>
-              <goal>check</goal>
-            </goals>
+            <goals><goal>check</goal></goals>
           </execution>
         </executions>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-resources-plugin</artifactId>
         <version>3.3.1</version>
       </plugin>
@@ -620,23 +567,17 @@
         <version>3.10</version>
         <executions>
           <execution>
-            <id>no-ambient-time-or-chance</id>
+            <id>no-ambient-time-or-randomness</id>
             <phase>process-classes</phase>
-            <goals>
-              <goal>check</goal>
-            </goals>
+            <goals><goal>check</goal></goals>
             <configuration>
               <bundledSignatures>
                 <bundledSignature>jdk-unsafe</bundledSignature>
                 <bundledSignature>jdk-deprecated</bundledSignature>
                 <bundledSignature>jdk-system-out</bundledSignature>
               </bundledSignatures>
-              <signaturesFiles>
-                <signaturesFile>src/forbidden-apis/signatures.txt</signaturesFile>
-              </signaturesFiles>
-              <excludes>
-                <exclude>dev/grapevine/**/SystemEnvironment.class</exclude>
-              </excludes>
+              <signaturesFiles>src/forbidden-apis/signatures.txt</signaturesFiles>
+              <excludes>dev/grapevine/**/SystemEnvironment.class</excludes>
             </configuration>
           </execution>
         </executions>
@@ -648,31 +589,23 @@
         <executions>
           <execution>
             <id>coverage-agent</id>
-            <goals>
-              <goal>prepare-agent</goal>
-            </goals>
+            <goals><goal>prepare-agent</goal></goals>
             <configuration>
               <propertyName>jacoco.agent</propertyName>
-              <includes>
-                <include>dev.grapevine.*</include>
-              </includes>
+              <includes>dev.grapevine.*</includes>
             </configuration>
           </execution>
           <execution>
             <id>coverage-report</id>
-            <phase>verify</phase>
-            <goals>
-              <goal>report</goal>
-            </goals>
+            <goals><goal>report</goal></goals>
           </execution>
         </executions>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
         <version>${surefire.version}</version>
         <dependencies>
-          <!-- Named, since Surefire would run everything by TestNG alone where it finds TestNG. -->
+          <!-- Explicit, because Surefire would otherwise select its TestNG provider. -->
           <dependency>
             <groupId>org.apache.maven.surefire</groupId>
             <artifactId>surefire-junit-platform</artifactId>
@@ -690,17 +623,6 @@
             <!-- Otherwise every Spring web application waits two seconds when it closes. Nodes do not use this setting. -->
             <reactor.netty.ioShutdownQuietPeriod>0</reactor.netty.ioShutdownQuietPeriod>
           </systemPropertyVariables>
-          <excludes>
-            <exclude>**/*BlockHoundTest.java</exclude>
-            <exclude>**/*BareClasspathTest.java</exclude>
-            <exclude>**/*NoActuatorTest.java</exclude>
-            <exclude>**/*SpringCloudTest.java</exclude>
-            <exclude>**/*TracerTest.java</exclude>
-            <exclude>**/*NativeTlsTest.java</exclude>
-            <exclude>**/*TomcatTest.java</exclude>
-            <exclude>**/*OldVersionsTest.java</exclude>
-            <exclude>**/*UpgradeProcessTest.java</exclude>
-          </excludes>
           <classpathDependencyExcludes>
             <classpathDependencyExclude>org.springframework.cloud:*</classpathDependencyExclude>
             <classpathDependencyExclude>org.springframework.integration:*</classpathDependencyExclude>
@@ -714,28 +636,32 @@
         </configuration>
         <executions>
           <execution>
-            <!-- Many tests wait for real processes, and the other JVM has work meanwhile. -->
+            <!-- Two JVMs, because many tests wait for child processes. -->
             <id>default-test</id>
             <configuration>
               <forkCount>2</forkCount>
+              <excludes>
+                <exclude>**/*BlockHoundTest.java</exclude>
+                <exclude>**/*BareClasspathTest.java</exclude>
+                <exclude>**/*NoActuatorTest.java</exclude>
+                <exclude>**/*SpringCloudTest.java</exclude>
+                <exclude>**/*TracerTest.java</exclude>
+                <exclude>**/*NativeTlsTest.java</exclude>
+                <exclude>**/*TomcatTest.java</exclude>
+                <exclude>**/*OldVersionsTest.java</exclude>
+                <exclude>**/*UpgradeProcessTest.java</exclude>
+              </excludes>
             </configuration>
           </execution>
           <execution>
             <!-- Every test here runs with BlockHound on: a blocking call on an event loop is an error. -->
             <id>blockhound</id>
             <phase>integration-test</phase>
-            <goals>
-              <goal>test</goal>
-            </goals>
+            <goals><goal>test</goal></goals>
             <configuration>
               <skipTests>${grapevine.special-tests.skip}</skipTests>
               <argLine>${test.jvm} -XX:+AllowRedefinitionToAddDeleteMethods -XX:+EnableDynamicAgentLoading</argLine>
-              <includes>
-                <include>**/*BlockHoundTest.java</include>
-              </includes>
-              <excludes>
-                <exclude>none</exclude>
-              </excludes>
+              <includes>**/*BlockHoundTest.java</includes>
               <additionalClasspathDependencies>
                 <additionalClasspathDependency>
                   <groupId>io.projectreactor.tools</groupId>
@@ -746,26 +672,19 @@
             </configuration>
           </execution>
           <execution>
-            <!-- Who has netty-tcnative on the class path has TLS of BoringSSL, not of the JDK. -->
+            <!-- With netty-tcnative on the class path, Netty uses BoringSSL instead of the JDK's TLS. -->
             <id>native-tls</id>
             <phase>integration-test</phase>
-            <goals>
-              <goal>test</goal>
-            </goals>
+            <goals><goal>test</goal></goals>
             <configuration>
               <skipTests>${grapevine.special-tests.skip}</skipTests>
               <argLine>${test.jvm}</argLine>
-              <includes>
-                <include>**/*NativeTlsTest.java</include>
-              </includes>
-              <excludes>
-                <exclude>none</exclude>
-              </excludes>
+              <includes>**/*NativeTlsTest.java</includes>
               <additionalClasspathDependencies>
                 <additionalClasspathDependency>
                   <groupId>io.netty</groupId>
                   <artifactId>netty-tcnative-boringssl-static</artifactId>
-                  <version>${netty-tcnative.version}</version>
+                  <version>2.0.85.Final</version>
                 </additionalClasspathDependency>
               </additionalClasspathDependencies>
             </configuration>
@@ -774,17 +693,10 @@
             <!-- With Spring MVC and Tomcat, every other test would start a servlet application. -->
             <id>tomcat</id>
             <phase>integration-test</phase>
-            <goals>
-              <goal>test</goal>
-            </goals>
+            <goals><goal>test</goal></goals>
             <configuration>
               <skipTests>${grapevine.special-tests.skip}</skipTests>
-              <includes>
-                <include>**/*TomcatTest.java</include>
-              </includes>
-              <excludes>
-                <exclude>none</exclude>
-              </excludes>
+              <includes>**/*TomcatTest.java</includes>
               <additionalClasspathDependencies>
                 <additionalClasspathDependency>
                   <groupId>org.springframework.boot</groupId>
@@ -800,26 +712,16 @@
             </configuration>
           </execution>
           <execution>
-            <!-- The optional jars are really gone here, which a filtered class loader only imitates. -->
+            <!-- Without the optional jars, which a filtered class loader would only imitate. -->
             <id>bare-classpath</id>
             <phase>integration-test</phase>
-            <goals>
-              <goal>test</goal>
-            </goals>
+            <goals><goal>test</goal></goals>
             <configuration>
               <skipTests>${grapevine.special-tests.skip}</skipTests>
               <argLine>${test.jvm}</argLine>
-              <includes>
-                <include>**/*BareClasspathTest.java</include>
-              </includes>
-              <excludes>
-                <exclude>none</exclude>
-              </excludes>
+              <includes>**/*BareClasspathTest.java</includes>
               <classpathDependencyExcludes>
-                <classpathDependencyExclude>org.springframework:*</classpathDependencyExclude>
-                <classpathDependencyExclude>org.springframework.boot:*</classpathDependencyExclude>
-                <classpathDependencyExclude>org.springframework.cloud:*</classpathDependencyExclude>
-                <classpathDependencyExclude>org.springframework.integration:*</classpathDependencyExclude>
+                <classpathDependencyExclude>org.springframework*:*</classpathDependencyExclude>
                 <classpathDependencyExclude>io.micrometer:*</classpathDependencyExclude>
                 <classpathDependencyExclude>io.vertx:*</classpathDependencyExclude>
                 <classpathDependencyExclude>tools.jackson.core:*</classpathDependencyExclude>
@@ -828,20 +730,13 @@
             </configuration>
           </execution>
           <execution>
-            <!-- Spring Cloud changes every application that finds it, so it is here only. -->
+            <!-- Spring Cloud auto-configures every application that has it on the class path. -->
             <id>spring-cloud</id>
             <phase>integration-test</phase>
-            <goals>
-              <goal>test</goal>
-            </goals>
+            <goals><goal>test</goal></goals>
             <configuration>
               <skipTests>${grapevine.special-tests.skip}</skipTests>
-              <includes>
-                <include>**/*SpringCloudTest.java</include>
-              </includes>
-              <excludes>
-                <exclude>none</exclude>
-              </excludes>
+              <includes>**/*SpringCloudTest.java</includes>
               <classpathDependencyExcludes>
                 <classpathDependencyExclude>org.jetbrains.kotlin*:*</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework.boot:spring-boot-micrometer-tracing*</classpathDependencyExclude>
@@ -852,20 +747,13 @@
             </configuration>
           </execution>
           <execution>
-            <!-- So does a tracer. -->
+            <!-- A tracer auto-configures every application that has it on the class path. -->
             <id>tracing</id>
             <phase>integration-test</phase>
-            <goals>
-              <goal>test</goal>
-            </goals>
+            <goals><goal>test</goal></goals>
             <configuration>
               <skipTests>${grapevine.special-tests.skip}</skipTests>
-              <includes>
-                <include>**/*TracerTest.java</include>
-              </includes>
-              <excludes>
-                <exclude>none</exclude>
-              </excludes>
+              <includes>**/*TracerTest.java</includes>
               <classpathDependencyExcludes>
                 <classpathDependencyExclude>org.jetbrains.kotlin*:*</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework.cloud:*</classpathDependencyExclude>
@@ -877,18 +765,11 @@
             <!-- Spring Boot 3.5 and Netty 4.1 replace the supported versions, to test the failure that users get with them. -->
             <id>old-versions</id>
             <phase>integration-test</phase>
-            <goals>
-              <goal>test</goal>
-            </goals>
+            <goals><goal>test</goal></goals>
             <configuration>
               <skipTests>${grapevine.special-tests.skip}</skipTests>
               <argLine>${test.jvm}</argLine>
-              <includes>
-                <include>**/*OldVersionsTest.java</include>
-              </includes>
-              <excludes>
-                <exclude>none</exclude>
-              </excludes>
+              <includes>**/*OldVersionsTest.java</includes>
               <classpathDependencyExcludes>
                 <classpathDependencyExclude>org.jetbrains.kotlin*:*</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework*:*</classpathDependencyExclude>
@@ -913,37 +794,23 @@
             <!-- These start members of the latest release, which the short run builds after the unit tests. -->
             <id>upgrade</id>
             <phase>integration-test</phase>
-            <goals>
-              <goal>test</goal>
-            </goals>
+            <goals><goal>test</goal></goals>
             <configuration>
               <skipTests>${grapevine.special-tests.skip}</skipTests>
-              <includes>
-                <include>**/*UpgradeProcessTest.java</include>
-              </includes>
-              <excludes>
-                <exclude>none</exclude>
-              </excludes>
+              <includes>**/*UpgradeProcessTest.java</includes>
             </configuration>
           </execution>
           <execution>
             <!-- Vert.x's own suites, with Grapevine as their cluster manager. They mostly wait, so two JVMs run them. -->
             <id>vertx-suites</id>
             <phase>integration-test</phase>
-            <goals>
-              <goal>test</goal>
-            </goals>
+            <goals><goal>test</goal></goals>
             <configuration>
               <skipTests>${grapevine.vertx-suites.skip}</skipTests>
               <argLine>${test.jvm}</argLine>
               <forkCount>2</forkCount>
               <failIfNoTests>true</failIfNoTests>
-              <includes>
-                <include>**/*VertxSuite.java</include>
-              </includes>
-              <excludes>
-                <exclude>none</exclude>
-              </excludes>
+              <includes>**/*VertxSuite.java</includes>
               <classpathDependencyExcludes>
                 <classpathDependencyExclude>org.springframework*:*</classpathDependencyExclude>
               </classpathDependencyExcludes>
@@ -951,32 +818,24 @@
                 <additionalClasspathDependency>
                   <groupId>org.junit.vintage</groupId>
                   <artifactId>junit-vintage-engine</artifactId>
-                  <version>${junit-vintage.version}</version>
+                  <version>6.0.3</version>
                 </additionalClasspathDependency>
               </additionalClasspathDependencies>
             </configuration>
           </execution>
           <execution>
-            <!-- Spring Boot is here, and what it offers besides an application is gone. -->
+            <!-- Spring Boot without its optional modules. -->
             <id>no-actuator</id>
             <phase>integration-test</phase>
-            <goals>
-              <goal>test</goal>
-            </goals>
+            <goals><goal>test</goal></goals>
             <configuration>
               <skipTests>${grapevine.special-tests.skip}</skipTests>
               <argLine>${test.jvm}</argLine>
-              <includes>
-                <include>**/*NoActuatorTest.java</include>
-              </includes>
-              <excludes>
-                <exclude>none</exclude>
-              </excludes>
+              <includes>**/*NoActuatorTest.java</includes>
               <classpathDependencyExcludes>
                 <classpathDependencyExclude>org.springframework.cloud:*</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework.integration:*</classpathDependencyExclude>
-                <classpathDependencyExclude>org.springframework.boot:spring-boot-actuator</classpathDependencyExclude>
-                <classpathDependencyExclude>org.springframework.boot:spring-boot-actuator-autoconfigure</classpathDependencyExclude>
+                <classpathDependencyExclude>org.springframework.boot:spring-boot-actuator*</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework.boot:spring-boot-health</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework.boot:spring-boot-micrometer-metrics</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework.boot:spring-boot-jackson</classpathDependencyExclude>
@@ -997,7 +856,6 @@
         </executions>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>
         <version>3.4.2</version>
         <configuration>
@@ -1012,44 +870,37 @@
         </configuration>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-source-plugin</artifactId>
         <version>3.3.1</version>
         <executions>
           <execution>
             <id>sources</id>
-            <goals>
-              <goal>jar-no-fork</goal>
-            </goals>
+            <goals><goal>jar-no-fork</goal></goals>
           </execution>
         </executions>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-antrun-plugin</artifactId>
         <version>3.1.0</version>
         <executions>
           <execution>
-            <!-- Builds the release once. If the git history lacks it, the API comparison is skipped. -->
+            <!-- Builds the latest release once, for the API comparison and the upgrade tests. -->
             <id>released</id>
             <phase>${grapevine.released.phase}</phase>
-            <goals>
-              <goal>run</goal>
-            </goals>
+            <goals><goal>run</goal></goals>
             <configuration>
-              <target>
+              <target xmlns:unless="ant:unless">
                 <exec executable="${project.basedir}/.ci/released" osfamily="unix" failonerror="true">
                   <arg value="${grapevine.released}"/>
                   <arg value="${grapevine.released.jars}"/>
-                  <arg value="${grapevine.released.required}"/>
                   <arg value="${maven.home}/bin/mvn"/>
                   <arg value="-Dmaven.repo.local=${settings.localRepository}"/>
                 </exec>
-                <condition property="japicmp.skip">
-                  <not>
-                    <available file="${grapevine.released.jars}"/>
-                  </not>
-                </condition>
+                <available property="released.built" file="${grapevine.released.jars}"/>
+                <property name="released.missing" value="Release ${grapevine.released} can be built only on Linux or macOS, from the full git history."/>
+                <fail if="${grapevine.released.required}" unless="released.built" message="${released.missing}"/>
+                <echo unless:set="released.built" message="SKIPPING the API comparison and the upgrade tests. ${released.missing}"/>
+                <property unless:set="released.built" name="japicmp.skip" value="true"/>
               </target>
               <exportAntProperties>true</exportAntProperties>
             </configuration>
@@ -1092,7 +943,7 @@
               <include>dev.grapevine.topic</include>
               <include>dev.grapevine.transport</include>
               <include>dev.grapevine.vertx</include>
-              <!-- Types of other packages that those name in their signatures; PublicApiTest compares. -->
+              <!-- Types of internal packages that appear in public signatures. PublicApiTest checks this list. -->
               <include>dev.grapevine.protocol.NodeSettings</include>
               <include>dev.grapevine.protocol.antientropy.AntiEntropySettings</include>
               <include>dev.grapevine.protocol.dissemination.DisseminationSettings</include>
@@ -1129,10 +980,7 @@
         <executions>
           <execution>
             <id>released-api</id>
-            <phase>verify</phase>
-            <goals>
-              <goal>cmp</goal>
-            </goals>
+            <goals><goal>cmp</goal></goals>
             <configuration>
               <oldVersion>
                 <file>
@@ -1144,14 +992,13 @@
         </executions>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-javadoc-plugin</artifactId>
         <version>3.12.0</version>
         <configuration>
           <doclint>${javadoc.doclint}</doclint>
           <additionalOptions>
             <!-- Internal packages need not document every parameter. -->
-            <additionalOption>-Xdoclint/package:-dev.grapevine.crdt,-dev.grapevine.protocol,-dev.grapevine.protocol.*,-dev.grapevine.wire,-dev.grapevine.storage.log,-dev.grapevine.runtime,-dev.grapevine.runtime.*,-dev.grapevine.transport.*,-dev.grapevine.simulation.*,-dev.grapevine.spring.restart</additionalOption>
+            <additionalOption>-Xdoclint/package:-dev.grapevine.internal,-dev.grapevine.crdt,-dev.grapevine.protocol,-dev.grapevine.protocol.*,-dev.grapevine.wire,-dev.grapevine.storage.log,-dev.grapevine.runtime,-dev.grapevine.runtime.*,-dev.grapevine.transport.*,-dev.grapevine.simulation.*,-dev.grapevine.spring.restart</additionalOption>
           </additionalOptions>
           <groups>
             <group>
@@ -1160,7 +1007,7 @@
             </group>
             <group>
               <title>Internal</title>
-              <packages>dev.grapevine.clock:dev.grapevine.crdt:dev.grapevine.protocol*:dev.grapevine.runtime*:dev.grapevine.wire:dev.grapevine.storage.log:dev.grapevine.transport.*:dev.grapevine.simulation.*:dev.grapevine.spring.restart:dev.grapevine.spring.support:dev.grapevine.spring.test</packages>
+              <packages>dev.grapevine.internal:dev.grapevine.clock:dev.grapevine.crdt:dev.grapevine.protocol*:dev.grapevine.runtime*:dev.grapevine.wire:dev.grapevine.storage.log:dev.grapevine.transport.*:dev.grapevine.simulation.*:dev.grapevine.spring.restart:dev.grapevine.spring.support:dev.grapevine.spring.test</packages>
             </group>
           </groups>
           <failOnWarnings>true</failOnWarnings>
@@ -1173,29 +1020,21 @@
           <execution>
             <id>javadoc</id>
             <phase>${javadoc.phase}</phase>
-            <goals>
-              <goal>jar</goal>
-            </goals>
+            <goals><goal>jar</goal></goals>
           </execution>
         </executions>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-invoker-plugin</artifactId>
         <version>3.9.1</version>
         <executions>
           <execution>
-            <!-- What a consumer without a BOM gets. -->
+            <!-- Builds and runs an application that has no BOM. -->
             <id>plain-consumer</id>
-            <phase>integration-test</phase>
-            <goals>
-              <goal>run</goal>
-            </goals>
+            <goals><goal>run</goal></goals>
             <configuration>
               <projectsDirectory>${project.basedir}/src/it</projectsDirectory>
-              <pomIncludes>
-                <pomInclude>pom.xml</pomInclude>
-              </pomIncludes>
+              <pomIncludes>pom.xml</pomIncludes>
               <skipInvocation>${grapevine.special-tests.skip}</skipInvocation>
               <logDirectory>${project.build.directory}/invoker</logDirectory>
               <goals>
@@ -1212,14 +1051,12 @@
             </configuration>
           </execution>
           <execution>
-            <!-- What the profiles run-live and run-shop run: a sample, built with the library from its own pom. -->
+            <!-- For the run-* profiles: builds a sample with the library, and runs it. -->
             <id>run-sample</id>
             <phase>none</phase>
             <configuration>
               <projectsDirectory>${project.basedir}/samples</projectsDirectory>
-              <pomIncludes>
-                <pomInclude>pom.xml</pomInclude>
-              </pomIncludes>
+              <pomIncludes>pom.xml</pomIncludes>
               <goals>
                 <goal>--projects=${sample}</goal>
                 <goal>--also-make</goal>
@@ -1240,22 +1077,18 @@
         </executions>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-clean-plugin</artifactId>
         <version>3.5.0</version>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-deploy-plugin</artifactId>
         <version>3.1.4</version>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-site-plugin</artifactId>
         <version>3.21.0</version>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-install-plugin</artifactId>
         <version>3.1.4</version>
       </plugin>
@@ -1292,7 +1125,7 @@
       </properties>
       <dependencies>
         <dependency>
-          <!-- TLS of its own beside the JDK's. -->
+          <!-- To compare BoringSSL with the JDK's TLS. -->
           <groupId>io.netty</groupId>
           <artifactId>netty-tcnative-boringssl-static</artifactId>
           <scope>test</scope>
@@ -1320,14 +1153,9 @@
             <executions>
               <execution>
                 <id>benchmark-sources</id>
-                <phase>generate-test-sources</phase>
-                <goals>
-                  <goal>add-test-source</goal>
-                </goals>
+                <goals><goal>add-test-source</goal></goals>
                 <configuration>
-                  <sources>
-                    <source>src/bench/java</source>
-                  </sources>
+                  <sources>src/bench/java</sources>
                 </configuration>
               </execution>
             </executions>
@@ -1339,9 +1167,7 @@
             <executions>
               <execution>
                 <id>bench</id>
-                <goals>
-                  <goal>exec</goal>
-                </goals>
+                <goals><goal>exec</goal></goals>
                 <configuration>
                   <executable>${java.home}/bin/java</executable>
                   <classpathScope>test</classpathScope>
@@ -1354,7 +1180,7 @@
       </build>
     </profile>
     <profile>
-      <!-- mvn -Pbench,peers: the fan-out benchmark with Grapevine's peers beside it, which nothing else ever sees. -->
+      <!-- mvn -Pbench,peers: adds the libraries that the benchmarks compare with. -->
       <id>peers</id>
       <properties>
         <bench.main>dev.grapevine.bench.PeersBenchmark</bench.main>
@@ -1437,14 +1263,9 @@
             <executions>
               <execution>
                 <id>peer-sources</id>
-                <phase>generate-test-sources</phase>
-                <goals>
-                  <goal>add-test-source</goal>
-                </goals>
+                <goals><goal>add-test-source</goal></goals>
                 <configuration>
-                  <sources>
-                    <source>src/bench-peers/java</source>
-                  </sources>
+                  <sources>src/bench-peers/java</sources>
                 </configuration>
               </execution>
             </executions>
@@ -1458,7 +1279,7 @@
       <properties>
         <sample>live</sample>
         <sample.main>dev.grapevine.samples.live.LiveCluster</sample.main>
-        <!-- -Dlive.tls: with certificates that are made for it. -->
+        <!-- -Dlive.tls: uses generated certificates. -->
         <live.tls>false</live.tls>
         <sample.jvm>-Dlive.tls=${live.tls}</sample.jvm>
       </properties>
@@ -1467,7 +1288,7 @@
       </build>
     </profile>
     <profile>
-      <!-- mvn -Prun-live,one -Dport=8084: a further instance, which joins those of the cluster. -->
+      <!-- mvn -Prun-live,one -Dport=8084: another instance, which joins that cluster. -->
       <id>one</id>
       <properties>
         <port>8084</port>
@@ -1527,12 +1348,12 @@
         <jdk>[24,)</jdk>
       </activation>
       <properties>
-        <!-- With C2 and G1, as in use, so that .ci/run tests both ways. -->
+        <!-- With C2 and G1, as in production, so that .ci/run tests both ways. -->
         <test.jvm>-Xmx1g --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm>
       </properties>
     </profile>
     <profile>
-      <!-- -Dtest=… overrides the includes of every execution, so only the ordinary one may run then. -->
+      <!-- -Dtest=… overrides the includes of every execution, so only the default execution may run. -->
       <id>single-tests</id>
       <activation>
         <property>
@@ -1548,7 +1369,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- -Dquick: the jar alone, for whoever only builds on it (the samples). -->
+      <!-- -Dquick: only the jar, as the samples need it. -->
       <id>quick</id>
       <activation>
         <property>
