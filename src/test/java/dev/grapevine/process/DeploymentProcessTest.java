@@ -1,10 +1,9 @@
 package dev.grapevine.process;
 
-import org.junit.jupiter.api.BeforeAll;
-import dev.grapevine.Platform;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.grapevine.Platform;
 import dev.grapevine.process.DeploymentLedger.Impact;
 import dev.grapevine.process.JobWorkload.Method;
 import java.net.http.HttpResponse;
@@ -14,6 +13,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;

@@ -1,9 +1,9 @@
 package dev.grapevine.process;
 
-import dev.grapevine.Platform;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.grapevine.Platform;
 import dev.grapevine.process.MemberProcess.Told;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -1,9 +1,9 @@
 package dev.grapevine.spring;
 
-import dev.grapevine.Platform;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.grapevine.Platform;
 import dev.grapevine.tls.Certificates;
 import dev.grapevine.tls.TlsMaterial;
 import io.netty.pkitesting.X509Bundle;

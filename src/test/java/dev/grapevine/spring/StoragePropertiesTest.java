@@ -1,8 +1,8 @@
 package dev.grapevine.spring;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatException;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codecs;

@@ -1,12 +1,12 @@
 package dev.grapevine.storage;
 
-import dev.grapevine.Platform;
 import static dev.grapevine.Await.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.Await;
 import dev.grapevine.Grapevine;
+import dev.grapevine.Platform;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.protocol.step.StoredState;
 import dev.grapevine.storage.log.DirectoryReport;

@@ -1,10 +1,10 @@
 package dev.grapevine.storage;
 
-import dev.grapevine.Platform;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.Platform;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.storage.log.FileDisk;

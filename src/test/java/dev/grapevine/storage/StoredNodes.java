@@ -1,11 +1,11 @@
 package dev.grapevine.storage;
 
-import dev.grapevine.Platform;
 import static dev.grapevine.Await.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.GrapevineBuilder;
+import dev.grapevine.Platform;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.runtime.Environment;

@@ -1,9 +1,8 @@
 package dev.grapevine.transport.rsocket;
 
-import dev.grapevine.Platform;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.grapevine.Platform;
 import dev.grapevine.membership.Address;
 import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.RejectReason;

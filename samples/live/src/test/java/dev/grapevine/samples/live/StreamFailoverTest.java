@@ -1,10 +1,10 @@
 package dev.grapevine.samples.live;
 
-import static org.assertj.core.api.Assertions.assertThatCode;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.mapping;
 import static java.util.stream.Collectors.toList;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codecs;
