@@ -62,7 +62,8 @@ final class Counterexamples {
                 "protocol.topics.stream",
                 "fixture.protocol.topics.Core core");
         breaks("the Vert.x adapter uses only the public API", "vertx", "fixture.runtime.store.View view");
-        breaks("nothing uses the simulation but what tests get", "spring", "fixture.simulation.Cluster cluster");
+        // Not in spring, which would close a second cycle: ArchUnit may report only one of them.
+        breaks("nothing uses the simulation but what tests get", "micrometer", "fixture.simulation.Cluster cluster");
     }
 
     /** The class that must be reported by the rule of this name, or {@code null} when the rule has none. */
