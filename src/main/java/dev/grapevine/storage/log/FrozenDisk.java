@@ -7,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -48,6 +49,9 @@ final class FrozenDisk implements Disk {
     }
 
     private void openAll() throws IOException {
+        if (Files.isRegularFile(directory)) { // the error of the listing would depend on the system
+            throw new NotDirectoryException(directory.toString());
+        }
         List<Path> paths;
         try (Stream<Path> listed = Files.list(directory)) {
             paths = listed.toList();
