@@ -721,7 +721,10 @@
               <argLine>${test.jvm}</argLine>
               <includes>**/*BareClasspathTest.java</includes>
               <classpathDependencyExcludes>
-                <classpathDependencyExclude>org.springframework*:*</classpathDependencyExclude>
+                <classpathDependencyExclude>org.springframework:*</classpathDependencyExclude>
+                <classpathDependencyExclude>org.springframework.boot:*</classpathDependencyExclude>
+                <classpathDependencyExclude>org.springframework.cloud:*</classpathDependencyExclude>
+                <classpathDependencyExclude>org.springframework.integration:*</classpathDependencyExclude>
                 <classpathDependencyExclude>io.micrometer:*</classpathDependencyExclude>
                 <classpathDependencyExclude>io.vertx:*</classpathDependencyExclude>
                 <classpathDependencyExclude>tools.jackson.core:*</classpathDependencyExclude>
