@@ -978,6 +978,7 @@
             <onlyModified>true</onlyModified>
             <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
             <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
+            <postAnalysisScript>${project.basedir}/src/japicmp/false-positives.groovy</postAnalysisScript>
           </parameter>
         </configuration>
         <executions>
