@@ -143,7 +143,7 @@ class GrapevineLifecycleTest {
     @EnableAutoConfiguration
     static class WebApp {
 
-        @Bean
+        @Bean(destroyMethod = "") // like the auto-configured node
         FakeGrapevine grapevine() {
             FakeGrapevine grapevine = new FakeGrapevine();
             grapevine.journal = JOURNAL::add;

@@ -66,7 +66,7 @@ class AntiEntropyPipelineTest {
                 .expectComplete()
                 .verify(Duration.ofSeconds(10));
 
-        assertThat(fixture.observed).containsExactly("compared", "fillingChanged", "compared");
+        assertThat(fixture.observed).containsExactly("compared", "initialSyncChanged", "fillingChanged", "compared");
     }
 
     @Test
