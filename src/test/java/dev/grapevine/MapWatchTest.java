@@ -54,7 +54,28 @@ class MapWatchTest {
 
     @Test
     void anEmptyMapEmitsOnlyTheMarker() {
-        assertThat(map.watch().blockFirst(PATIENCE)).isEqualTo(new MapEvent.SnapshotComplete<>());
+        assertThat(node.start().thenMany(map.watch()).blockFirst(PATIENCE))
+                .isEqualTo(new MapEvent.SnapshotComplete<>());
+    }
+
+    @Test
+    void aSubscriptionBeforeTheStartGetsTheEntriesOfTheClusterBeforeTheMarker() {
+        node.start().then(map.put("a", "1")).block(PATIENCE);
+        try (Grapevine joiner = Grapevine.builder(node.cluster())
+                .bind("127.0.0.1:0")
+                .seeds(node.self().address().toString())
+                .build()) {
+            StepVerifier.create(joiner.map("m", Codecs.utf8()).watch().map(MapWatchTest::describe))
+                    .then(() -> joiner.start().block(PATIENCE))
+                    .expectNext("a=1", "end of snapshot")
+                    .thenCancel()
+                    .verify(PATIENCE);
+        }
+    }
+
+    @Test
+    void aNodeThatStopsBeforeItIsReadyEmitsNoMarker() {
+        StepVerifier.create(map.watch()).then(node::close).expectComplete().verify(PATIENCE);
     }
 
     @Test

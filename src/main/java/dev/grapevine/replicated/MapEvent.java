@@ -1,7 +1,7 @@
 package dev.grapevine.replicated;
 
 /**
- * An element of {@link ReplicatedMap#watch()}: a change, or the end of the entries that existed at the subscription.
+ * An element of {@link ReplicatedMap#watch()}: a change, or the end of the existing entries.
  *
  * @param <K> type of the keys
  * @param <V> type of the values

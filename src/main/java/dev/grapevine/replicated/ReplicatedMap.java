@@ -263,8 +263,8 @@ public interface ReplicatedMap<K, V> extends Replicated {
     /**
      * Emits like {@link #changes()}, and marks the end of the existing entries.
      *
-     * <p>The snapshot is that of the local replica. To include the entries of the other members, subscribe after
-     * {@code Grapevine.ready()}.
+     * <p>The snapshot is taken once the node's initial sync has ended, so it includes the stored entries and those of
+     * the other members. If the node stops before that, the stream completes without an element.
      *
      * @return a {@link MapEvent.Changed} for each existing entry, one {@link MapEvent.SnapshotComplete}, and then a
      *     {@code Changed} for each change
@@ -276,7 +276,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
     }
 
     /**
-     * Emits like {@link #changes()}, and marks the end of the existing entries.
+     * Emits like {@link #changes()}, and marks the end of the existing entries, even during the initial sync.
      *
      * @return the changes, and one empty element after those that describe the existing entries
      * @deprecated use {@link #watch()}, whose elements have types of their own

@@ -134,6 +134,7 @@ public final class HandleRegistry {
                             budget,
                             views.confirmations(),
                             views.quorum(),
+                            views.ready(delivery),
                             delivery,
                             observer,
                             wallMillis,

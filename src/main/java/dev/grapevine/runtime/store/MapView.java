@@ -508,8 +508,12 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
     }
 
     @Override
-    @SuppressWarnings("ReferenceEquality") // a marker
     public Flux<MapEvent<K, V>> watch() {
+        return store.ready().flatMapMany(ready -> events());
+    }
+
+    @SuppressWarnings("ReferenceEquality") // a marker
+    private Flux<MapEvent<K, V>> events() {
         return store.view()
                 .snapshotThenChanges(options.conflicts().isTold(), store.delivery())
                 .mapNotNull(change -> change == StoreView.Change.END_OF_SNAPSHOT
@@ -524,7 +528,7 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
     @Override
     @Deprecated
     public Flux<Optional<MapChange<K, V>>> snapshotThenChanges() {
-        return watch().map(event ->
+        return events().map(event ->
                 event instanceof MapEvent.Changed<K, V> changed ? Optional.of(changed.change()) : Optional.empty());
     }
 

@@ -6,6 +6,7 @@ import dev.grapevine.runtime.ingress.StateBudget;
 import dev.grapevine.runtime.ingress.WriteIngress;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
+import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
 /**
@@ -17,6 +18,7 @@ import reactor.core.scheduler.Scheduler;
  * @param budget limits the growth of all stores
  * @param confirmations tracks calls that wait for other members
  * @param quorum reports whether a majority is present
+ * @param ready emits once the initial sync has ended, and is empty if the node stops first
  * @param delivery the scheduler on which subscribers are called
  * @param observer notified of entries that cannot be decoded or merged
  * @param wallMillis the wall clock
@@ -29,6 +31,7 @@ public record StoreContext(
         StateBudget budget,
         ConfirmationTracker confirmations,
         QuorumView quorum,
+        Mono<?> ready,
         Scheduler delivery,
         GrapevineObserver observer,
         LongSupplier wallMillis,
@@ -44,6 +47,7 @@ public record StoreContext(
                 budget,
                 confirmations,
                 quorum,
+                ready,
                 delivery,
                 observer,
                 wallMillis,
