@@ -79,20 +79,39 @@ class RetryOptionsTest {
                 .withMessageContaining("maxRetryTime");
     }
 
+    @Test
+    void aBackoffThatCannotGrowIsRejected() {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> defaults.withBackoff(Duration.ZERO, MINUTE))
+                .withMessageContaining("never doubles");
+    }
+
+    @Test
+    void aLongBackoffGetsAllItsAttemptsByDefault() {
+        assertThat(attempts(defaults.withBackoff(MINUTE.multipliedBy(10), MINUTE.multipliedBy(10))
+                        .withMaxAttempts(3)))
+                .isEqualTo(3);
+    }
+
     @ParameterizedTest
     @CsvSource({"3, PT1H, 3", "100, PT0S, 1", "100, PT4M30S, 5", "20, PT1H, 20"})
     void aMessageIsGivenUpAtWhicheverLimitComesFirst(int maxAttempts, Duration maxRetryTime, int expected) {
+        assertThat(attempts(defaults.withBackoff(MINUTE, MINUTE)
+                        .withMaxAttempts(maxAttempts)
+                        .withMaxRetryTime(maxRetryTime)))
+                .isEqualTo(expected);
+    }
+
+    private static int attempts(SubscriberOptions options) {
         SimulatedCluster cluster = SimulatedCluster.builder().members(1).start();
         cluster.awaitMembership(MINUTE);
         Topic<String> topic = cluster.node(0).topic("t", Codecs.utf8());
         AtomicInteger attempts = new AtomicInteger();
-        Flux<Unhandled<String>> givenUp = topic.with(defaults.withBackoff(MINUTE, MINUTE)
-                        .withMaxAttempts(maxAttempts)
-                        .withMaxRetryTime(maxRetryTime))
+        Flux<Unhandled<String>> givenUp = topic.with(options)
                 .handle(message -> Mono.error(new IllegalStateException("attempt " + attempts.incrementAndGet())));
 
         cluster.await(givenUp.next().and(topic.publish("x")), HOUR);
 
-        assertThat(attempts).hasValue(expected);
+        return attempts.get();
     }
 }

@@ -107,7 +107,7 @@ public final class QueueOptions<T> {
     /**
      * Returns a copy with the delay before a retry. It doubles with each attempt, and jitter adds up to a quarter.
      *
-     * @param min the delay after the first attempt, which may be zero; default 1 s
+     * @param min the delay after the first attempt; default 1 s. With zero, no retry is delayed
      * @param max the limit of the doubling; default 15 min for {@code enqueue}, and 1 min for {@code send}
      * @return the modified copy
      * @throws IllegalArgumentException if {@code min} is negative or exceeds {@code max}

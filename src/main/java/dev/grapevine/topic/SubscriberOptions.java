@@ -1,6 +1,7 @@
 package dev.grapevine.topic;
 
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import reactor.core.scheduler.Scheduler;
@@ -41,7 +42,7 @@ public record SubscriberOptions(
     private static final int MAX_BUFFER = 1 << 20;
 
     /**
-     * The default options.
+     * The default options, but with a {@linkplain #withMaxRetryTime retry time} of 5 minutes.
      *
      * @deprecated use {@link #defaults()}
      */
@@ -54,6 +55,9 @@ public record SubscriberOptions(
                     .withMaxUnacknowledged(1)
                     .withRedelivery(Duration.ofMillis(200), 10, AcknowledgeOptions.DEFAULT.retention()),
             Duration.ofSeconds(10));
+
+    /** A default retry time would silently override the attempts and the backoff that a user sets. */
+    private static final SubscriberOptions DEFAULTS = DEFAULT.withMaxRetryTime(ChronoUnit.FOREVER.getDuration());
 
     /**
      * Validates the options.
@@ -76,7 +80,7 @@ public record SubscriberOptions(
 
     /** {@return the default options} */
     public static SubscriberOptions defaults() {
-        return DEFAULT;
+        return DEFAULTS;
     }
 
     /**
@@ -198,8 +202,8 @@ public record SubscriberOptions(
     }
 
     /**
-     * Returns a copy with the number of attempts after which a message is given up, unless the
-     * {@linkplain #withMaxRetryTime retry time} ends first.
+     * Returns a copy with the number of attempts after which a message is given up, unless a
+     * {@linkplain #withMaxRetryTime retry time} is set and ends first.
      *
      * @param maxAttempts at least 1, including the first attempt; default 10
      * @return the modified copy
@@ -211,12 +215,13 @@ public record SubscriberOptions(
 
     /**
      * Returns a copy with the delay before a retry. The delay after the n-th failure is chosen at random between
-     * {@code min} and 2ⁿ times {@code min}, so that members do not retry in lockstep.
+     * {@code min} and 2ⁿ times {@code min}, so that members do not retry in lockstep. A delay that is not zero
+     * ends at the node's next tick.
      *
-     * @param min the shortest delay, which may be zero; default 200 ms
-     * @param max the limit of the doubling; default 10 s. Pass {@code min} for a fixed delay
+     * @param min the shortest delay; default 200 ms
+     * @param max the limit of the doubling; default 10 s. Pass {@code min} for a fixed delay, which may be zero
      * @return the modified copy
-     * @throws IllegalArgumentException if {@code min} is negative or exceeds {@code max}
+     * @throws IllegalArgumentException if {@code min} is negative, exceeds {@code max}, or is zero while {@code max} is not
      */
     public SubscriberOptions withBackoff(Duration min, Duration max) {
         if (min.isNegative()) {
@@ -226,6 +231,10 @@ public record SubscriberOptions(
             throw new IllegalArgumentException(
                     "The maximum backoff must be at least the minimum of " + min + ", but was " + max);
         }
+        if (min.isZero() && !max.isZero()) {
+            throw new IllegalArgumentException("A minimum backoff of zero never doubles to the maximum of " + max
+                    + "; pass a positive minimum, or zero for both");
+        }
         return with(acknowledge.withRedelivery(min, maxAttempts(), maxRetryTime()), max);
     }
 
@@ -233,7 +242,7 @@ public record SubscriberOptions(
      * Returns a copy with the time after its first delivery within which a message may be retried. A message whose next
      * attempt would be due later is given up, even if it has {@linkplain #withMaxAttempts attempts} left.
      *
-     * @param maxRetryTime zero or more; default 5 minutes
+     * @param maxRetryTime zero or more; unlimited by default
      * @return the modified copy
      * @throws IllegalArgumentException if the time is negative
      */
