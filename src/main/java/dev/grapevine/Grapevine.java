@@ -170,8 +170,11 @@ public interface Grapevine extends AutoCloseable {
      * idempotent, and may be called before the node has started.
      *
      * <p>Where waiting would hold up the stop, this method only begins it: on a non-blocking thread such as an event
-     * loop, on the threads on which this node calls subscribers and handlers, and for a simulated node, which stops as
+     * loop, on this node's own threads for subscribers and handlers, and for a simulated node, which stops as
      * virtual time advances. An interrupt ends the wait but not the stop, and the thread stays interrupted.
+     *
+     * <p>The stop waits for running handlers. A handler that has moved to another scheduler would therefore wait for
+     * itself until the {@linkplain GrapevineBuilder#drainTimeout drain timeout}; call {@code stop().subscribe()} there.
      */
     @Override
     default void close() {
