@@ -9,6 +9,7 @@ import dev.grapevine.topic.AcknowledgeOptions;
 import dev.grapevine.topic.Acknowledgeable;
 import dev.grapevine.topic.Delivery;
 import dev.grapevine.topic.Envelope;
+import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Overflow;
 import dev.grapevine.topic.Priority;
@@ -72,19 +73,27 @@ record TracedTopic<T>(Topic<T> topic, GrapevineTracing tracing, Function<T, Enve
     @Override
     public Flux<Unhandled<T>> handle(Function<? super Message<T>, ? extends Publisher<?>> handler) {
         Objects.requireNonNull(handler, "handler");
-        return handleWithHeaders((message, headers) -> handler.apply(message));
+        return handleWithHeaders((message, headers) -> handler.apply(message))
+                .map(unhandled -> new Unhandled<>(unwrap(unhandled.delivery()), unhandled.error()));
     }
 
     @Override
-    public Flux<Unhandled<T>> handleWithHeaders(
+    public Flux<Unhandled<Envelope<T>>> handleWithHeaders(
             BiFunction<? super Message<T>, ? super Headers, ? extends Publisher<?>> handler) {
         Objects.requireNonNull(handler, "handler");
-        return topic.handleWithHeaders((message, headers) ->
-                tracing.process(withHeaders(message, headers), () -> handler.apply(message, headers)));
+        return topic.envelopes()
+                .handle(message -> tracing.process(
+                        message,
+                        () -> handler.apply(unwrap(message), message.value().headers())));
     }
 
-    private static <T> Message<Envelope<T>> withHeaders(Message<T> message, Headers headers) {
-        Envelope<T> value = new Envelope<>(message.value(), headers);
+    @SuppressWarnings("unchecked") // a gap has no value
+    private static <T> Delivery<T> unwrap(Delivery<Envelope<T>> delivery) {
+        return delivery instanceof Message<Envelope<T>> message ? unwrap(message) : (Gap<T>) (Gap<?>) delivery;
+    }
+
+    private static <T> Message<T> unwrap(Message<Envelope<T>> message) {
+        T value = message.value().value();
         return new Message<>(message.topic(), message.publisher(), message.priority(), message.sequence(), value);
     }
 

@@ -11,6 +11,7 @@ import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.observe.TraceSpan;
 import dev.grapevine.spring.restart.RestartableGrapevine;
 import dev.grapevine.test.LoopbackCluster;
+import dev.grapevine.topic.Envelope;
 import dev.grapevine.topic.Gap;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Overflow;
@@ -90,15 +91,16 @@ class HandleWithHeadersTest {
         }
     }
 
-    private void assertEachIsAttemptedTwice(Grapevine node, Flux<Unhandled<String>> handling, Kind kind) {
+    private void assertEachIsAttemptedTwice(Grapevine node, Flux<Unhandled<Envelope<String>>> handling, Kind kind) {
         Topic<String> topic = node.topic("orders.eu", Codecs.utf8());
         topic.publish("a", TENANT).then(topic.publish("b")).block(PATIENCE);
 
-        List<Unhandled<String>> givenUp = handling.take(2).collectList().block(PATIENCE);
+        List<Unhandled<Envelope<String>>> givenUp =
+                handling.take(2).collectList().block(PATIENCE);
 
         assertThat(givenUp)
-                .map(unhandled -> ((Message<String>) unhandled.delivery()).value())
-                .containsExactly("a", "b");
+                .map(unhandled -> ((Message<Envelope<String>>) unhandled.delivery()).value())
+                .containsExactly(new Envelope<>("a", TENANT), new Envelope<>("b", Headers.EMPTY));
         assertThat(givenUp).first().satisfies(first -> assertThat(first.error()).hasMessage("cannot handle a"));
         assertThat(handled)
                 .containsExactly(
@@ -142,8 +144,7 @@ class HandleWithHeadersTest {
                                 .block(PATIENCE);
                         published.tryEmitEmpty().orThrow();
                     })
-                    .expectNextMatches(
-                            unhandled -> unhandled.delivery() instanceof Gap<String> && unhandled.error() == null)
+                    .expectNextMatches(unhandled -> unhandled.delivery() instanceof Gap<?> && unhandled.error() == null)
                     .thenCancel()
                     .verify(PATIENCE);
         }

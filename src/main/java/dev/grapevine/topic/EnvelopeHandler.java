@@ -16,19 +16,10 @@ record EnvelopeHandler<T>(BiFunction<? super Message<T>, ? super Headers, ? exte
 
     @Override
     public Publisher<?> apply(Message<Envelope<T>> message) {
-        return handler.apply(withoutHeaders(message), message.value().headers());
-    }
-
-    @SuppressWarnings("unchecked") // a gap has no value
-    static <T> Unhandled<T> unwrap(Unhandled<Envelope<T>> unhandled) {
-        Delivery<T> delivery = unhandled.delivery() instanceof Message<Envelope<T>> message
-                ? withoutHeaders(message)
-                : (Gap<T>) (Gap<?>) unhandled.delivery();
-        return new Unhandled<>(delivery, unhandled.error());
-    }
-
-    private static <T> Message<T> withoutHeaders(Message<Envelope<T>> message) {
-        T value = message.value().value();
-        return new Message<>(message.topic(), message.publisher(), message.priority(), message.sequence(), value);
+        Envelope<T> envelope = message.value();
+        return handler.apply(
+                new Message<>(
+                        message.topic(), message.publisher(), message.priority(), message.sequence(), envelope.value()),
+                envelope.headers());
     }
 }

@@ -153,11 +153,11 @@ public interface Topic<T> {
      * {@code topic.handleWithHeaders((message, headers) -> store(message.value(), headers))}.
      *
      * @param handler the handler, as for {@link #handle}. The headers are empty if the message has none
-     * @return a {@code Flux} as for {@link #handle}
+     * @return a {@code Flux} as for {@link #handle}, in which a message that was given up keeps its headers
      */
-    default Flux<Unhandled<T>> handleWithHeaders(
+    default Flux<Unhandled<Envelope<T>>> handleWithHeaders(
             BiFunction<? super Message<T>, ? super Headers, ? extends Publisher<?>> handler) {
-        return envelopes().handle(new EnvelopeHandler<T>(handler)).map(EnvelopeHandler::unwrap);
+        return envelopes().handle(new EnvelopeHandler<T>(handler));
     }
 
     /**

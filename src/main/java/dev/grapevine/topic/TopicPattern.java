@@ -50,9 +50,9 @@ public interface TopicPattern<T> {
      * @param handler the handler
      * @return a {@code Flux} as for {@link Topic#handleWithHeaders}
      */
-    default Flux<Unhandled<T>> handleWithHeaders(
+    default Flux<Unhandled<Envelope<T>>> handleWithHeaders(
             BiFunction<? super Message<T>, ? super Headers, ? extends Publisher<?>> handler) {
-        return envelopes().handle(new EnvelopeHandler<T>(handler)).map(EnvelopeHandler::unwrap);
+        return envelopes().handle(new EnvelopeHandler<T>(handler));
     }
 
     /** {@return the messages that arrive after subscribing, as for {@link Topic#messages()}} */

@@ -38,7 +38,7 @@ public record PatternView<T>(Topic<T> topics) implements TopicPattern<T> {
     }
 
     @Override
-    public Flux<Unhandled<T>> handleWithHeaders(
+    public Flux<Unhandled<Envelope<T>>> handleWithHeaders(
             BiFunction<? super Message<T>, ? super Headers, ? extends Publisher<?>> handler) {
         return topics.handleWithHeaders(handler);
     }

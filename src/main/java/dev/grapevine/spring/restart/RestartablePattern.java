@@ -37,7 +37,7 @@ record RestartablePattern<T>(NodeScoped<TopicPattern<T>> topics) implements Topi
     }
 
     @Override
-    public Flux<Unhandled<T>> handleWithHeaders(
+    public Flux<Unhandled<Envelope<T>>> handleWithHeaders(
             BiFunction<? super Message<T>, ? super Headers, ? extends Publisher<?>> handler) {
         return topics.stream(now -> now.handleWithHeaders(handler));
     }

@@ -57,7 +57,7 @@ record RestartableTopic<T>(NodeScoped<Topic<T>> topic) implements Topic<T> {
     }
 
     @Override
-    public Flux<Unhandled<T>> handleWithHeaders(
+    public Flux<Unhandled<Envelope<T>>> handleWithHeaders(
             BiFunction<? super Message<T>, ? super Headers, ? extends Publisher<?>> handler) {
         return topic.stream(now -> now.handleWithHeaders(handler));
     }
