@@ -7,8 +7,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.protocol.step.JoinState;
+import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.request.CallOptions;
 import dev.grapevine.request.RequestService;
+import dev.grapevine.runtime.node.NodeShutdown;
 import dev.grapevine.simulation.SimulatedCluster;
 import dev.grapevine.test.LoopbackCluster;
 import dev.grapevine.topic.Message;
@@ -26,6 +28,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
@@ -134,6 +137,26 @@ class CloseTest {
         assertThat(simulated.currentState()).isNotEqualTo(JoinState.STOPPED);
         assertThat(cluster.runUntil(() -> simulated.currentState() == JoinState.STOPPED, PATIENCE))
                 .isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"PT1S, 0", "PT1H, 1"})
+    void aStopWarnsOnlyIfAHandlerOutlastsTheDrain(Duration work, int warnings) {
+        SimulatedCluster cluster = SimulatedCluster.builder().members(1).start();
+        cluster.awaitMembership(PATIENCE);
+        Grapevine simulated = cluster.node(0);
+        Sinks.Empty<Void> running = Sinks.empty();
+        WorkQueue<String> jobs = simulated.queue("jobs", Codecs.utf8());
+        jobs.work(job -> Mono.delay(work, cluster.scheduler())
+                        .doOnSubscribe(subscription -> running.tryEmitEmpty().orThrow())
+                        .then())
+                .subscribe();
+        cluster.await(jobs.enqueue("job").then(running.asMono()), PATIENCE);
+
+        assertThat(LogLines.of(
+                        NodeShutdown.class.getName(), () -> cluster.await(simulated.stop(), Duration.ofMinutes(2))))
+                .filteredOn(line -> line.contains("the drain ended at its timeout of 20000 ms"))
+                .hasSize(warnings);
     }
 
     @Test

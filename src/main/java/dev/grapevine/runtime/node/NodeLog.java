@@ -39,6 +39,7 @@ final class NodeLog {
     private Filling.Stage filling = Filling.Stage.SEEKING;
     private @Nullable Long seekingSince;
     private boolean alone;
+    private boolean last;
     private boolean refused;
     private boolean awaitsMembers;
     private boolean reportedStale;
@@ -102,6 +103,7 @@ final class NodeLog {
         JoinState state = change.state();
         seekingSince = state == JoinState.SEEKING ? nanos.getAsLong() : null;
         alone = state == JoinState.ALONE || (alone && state == JoinState.LEFT);
+        last = (state == JoinState.ISOLATED && change.othersLeft()) || (last && state == JoinState.LEFT);
         switch (state) {
             case SEEKING -> {} // logged by tick() if it lasts
             case SUPERSEDED ->
@@ -231,6 +233,10 @@ final class NodeLog {
                     node);
         } else if (operations > 0 && alone) {
             log.info("{}: stopping as the only member; {} map writes and removals are discarded", node, operations);
+        } else if (operations > 0 && last) {
+            log.warn(
+                    "{}: stopping as the last member, without storage; the state of all maps and queues is discarded",
+                    node);
         } else if (operations > 0) {
             log.warn(
                     "{}: stopping before any remaining member confirmed the last {} map writes and removals;"

@@ -7,6 +7,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import reactor.core.publisher.Flux;
@@ -66,7 +67,18 @@ public final class NodeShutdown {
     }
 
     private Mono<Void> drainCalls() {
-        return node.calls().drain(node.config().drainTimeout());
+        Duration timeout = node.config().drainTimeout();
+        LongSupplier nanos = node.config().environment().nanos();
+        long began = nanos.getAsLong();
+        return node.calls().drain(timeout).doOnSuccess(none -> {
+            if (!timeout.isZero() && Duration.ofNanos(nanos.getAsLong() - began).compareTo(timeout) >= 0) {
+                log.warn(
+                        "{}: the drain ended at its timeout of {} ms. Handlers that are still running are cancelled, and their"
+                                + " jobs may run again; check for one that is slow or waits for this stop",
+                        node.log().node(),
+                        timeout.toMillis());
+            }
+        });
     }
 
     private boolean isOnUsersThread() {

@@ -149,6 +149,17 @@ class NodeLogTest {
     }
 
     @Test
+    void theLastMemberDoesNotBlameARemainingOne() {
+        log.joinChanged(new Effect.JoinChanged(JoinState.ISOLATED, true));
+        log.joinChanged(new Effect.JoinChanged(JoinState.LEFT));
+        log.leftBehind(3, false);
+        assertThat(lines())
+                .last()
+                .asString()
+                .startsWith("WARN shop/till-1: stopping as the last member, without storage");
+    }
+
+    @Test
     void aNodeThatWasForgottenSaysHowMuchItMadeAnew() {
         log.writesReissued(3);
         assertThat(lines())
