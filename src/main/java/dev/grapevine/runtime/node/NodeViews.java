@@ -150,13 +150,6 @@ public final class NodeViews {
         return filling.changes(delivery);
     }
 
-    /** Emits once the initial sync has ended, which is during the subscription if it already has. */
-    Mono<?> ready(Scheduler delivery) {
-        return Mono.fromSupplier(filling::get)
-                .filter(Filling::isReady)
-                .switchIfEmpty(filling(delivery).filter(Filling::isReady).next());
-    }
-
     public Filling currentFilling() {
         return filling.get();
     }

@@ -14,7 +14,12 @@ public final class DaemonPools {
 
     private DaemonPools() {}
 
-    /** Returns a scheduler with timers and at most the given number of threads. */
+    /**
+     * {@return a scheduler with timers}
+     *
+     * @param namePrefix the prefix of the thread names
+     * @param maxThreads the maximum number of threads
+     */
     public static Scheduler scheduler(String namePrefix, int maxThreads) {
         ScheduledThreadPoolExecutor pool = new ScheduledThreadPoolExecutor(maxThreads, threadFactory(namePrefix));
         pool.setRemoveOnCancelPolicy(true);
@@ -23,7 +28,11 @@ public final class DaemonPools {
         return Schedulers.fromExecutorService(pool);
     }
 
-    /** Returns a factory of numbered daemon threads. */
+    /**
+     * {@return a factory of numbered daemon threads}
+     *
+     * @param namePrefix the prefix of the thread names
+     */
     public static ThreadFactory threadFactory(String namePrefix) {
         CustomizableThreadFactory factory = new CustomizableThreadFactory(namePrefix);
         factory.setDaemon(true);
