@@ -16,6 +16,7 @@ public class MapWatchTckTest extends NodeTck<MapEvent<String, String>> {
     @Override
     public Publisher<MapEvent<String, String>> createPublisher(long elements) {
         Grapevine node = node();
+        node.ready().block(PATIENCE); // before that, Reactor's own operators hold the subscription
         ReplicatedMap<String, String> map = node.map("m", Codecs.utf8());
         return fed(
                 map.watch(),

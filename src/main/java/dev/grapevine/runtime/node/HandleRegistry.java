@@ -134,7 +134,10 @@ public final class HandleRegistry {
                             budget,
                             views.confirmations(),
                             views.quorum(),
-                            views.ready(delivery),
+                            () -> views.currentFilling().isReady(),
+                            views.filling(delivery)
+                                    .filter(filling -> filling.isReady())
+                                    .next(),
                             delivery,
                             observer,
                             wallMillis,

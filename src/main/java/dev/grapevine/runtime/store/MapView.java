@@ -509,7 +509,8 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
 
     @Override
     public Flux<MapEvent<K, V>> watch() {
-        return store.ready().flatMapMany(ready -> events());
+        return Flux.defer(
+                () -> store.isReady().getAsBoolean() ? events() : store.ready().flatMapMany(ready -> events()));
     }
 
     @SuppressWarnings("ReferenceEquality") // a marker

@@ -5,6 +5,7 @@ import dev.grapevine.runtime.cluster.QuorumView;
 import dev.grapevine.runtime.ingress.StateBudget;
 import dev.grapevine.runtime.ingress.WriteIngress;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
@@ -18,6 +19,7 @@ import reactor.core.scheduler.Scheduler;
  * @param budget limits the growth of all stores
  * @param confirmations tracks calls that wait for other members
  * @param quorum reports whether a majority is present
+ * @param isReady whether the initial sync has ended
  * @param ready emits once the initial sync has ended, and is empty if the node stops first
  * @param delivery the scheduler on which subscribers are called
  * @param observer notified of entries that cannot be decoded or merged
@@ -31,6 +33,7 @@ public record StoreContext(
         StateBudget budget,
         ConfirmationTracker confirmations,
         QuorumView quorum,
+        BooleanSupplier isReady,
         Mono<?> ready,
         Scheduler delivery,
         GrapevineObserver observer,
@@ -47,6 +50,7 @@ public record StoreContext(
                 budget,
                 confirmations,
                 quorum,
+                isReady,
                 ready,
                 delivery,
                 observer,

@@ -59,6 +59,7 @@ final class TypeReplica implements WriteIngress {
                 StateBudget.unlimited(),
                 new ConfirmationTracker(new CommandQueue(), List::of, 0),
                 new QuorumView(0, () -> 0),
+                () -> true,
                 Mono.just(true),
                 Schedulers.immediate(),
                 new GrapevineObserver() {

@@ -303,6 +303,7 @@ class TopicChannelTest {
                 StateBudget.unlimited(),
                 new ConfirmationTracker(new CommandQueue(), List::of, 0),
                 new QuorumView(0, () -> 0),
+                () -> true,
                 Mono.just(true),
                 Schedulers.immediate(),
                 new GrapevineObserver() {},
