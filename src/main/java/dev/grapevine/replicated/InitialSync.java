@@ -17,7 +17,7 @@ public final class InitialSync {
         SEEKING,
         /** The node has found peers, and is comparing and fetching their state. */
         SYNCING,
-        /** The node has received everything that a peer held, or there were no peers. */
+        /** The node has received everything that a peer held, or it has no peers, possibly after losing them mid-sync. */
         COMPLETE,
         /** The sync exceeded its timeout. The missing data continues to arrive in the background. */
         TIMED_OUT

@@ -240,7 +240,8 @@ public record SubscriberOptions(
 
     /**
      * Returns a copy with the time after its first delivery within which a message may be retried. A message whose next
-     * attempt would be due later is given up, even if it has {@linkplain #withMaxAttempts attempts} left.
+     * attempt would be due later is given up, even if it has {@linkplain #withMaxAttempts attempts} left. To retry for
+     * the whole time, raise the number of attempts too.
      *
      * @param maxRetryTime zero or more; unlimited by default
      * @return the modified copy
