@@ -27,6 +27,7 @@ import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.context.event.ApplicationFailedEvent;
 import org.springframework.boot.context.event.ApplicationReadyEvent;
+import org.springframework.boot.context.event.ApplicationStartedEvent;
 import org.springframework.boot.web.server.context.WebServerInitializedEvent;
 import org.springframework.context.ApplicationEvent;
 import org.springframework.context.ApplicationListener;
@@ -52,7 +53,11 @@ class GrapevineReadinessTest {
 
     private void start(Map<String, Object> properties) {
         grapevine.filling = new Filling(Stage.FILLING, List.of("carts"), 5, 9);
-        grapevine.onReady = filled.asMono().doOnSubscribe(subscription -> waiting.tryEmitEmpty());
+        grapevine.onReady = filled.asMono().doOnSubscribe(subscription -> {
+            if (events.contains(ApplicationStartedEvent.class)) { // beans subscribe earlier, during the refresh
+                waiting.tryEmitEmpty();
+            }
+        });
         application = Mono.fromCallable(() -> new SpringApplicationBuilder(App.class)
                         .listeners((ApplicationListener<ApplicationEvent>) event -> events.add(event.getClass()))
                         .initializers(context -> {
