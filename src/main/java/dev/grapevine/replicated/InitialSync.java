@@ -17,9 +17,12 @@ public final class InitialSync {
         SEEKING,
         /** The node has found peers, and is comparing and fetching their state. */
         SYNCING,
-        /** The node has received everything that a peer held, or it has no peers, possibly after losing them mid-sync. */
+        /** The node has received everything that a peer held, or it found no peer. */
         COMPLETE,
-        /** The sync exceeded its timeout. The missing data continues to arrive in the background. */
+        /**
+         * The sync exceeded its timeout, or the only peer with the missing data left. That data still arrives in the
+         * background if a member has it.
+         */
         TIMED_OUT
     }
 

@@ -264,8 +264,8 @@ public interface ReplicatedMap<K, V> extends Replicated {
      * Emits like {@link #changes()}, and marks the end of the existing entries.
      *
      * <p>The snapshot is taken once the node's initial sync has ended, so it includes the stored entries and those of
-     * the members that the node reached. If the sync times out, or ends because the node lost its peers, the missing
-     * entries follow the marker as changes. If the node stops first, the stream completes without an element.
+     * the members that the node reached. If the sync times out, the missing entries follow the marker as changes.
+     * If the node stops first, the stream completes without an element.
      *
      * @return a {@link MapEvent.Changed} for each existing entry, one {@link MapEvent.SnapshotComplete}, and then a
      *     {@code Changed} for each change

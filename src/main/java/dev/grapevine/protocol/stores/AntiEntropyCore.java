@@ -469,6 +469,9 @@ public final class AntiEntropyCore {
 
     /** Handles a change of a member's status. */
     public void memberChanged(Origin member, MemberStatus status, Time now) {
+        if (status == MemberStatus.LEFT) {
+            readiness.left(member);
+        }
         absentees.memberChanged(member, status, now);
         writers.memberChanged(member, status);
         census.memberChanged(member, status, now);

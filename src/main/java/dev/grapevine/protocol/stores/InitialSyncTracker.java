@@ -10,9 +10,12 @@ import dev.grapevine.protocol.step.Filling.Stage;
 import dev.grapevine.protocol.step.PeerSearch;
 import dev.grapevine.protocol.step.Time;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
@@ -29,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Without a ready peer, the cluster may be behind an unreached address. The node therefore waits for a grace period,
  * and for as long as it or a linked peer is refused. A member with a new directory also waits for the expected members
  * that may have the stored state.
+ *
+ * <p>Data that a peer announced is still awaited after its link has closed, because the peer may only be paused. A
+ * member that was ready before it linked replaces such a peer; one that became ready later may lack the same data.
  *
  * <p>Readiness lets a deploy stop the next member, so a member that has the data briefly waits for its vote.
  */
@@ -49,6 +55,9 @@ final class InitialSyncTracker {
     private final AntiEntropySettings settings;
     private final LocalState stores;
     private final TreeMap<Origin, Peer> peers = new TreeMap<>();
+
+    /** The peers whose links closed before their data had arrived. */
+    private final TreeMap<Origin, Peer> lost = new TreeMap<>();
 
     /** The peer whose stores this member waits for: the first one that was ready. */
     private @Nullable Origin reference;
@@ -72,6 +81,8 @@ final class InitialSyncTracker {
 
         private @Nullable StoreList list;
         private long lastDigestAt;
+        private boolean wasReady;
+        private boolean hasLeft;
 
         private Peer(long now) {
             lastDigestAt = now;
@@ -142,17 +153,30 @@ final class InitialSyncTracker {
 
     void linkDown(Origin origin, Time now) {
         graceFrom = now.nanos();
-        peers.remove(origin);
+        Peer peer = peers.remove(origin);
+        if (peer != null && peer.list != null && (reference == null || origin.equals(reference))) {
+            lost.put(origin, peer);
+        }
         if (origin.equals(reference)) {
             reference = null;
             peers.forEach(this::refer);
         }
     }
 
+    /** Records that a member has left, and will not return with its data. */
+    void left(Origin member) {
+        Peer peer = peers.getOrDefault(member, lost.get(member));
+        if (peer != null) {
+            peer.hasLeft = true;
+        }
+    }
+
     void list(Origin from, StoreList list) {
         Peer peer = peers.get(from);
         if (peer != null) {
+            peer.wasReady |= peer.list == null && list.ready();
             peer.list = list;
+            lost.remove(from);
             refer(from, peer);
         }
     }
@@ -196,6 +220,7 @@ final class InitialSyncTracker {
         }
         if (filling.isReady()) {
             peers.clear();
+            lost.clear();
         }
         return !filling.equals(before);
     }
@@ -243,16 +268,39 @@ final class InitialSyncTracker {
         if (awaited > 0) {
             progress.missing.add(awaited + " more of the expected members, which may have the stored state");
         }
-        if (progress.missing.isEmpty() && !searching) {
+        boolean onlyLost = progress.missing.isEmpty() && !searching;
+        if (reference != null && Objects.requireNonNull(peers.get(reference)).wasReady) {
+            lost.clear();
+        }
+        lost.values().removeIf(peer -> hasDelivered(peer, progress));
+        if (onlyLost && lost.isEmpty()) {
             Origin source = reference != null || peers.isEmpty() ? reference : peers.firstKey();
             if (source == null || knowsAllOf.test(source)) {
                 return Filling.FILLED;
             }
             progress.missing.add("the members and stores of " + source);
         }
-        boolean late = hasPassed(settings.readyTimeout(), timeoutFrom, now);
-        return progress.filling(
-                late ? Stage.TIMED_OUT : peers.isEmpty() && awaited == 0 ? Stage.SEEKING : Stage.FILLING);
+        boolean hopeless = onlyLost && !lost.isEmpty() && lost.values().stream().allMatch(peer -> peer.hasLeft);
+        if (hopeless || hasPassed(settings.readyTimeout(), timeoutFrom, now)) {
+            return progress.filling(Stage.TIMED_OUT);
+        }
+        return progress.filling(peers.isEmpty() && lost.isEmpty() && awaited == 0 ? Stage.SEEKING : Stage.FILLING);
+    }
+
+    /** Adds what a lost peer still owes. Without its digest of a store, only the number of entries is known. */
+    private boolean hasDelivered(Peer peer, Progress progress) {
+        boolean delivered = true;
+        for (StoreList.Held held : Objects.requireNonNull(peer.list).stores()) {
+            CausalContext context = peer.contexts.get(held.name());
+            boolean arrived = context != null
+                    ? stores.hasApplied(held.name(), context)
+                    : reference != null || stores.entries(held.name()) >= held.entries();
+            if (!arrived) {
+                progress.add(held.name(), stores.entries(held.name()), held.entries());
+                delivered = false;
+            }
+        }
+        return delivered;
     }
 
     private static boolean hasPassed(Duration period, long from, Time now) {
@@ -282,20 +330,28 @@ final class InitialSyncTracker {
         if (context != null && stores.hasApplied(store, context)) {
             peer.contexts.put(store, CausalContext.EMPTY); // applied operations stay applied, so skip further checks
         } else {
-            progress.missing.add(TypedValue.name(store));
-            progress.entries += stores.entries(store);
-            progress.expected += expected;
+            progress.add(store, stores.entries(store), expected);
         }
     }
 
     /** The missing data, summed over all stores. */
     private static final class Progress {
-        private final List<String> missing = new ArrayList<>();
+        private final Set<String> missing = new LinkedHashSet<>();
+        private final Set<String> counted = new HashSet<>();
         private long entries;
         private long expected;
 
+        /** Adds a store, which counts once however many peers have it. */
+        void add(String store, long received, long held) {
+            if (counted.add(store)) {
+                missing.add(TypedValue.name(store));
+                entries += received;
+                expected += held;
+            }
+        }
+
         Filling filling(Stage stage) {
-            List<String> named = missing.subList(0, Math.min(missing.size(), Filling.MAX_MISSING));
+            List<String> named = missing.stream().limit(Filling.MAX_MISSING).toList();
             return new Filling(stage, named, entries, expected);
         }
     }

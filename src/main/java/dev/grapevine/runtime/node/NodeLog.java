@@ -186,8 +186,8 @@ final class NodeLog {
         if (changed.stage() == Filling.Stage.TIMED_OUT) {
             log.warn(
                     "{}: initial sync timed out; reporting ready with incomplete data (" + "{}"
-                            + " missing, {} of {} entries received). Consider raising readyTimeout"
-                            + " (grapevine.maps.ready-timeout)",
+                            + " missing, {} of {} entries received). Unless the peer that has them is gone, consider"
+                            + " raising readyTimeout (grapevine.maps.ready-timeout)",
                     node,
                     LogSanitizer.sanitize(changed.missing().toString()),
                     changed.entries(),

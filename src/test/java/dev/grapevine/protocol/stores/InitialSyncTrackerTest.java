@@ -148,6 +148,52 @@ class InitialSyncTrackerTest {
         assertThat(readiness.filling()).isEqualTo(new Filling(Stage.TIMED_OUT, List.of("flags"), 0, 5));
     }
 
+    @Test
+    void theDataOfALostPeerIsAwaitedUntilItArrives() {
+        loseReadyPeer();
+        look(false);
+        assertThat(readiness.filling()).isEqualTo(new Filling(Stage.FILLING, List.of("flags"), 0, 5));
+        here.put("flags", context(7));
+        look(false);
+        assertThat(readiness.filling()).isEqualTo(Filling.FILLED);
+    }
+
+    @Test
+    void aPeerThatBecameReadyLaterDoesNotReplaceALostOne() {
+        loseReadyPeer();
+        readiness.linkUp(THIRD, now);
+        readiness.list(THIRD, new StoreList(false, List.of()));
+        readiness.list(THIRD, new StoreList(true, List.of()));
+        look(false);
+        assertThat(readiness.filling().missing()).containsExactly("flags");
+    }
+
+    @Test
+    void aLostPeerThatHasLeftIsAwaitedOnlyWhileOthersMayBeFound() {
+        loseReadyPeer();
+        readiness.left(PEER);
+        look(true);
+        assertThat(readiness.filling().isReady()).isFalse();
+        look(false);
+        assertThat(readiness.filling()).isEqualTo(new Filling(Stage.TIMED_OUT, List.of("flags"), 0, 5));
+    }
+
+    @Test
+    void aStartingPeerThatIsLostBeforeItsDigestOwesTheEntriesThatItListed() {
+        readiness.linkUp(PEER, now);
+        readiness.list(PEER, new StoreList(false, List.of(new Held("flags", 5), new Held("empty", 0))));
+        readiness.linkDown(PEER, now);
+        look(false);
+        assertThat(readiness.filling().missing()).containsExactly("flags");
+    }
+
+    private void loseReadyPeer() {
+        readiness.linkUp(PEER, now);
+        readiness.list(PEER, new StoreList(true, List.of(new Held("flags", 5))));
+        readiness.digest(PEER, "flags", context(7), now);
+        readiness.linkDown(PEER, now);
+    }
+
     private void look(boolean seeking) {
         readiness.evaluate(
                 new PeerSearch(seeking, false, List.of()),

@@ -114,7 +114,7 @@ class NodeLogTest {
         assertThat(lines())
                 .containsExactly(
                         "WARN shop/till-1: initial sync timed out; reporting ready with incomplete data ("
-                                + "[carts] missing, 7 of 9 entries received). Consider raising readyTimeout"
+                                + "[carts] missing, 7 of 9 entries received). Unless the peer that has them is gone, consider raising readyTimeout"
                                 + " (grapevine.maps.ready-timeout)",
                         "INFO shop/till-1: initial sync completed after its timeout");
     }
