@@ -142,7 +142,7 @@ public interface Grapevine extends AutoCloseable {
     Mono<Void> leave();
 
     /**
-     * Leaves the cluster and {@linkplain GrapevineBuilder#drainTimeout drains} the node's requests and jobs, so that
+     * Leaves the cluster and {@linkplain GrapevineBuilder#drainTimeout drains} the node's requests, jobs and subscribers, so that
      * {@link #stop()} does not have to. This method is idempotent.
      *
      * <p>Until it stops, the node can still publish, write and enqueue. It refuses {@code request} and {@code send}.
@@ -154,7 +154,7 @@ public interface Grapevine extends AutoCloseable {
     }
 
     /**
-     * Stops the node: {@linkplain GrapevineBuilder#drainTimeout drains} its requests and jobs, leaves the cluster, hands
+     * Stops the node: {@linkplain GrapevineBuilder#drainTimeout drains} its requests, jobs and subscribers, leaves the cluster, hands
      * over any writes made since leaving, completes all streams, and releases the port and threads. This method is idempotent.
      *
      * <p>Stopping usually takes milliseconds; see {@code docs/operations/shutdown.md#shutdown-time} for the upper

@@ -312,10 +312,10 @@ public final class GrapevineBuilder {
     }
 
     /**
-     * Sets how long {@link Grapevine#stop()} waits for running handlers, and for the requests and jobs that this node
-     * has sent. The default is 20 s.
+     * Sets how long {@link Grapevine#stop()} waits for running handlers, for the requests and jobs that this node
+     * has sent, and for topic subscribers to consume their backlog. The default is 20 s.
      *
-     * <p>Handlers that are still running then are cancelled, and other workers repeat their jobs. This node's own
+     * <p>Responders and workers that are still running then are cancelled, and other workers repeat their jobs. This node's own
      * unfinished jobs become dead letters. Streams of replies get at most 5 s.
      *
      * @param timeout zero or more

@@ -62,6 +62,7 @@ class HandleWithHeadersTest {
     private Grapevine start(Kind kind) {
         Grapevine node = Grapevine.builder(LoopbackCluster.newName())
                 .bind("127.0.0.1:0")
+                .drainTimeout(Duration.ZERO) // one handler waits until the node's streams complete
                 .tracing(kind == Kind.TRACED ? tracing : GrapevineTracing.NONE)
                 .build();
         node.start().block(PATIENCE);

@@ -6,6 +6,7 @@ import dev.grapevine.codec.Codecs;
 import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Topic;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -93,15 +94,44 @@ class SlowSubscribersTest {
         publish(10);
 
         assertThat(LogLines.of("dev.grapevine.runtime.node.NodeShutdown", this::stop))
-                .anyMatch(line -> line.matches("slow/one: stopped with up to (9|10) messages.*"));
+                .anyMatch(line -> line.matches("slow/one: stopped with 9 messages.*"));
     }
 
     @Test
     void aStopWarnsOfAnUnfinishedHandler() {
-        topic.handle(message -> Mono.never()).subscribe();
-        publish(1);
+        Grapevine hasty = Grapevine.builder("hasty")
+                .bind("127.0.0.1:0")
+                .drainTimeout(Duration.ZERO)
+                .build();
+        Topic<String> stuck = hasty.topic("t", Codecs.utf8());
+        stuck.handle(message -> Mono.never()).subscribe();
+        hasty.start().then(stuck.publish("m")).block(TIMEOUT);
 
-        assertThat(LogLines.of("dev.grapevine.runtime.node.NodeShutdown", this::stop))
+        assertThat(LogLines.of("dev.grapevine.runtime.node.NodeShutdown", hasty::close))
                 .anyMatch(line -> line.contains("unfinished handlers"));
+    }
+
+    @Test
+    void aStopWaitsForABlockingSubscriberThatMakesProgress() {
+        AtomicInteger handled = new AtomicInteger();
+        topic.messages().subscribe(message -> {
+            LockSupport.parkNanos(30_000_000);
+            handled.incrementAndGet();
+        });
+        publish(100);
+
+        stop();
+
+        assertThat(handled).hasValue(100);
+    }
+
+    @Test
+    void theDrainDoesNotWaitForAHandlerThatWaitsForTheStop() {
+        CompletableFuture<?> handling =
+                topic.handle(message -> node.stop()).then().toFuture();
+
+        node.start().then(topic.publish("stop")).block(TIMEOUT);
+
+        assertThat(handling).succeedsWithin(TIMEOUT.dividedBy(2));
     }
 }

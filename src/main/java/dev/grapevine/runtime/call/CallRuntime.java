@@ -252,7 +252,13 @@ public final class CallRuntime {
         });
     }
 
-    private Mono<Void> drainCalls(Duration timeout) {
+    /** Sets whether topic subscribers are draining their backlog, for which a stopping node still accepts calls. */
+    public void setDrainingSubscribers(boolean draining) {
+        handlers.setDrainingSubscribers(draining);
+    }
+
+    /** Like {@link #drain}, without the enqueued jobs. May be repeated. */
+    public Mono<Void> drainCalls(Duration timeout) {
         return Mono.create(sink -> {
             handlers.beginStop();
             if (!isActive.get()) {

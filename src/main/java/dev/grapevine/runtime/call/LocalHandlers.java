@@ -47,6 +47,7 @@ final class LocalHandlers {
     private volatile long lastBeforeStop;
 
     private volatile boolean isStopping;
+    private volatile boolean drainsSubscribers;
 
     LocalHandlers(CallContext context, Scheduler threads) {
         this.context = context;
@@ -162,17 +163,22 @@ final class LocalHandlers {
         isStopping = true;
     }
 
+    void setDrainingSubscribers(boolean draining) {
+        drainsSubscribers = draining;
+    }
+
     /**
      * Refuses a new call once the node is stopping, so that a steady load cannot prolong the drain. Calls that a handler
      * may need in order to finish are exempt. Not all of those can be recognized, so every call is accepted while
-     * handlers from before the stop are running.
+     * handlers from before the stop are running, or topic subscribers drain their backlog.
      *
      * @throws IllegalStateException if the call is refused
      */
     void checkAccepting(ContextView subscriber) {
         if (isStopping
                 && (gateway.isClosed()
-                        || !(Invocation.current(subscriber) != null
+                        || !(drainsSubscribers
+                                || Invocation.current(subscriber) != null
                                 || invocations.keySet().stream().anyMatch(id -> id <= lastBeforeStop)))) {
             throw StoppedErrors.create();
         }

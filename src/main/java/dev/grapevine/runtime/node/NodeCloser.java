@@ -44,8 +44,9 @@ public final class NodeCloser {
         });
     }
 
-    /** Keeps the subscriber from waiting, if it is a call of {@link #close}. */
-    static void forbidWaiting(ContextView subscriber) {
+    /** Keeps the subscriber from waiting, and returns true, if it is a call of {@link #close}. */
+    static boolean forbidWaiting(ContextView subscriber) {
         subscriber.<NodeCloser>getOrEmpty(NodeCloser.class).ifPresent(closer -> closer.waits = false);
+        return subscriber.hasKey(NodeCloser.class);
     }
 }

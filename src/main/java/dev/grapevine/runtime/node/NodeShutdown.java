@@ -1,13 +1,18 @@
 package dev.grapevine.runtime.node;
 
+import dev.grapevine.observe.NodeState;
 import dev.grapevine.runtime.SimulatedScheduler;
 import dev.grapevine.runtime.UserThreads;
+import dev.grapevine.runtime.topic.SubscriberDrain;
+import dev.grapevine.runtime.topic.TopicViews;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import reactor.core.publisher.Flux;
@@ -33,10 +38,13 @@ public final class NodeShutdown {
     private final NodeComponents node;
     private final NodeStatus status;
     private final JoinLeaveCoordinator joinLeave;
-    private final Mono<Void> callsDrained = Mono.defer(this::drainCalls).cache();
+    private final Mono<Void> workDrained = Mono.defer(this::drainWork).cache();
     private final Mono<Void> stopped = Mono.defer(this::stopNow).cache();
     private final Mono<Void> closed = Mono.defer(this::closeNow).cache();
     private final Sinks.Empty<Void> linksClosed = Sinks.empty();
+
+    /** Whether code on a user thread has subscribed to the stop, so that a topic handler may be waiting for it. */
+    private volatile boolean isAwaitedByUser;
 
     public NodeShutdown(NodeComponents node, JoinLeaveCoordinator joinLeave) {
         this.node = node;
@@ -52,33 +60,61 @@ public final class NodeShutdown {
         return Mono.deferContextual(subscriber -> {
             boolean isOwnThread = isOnUsersThread();
             // The drain would wait for a handler that waits for it.
-            if (isOwnThread || node.config().environment().lifecycle() instanceof SimulatedScheduler) {
+            if (isOwnThread && !NodeCloser.forbidWaiting(subscriber)) {
+                isAwaitedByUser = true;
+            } else if (node.config().environment().lifecycle() instanceof SimulatedScheduler) {
                 NodeCloser.forbidWaiting(subscriber);
             }
             return isOwnThread ? stopWithoutAwaitingThreads() : stopped;
         });
     }
 
-    /** Leaves the cluster and drains the requests and jobs ahead of the stop; idempotent. */
+    /** Leaves the cluster and drains the requests, jobs and subscribers ahead of the stop; idempotent. */
     public Mono<Void> drain() {
         return Mono.defer(() -> status.bound() == null
                 ? Mono.empty()
-                : joinLeave.leave().then(callsDrained).takeUntilOther(status.stopping()));
+                : joinLeave.leave().then(workDrained).takeUntilOther(status.stopping()));
     }
 
-    private Mono<Void> drainCalls() {
+    private Mono<Void> drainWork() {
+        BoundResources bound = status.bound();
+        if (bound == null || status.state() == NodeState.STOPPED) {
+            return Mono.empty();
+        }
         Duration timeout = node.config().drainTimeout();
         LongSupplier nanos = node.config().environment().nanos();
         long began = nanos.getAsLong();
-        return node.calls().drain(timeout).doOnSuccess(none -> {
-            if (!timeout.isZero() && Duration.ofNanos(nanos.getAsLong() - began).compareTo(timeout) >= 0) {
+        Supplier<Duration> remaining =
+                () -> Collections.max(List.of(Duration.ZERO, timeout.minusNanos(nanos.getAsLong() - began)));
+        Mono<Void> subscribers = drainSubscribers(bound.scheduler(), remaining);
+        return Mono.when(subscribers, node.calls().drain(timeout)).doOnSuccess(none -> {
+            if (!timeout.isZero() && remaining.get().isZero()) {
                 log.warn(
-                        "{}: the drain ended at its timeout of {} ms. Handlers that are still running are cancelled, and their"
-                                + " jobs may run again; check for one that is slow or waits for this stop",
+                        "{}: the drain ended at its timeout of {} ms. Running responders and workers are cancelled, and"
+                                + " their jobs may run again; check for a handler or subscriber that is slow or waits"
+                                + " for this stop",
                         node.log().node(),
                         timeout.toMillis());
             }
         });
+    }
+
+    /** Waits for the subscribers that have a backlog, and then for the calls that they made. */
+    private Mono<Void> drainSubscribers(Scheduler eventLoop, Supplier<Duration> remaining) {
+        LongSupplier nanos = node.config().environment().nanos();
+        TopicViews topics = node.views().topics();
+        node.calls().setDrainingSubscribers(topics.hasBusySubscriber());
+        return Mono.fromSupplier(() -> new SubscriberDrain(topics, nanos.getAsLong()))
+                .subscribeOn(eventLoop) // after the messages that were published before the stop
+                .filter(drain -> !isAwaitedByUser && !drain.isDone(nanos.getAsLong()))
+                .doOnNext(drain -> node.calls().setDrainingSubscribers(true))
+                .flatMap(drain -> Flux.interval(DRAIN_CHECK, eventLoop)
+                        .map(check -> remaining.get())
+                        .filter(time -> time.isZero() || isAwaitedByUser || drain.isDone(nanos.getAsLong()))
+                        .next())
+                .doOnTerminate(() -> node.calls().setDrainingSubscribers(false))
+                .onErrorComplete(RejectedExecutionException.class)
+                .flatMap(node.calls()::drainCalls);
     }
 
     private boolean isOnUsersThread() {
@@ -118,7 +154,7 @@ public final class NodeShutdown {
         // Polled on the event loop, because a subscriber may be holding the delivery threads.
         Mono<Void> drained =
                 awaited(bound.scheduler(), DRAIN_LIMIT, () -> bound.links().isDrained());
-        Mono<Void> gone = callsDrained // first, because handlers publish and write
+        Mono<Void> gone = workDrained // first, because handlers publish and write
                 .then(node.calls().finish())
                 .then(awaited(
                         bound.scheduler(), FETCH_LIMIT, () -> bound.links().isFetched()))
@@ -231,14 +267,15 @@ public final class NodeShutdown {
         return awaited(
                 timer,
                 USERS_GRACE,
-                () -> node.backlog().messages() == 0 && !node.acknowledgements().isHandling());
+                () -> node.views().topics().unconsumed() == 0
+                        && !node.acknowledgements().isHandling());
     }
 
     private void warnOfBacklog() {
-        long messages = node.backlog().messages();
+        long messages = node.views().topics().unconsumed();
         if (messages > 0) {
             log.warn(
-                    "{}: stopped with up to {} messages not yet consumed by subscribers; they are lost if the process"
+                    "{}: stopped with {} messages not yet consumed by subscribers; they are lost if the process"
                             + " exits now",
                     node.log().node(),
                     messages);

@@ -89,6 +89,11 @@ public abstract class DrainSubscription<T> implements Subscription, Runnable, Fe
         return requested > 0;
     }
 
+    /** Returns whether a drain is running or scheduled. */
+    public final boolean isDraining() {
+        return work > 0;
+    }
+
     public final boolean isCancelled() {
         return cancelled;
     }

@@ -53,6 +53,7 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
     private final BooleanSupplier ending;
     private final AcknowledgeTimeouts timeouts;
     private final @Nullable TopicChannel<?> pacedTopic;
+    private final boolean hasHandler;
     private final Upstream upstream = new Upstream();
 
     // Guards the mutable state below.
@@ -102,6 +103,7 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
         this.onGivenUp = onGivenUp;
         this.ending = ending;
         this.pacedTopic = pacedTopic;
+        this.hasHandler = AcknowledgeTimeouts.isTracked(actual.currentContext());
     }
 
     @Override
@@ -109,8 +111,8 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
         return pacedTopic;
     }
 
-    /** Returns the quota that the upstream subscription must respect. */
-    LargeMessageQuota largeQuota() {
+    /** Returns this subscription as the upstream one sees it. */
+    Downstream downstream() {
         return upstream;
     }
 
@@ -301,13 +303,13 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
     }
 
     /** Subscribes to the upstream subscription, which owns the buffer and signals on delivery threads. */
-    private final class Upstream extends BaseSubscriber<Delivery<T>> implements LargeMessageQuota {
+    private final class Upstream extends BaseSubscriber<Delivery<T>> implements Downstream {
 
         /** The size of the next message if it is large. Set on the thread that then emits that message. */
         private int nextLargeBytes;
 
         @Override
-        public long remaining() {
+        public long remainingLargeBytes() {
             synchronized (lock) {
                 return MAX_LARGE_BYTES - largeBytes;
             }
@@ -316,6 +318,20 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
         @Override
         public void taken(int bytes) {
             nextLargeBytes = bytes;
+        }
+
+        @Override
+        public int unsettled() {
+            synchronized (lock) {
+                return held();
+            }
+        }
+
+        @Override
+        public boolean isHandling() {
+            synchronized (lock) {
+                return hasHandler && !inFlight.isEmpty();
+            }
         }
 
         @Override

@@ -96,7 +96,7 @@ public final class Backlog {
         return bytes.get();
     }
 
-    public long messages() {
+    long messages() {
         return messages.get();
     }
 

@@ -280,6 +280,13 @@ final class BacklogLog {
         }
 
         @Override
+        public long size() {
+            synchronized (stream) {
+                return closed ? 0 : pendingMessages();
+            }
+        }
+
+        @Override
         public boolean isEmpty() {
             synchronized (stream) {
                 return closed

@@ -291,6 +291,11 @@ final class DeliveryBuffer implements DeliveryQueue {
     }
 
     @Override
+    public synchronized long size() {
+        return messages;
+    }
+
+    @Override
     public synchronized boolean isEmpty() {
         return batches.isEmpty() && gaps() == 0;
     }

@@ -19,6 +19,9 @@ interface DeliveryQueue {
 
     boolean isEmpty();
 
+    /** Returns the number of messages, without gaps. */
+    long size();
+
     /** Returns whether the subscription must fail once the queue is empty. */
     default boolean hasOverflowed() {
         return false;

@@ -47,7 +47,7 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
     private final DeliveryQueue normal;
     private final DeliveryQueue critical;
     private final Codec<T> codec;
-    private final LargeMessageQuota quota;
+    private final Downstream downstream;
     private final @Nullable ReplayReporter reporter;
     private final AtomicBoolean replayPending = new AtomicBoolean();
     private volatile long replayId;
@@ -58,13 +58,16 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
      */
     private final AtomicLong taken = new AtomicLong();
 
+    /** The value of {@link #taken} at the end of the current slice. */
+    private final AtomicLong polled = new AtomicLong();
+
     DeliverySubscription(
             TopicChannel<?> channel,
             Codec<T> codec,
             CoreSubscriber<? super Delivery<T>> actual,
             SubscriberOptions options,
             boolean showGaps,
-            LargeMessageQuota quota,
+            Downstream downstream,
             @Nullable ReplayReporter reporter) {
         super(actual, channel.delivery(options));
         this.channel = channel;
@@ -73,7 +76,7 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
         UndecodableHandler custom = options.undecodable();
         this.undecodable = custom != null ? custom : (message, error) -> channel.logUndecodable(codec, message, error);
         this.codec = codec;
-        this.quota = quota;
+        this.downstream = downstream;
         this.reporter = reporter;
         this.options = options;
         // Last, because the event loop sees a cursor as soon as it is open.
@@ -98,6 +101,20 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
 
     long taken() {
         return taken.get();
+    }
+
+    /** Returns the number of messages that have not been emitted yet. */
+    long waiting() {
+        return critical.size() + normal.size() + Math.max(0, polled.get() - taken.get());
+    }
+
+    /** Returns whether a message is waiting or being processed. Reads in the order in which messages move, so none is missed. */
+    boolean isBusy() {
+        return !isCancelled() && (waiting() > 0 || isDraining() || downstream.unsettled() > 0);
+    }
+
+    Downstream downstream() {
+        return downstream;
     }
 
     @Override
@@ -197,10 +214,10 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
         while (true) {
             int slice = (int) Math.min(SLICE, max);
             Priority priority = Priority.CRITICAL;
-            MessageBatch batch = critical.poll(slice, quota.remaining());
+            MessageBatch batch = critical.poll(slice, downstream.remainingLargeBytes());
             if (batch == null) {
                 priority = Priority.NORMAL;
-                batch = normal.poll(slice, quota.remaining());
+                batch = normal.poll(slice, downstream.remainingLargeBytes());
             }
             if (reporter != null) {
                 reporter.reportStarts(); // after the poll, so that no batch overtakes its start
@@ -235,6 +252,7 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
         long sequence = batch.first();
         long emitted = 0;
         int messages = batch.messages();
+        polled.lazySet(taken.getPlain() + messages);
         for (int i = 0; i < messages; i++) {
             if (isCancelled()) {
                 return emitted;
@@ -243,7 +261,7 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
             Bytes payload = batch.message(i);
             T value = decode(priority, batch, sequence, payload);
             if (value != null) {
-                quota.taken(batch.largeBytes(i));
+                downstream.taken(batch.largeBytes(i));
                 next(new Message<>(topicOf(batch), batch.origin(), priority, sequence, value));
                 emitted++;
             } else if (showGaps) {

@@ -26,6 +26,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import org.slf4j.Logger;
@@ -228,32 +229,32 @@ public final class TopicChannel<T> implements BaseTopic<T> {
 
     @SuppressWarnings("unchecked") // without gaps all deliveries are messages, so no filter is needed
     <V> Flux<Message<V>> messages(Codec<V> format, SubscriberOptions options) {
-        Flux<? extends Delivery<V>> messages = open(format, options, false, LargeMessageQuota.UNLIMITED);
+        Flux<? extends Delivery<V>> messages = open(format, options, false, Downstream.UNACKNOWLEDGED);
         return (Flux<Message<V>>) messages;
     }
 
     <V> Flux<Delivery<V>> deliveries(Codec<V> format, SubscriberOptions options) {
-        return open(format, options, true, LargeMessageQuota.UNLIMITED);
+        return open(format, options, true, Downstream.UNACKNOWLEDGED);
     }
 
     <V> Flux<Delivery<V>> replay(
             Codec<V> format, SubscriberOptions options, Consumer<? super ReplayStart> onStart, Runnable onCaughtUp) {
         SubscriberOptions retained = options.withStart(Start.RETAINED);
         Topic<V> unused = view(format, retained); // rejects a causal topic
-        return Flux.defer(() ->
-                open(format, retained, true, LargeMessageQuota.UNLIMITED, new ReplayReporter(onStart, onCaughtUp)));
+        return Flux.defer(
+                () -> open(format, retained, true, Downstream.UNACKNOWLEDGED, new ReplayReporter(onStart, onCaughtUp)));
     }
 
     private <V> Flux<Delivery<V>> open(
-            Codec<V> format, SubscriberOptions options, boolean showGaps, LargeMessageQuota quota) {
-        return open(format, options, showGaps, quota, null);
+            Codec<V> format, SubscriberOptions options, boolean showGaps, Downstream downstream) {
+        return open(format, options, showGaps, downstream, null);
     }
 
     private <V> Flux<Delivery<V>> open(
             Codec<V> format,
             SubscriberOptions options,
             boolean showGaps,
-            LargeMessageQuota quota,
+            Downstream downstream,
             @Nullable ReplayReporter reporter) {
         return new Flux<>() {
             @Override
@@ -266,7 +267,7 @@ public final class TopicChannel<T> implements BaseTopic<T> {
                     return;
                 }
                 DeliverySubscription<V> subscription = new DeliverySubscription<>(
-                        TopicChannel.this, format, actual, options, showGaps, quota, reporter);
+                        TopicChannel.this, format, actual, options, showGaps, downstream, reporter);
                 // Registers before onSubscribe, in which the subscriber may already cancel.
                 register(subscription, options.start());
                 if (options.start() == Start.RETAINED && !replays.begin(subscription)) {
@@ -303,7 +304,7 @@ public final class TopicChannel<T> implements BaseTopic<T> {
                 count -> observer.subscriberMissed(name, count),
                 () -> completed);
         acknowledgeTimeouts.add(subscription);
-        subscription.begin(open(format, options, true, subscription.largeQuota()));
+        subscription.begin(open(format, options, true, subscription.downstream()));
     }
 
     /** The default handler for undecodable messages. */
@@ -417,6 +418,10 @@ public final class TopicChannel<T> implements BaseTopic<T> {
         boolean hasAny = !subscribers.isEmpty() || !replaySubscribers.isEmpty();
         onSubscribers.accept(this, hasAny);
         normal.subscribed(hasAny);
+    }
+
+    Stream<DeliverySubscription<?>> subscriptions() {
+        return Stream.concat(subscribers.snapshot().stream(), replaySubscribers.snapshot().stream());
     }
 
     void complete() {

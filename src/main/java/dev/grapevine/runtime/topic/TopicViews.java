@@ -11,6 +11,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** The registry of a node's topics and patterns. Each is kept only while it has a local subscriber or is referenced. */
 public final class TopicViews {
@@ -102,6 +103,22 @@ public final class TopicViews {
         if (topic != null) {
             topic.bypassed(bypass);
         }
+    }
+
+    Stream<DeliverySubscription<?>> subscriptions() {
+        return subscribed.values().stream().flatMap(TopicChannel::subscriptions);
+    }
+
+    public boolean hasBusySubscriber() {
+        return subscriptions().anyMatch(DeliverySubscription::isBusy);
+    }
+
+    /** Returns the number of messages that subscribers have not consumed, summed over all of them. Thread-safe. */
+    public long unconsumed() {
+        return subscriptions()
+                .mapToLong(subscription ->
+                        subscription.waiting() + subscription.downstream().unsettled())
+                .sum();
     }
 
     /** Completes all current and future subscriptions. */
