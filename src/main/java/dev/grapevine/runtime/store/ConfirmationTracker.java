@@ -141,7 +141,8 @@ public final class ConfirmationTracker {
             case LATE, RECOVERING, NOT_STORED, UNORDERED -> call.sink.error(notConfirmed(call, result));
             case NOT_KNOWN ->
                 call.sink.error(new IllegalStateException("Cannot wait for " + call.replicas + " on map '" + call.store
-                        + "' in partial-view mode, because that requires a full mesh. Use Replicas.to(n)"));
+                        + "' in partial-view mode, because that requires a full mesh. Use Replicas.to(n), or raise maxPeers"
+                        + " (grapevine.max-peers) to cover the cluster's size during a deploy"));
         }
     }
 
