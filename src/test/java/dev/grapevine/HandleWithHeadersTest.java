@@ -4,7 +4,9 @@ import static dev.grapevine.Await.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNullPointerException;
 
+import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.codec.JsonCodec;
 import dev.grapevine.header.Headers;
 import dev.grapevine.observe.Destination;
 import dev.grapevine.observe.GrapevineTracing;
@@ -18,6 +20,7 @@ import dev.grapevine.topic.Overflow;
 import dev.grapevine.topic.Start;
 import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
+import dev.grapevine.topic.UndecodableHandler;
 import dev.grapevine.topic.Unhandled;
 import java.time.Duration;
 import java.util.List;
@@ -127,6 +130,24 @@ class HandleWithHeadersTest {
         }
 
         assertThat(handled).containsExactly("a");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void anUndecodableMessageKeepsItsHeaders(Kind kind) {
+        List<Envelope<Bytes>> kept = new CopyOnWriteArrayList<>();
+        UndecodableHandler hook = UndecodableHandler.withHeaders((message, error) -> kept.add(message.value()));
+        try (Grapevine node = start(kind)) {
+            Topic<String> topic = node.topic("t", Codecs.utf8());
+            topic.publish("not a number", TENANT).block(PATIENCE);
+
+            topic.withCodec(JsonCodec.of(Integer.class))
+                    .with(TWICE.withUndecodable(hook))
+                    .handle(message -> Mono.empty())
+                    .blockFirst(PATIENCE);
+        }
+
+        assertThat(kept).containsExactly(new Envelope<>(Codecs.utf8().encode("not a number"), TENANT));
     }
 
     @Test

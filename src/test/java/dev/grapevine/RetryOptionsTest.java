@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.queue.NonRetryableException;
 import dev.grapevine.queue.QueueOptions;
 import dev.grapevine.simulation.SimulatedCluster;
 import dev.grapevine.topic.AcknowledgeOptions;
@@ -102,15 +103,45 @@ class RetryOptionsTest {
                 .isEqualTo(expected);
     }
 
+    @Test
+    void aRetryTimeAloneIsNotCutShortByTheDefaultAttempts() {
+        Duration time = Duration.ofSeconds(20 * 60 + 30);
+
+        assertThat(attempts(defaults.withBackoff(MINUTE, MINUTE).withMaxRetryTime(time)))
+                .isEqualTo(21);
+        assertThat(attempts(defaults.withMaxRetryTime(time).withBackoff(MINUTE, MINUTE)))
+                .isEqualTo(21);
+    }
+
+    @Test
+    void tenChosenAttemptsStillApplyBesideARetryTime() {
+        assertThat(attempts(defaults.withMaxAttempts(10).withMaxRetryTime(HOUR)))
+                .isEqualTo(10);
+    }
+
+    @Test
+    void aNonRetryableFailureIsNotRetried() {
+        assertThat(attempts(defaults, new NonRetryableException("invalid"))).isEqualTo(1);
+    }
+
     private static int attempts(SubscriberOptions options) {
+        return attempts(options, new IllegalStateException("unavailable"));
+    }
+
+    private static int attempts(SubscriberOptions options, Throwable failure) {
         SimulatedCluster cluster = SimulatedCluster.builder().members(1).start();
         cluster.awaitMembership(MINUTE);
         Topic<String> topic = cluster.node(0).topic("t", Codecs.utf8());
         AtomicInteger attempts = new AtomicInteger();
         Flux<Unhandled<String>> givenUp = topic.with(options)
-                .handle(message -> Mono.error(new IllegalStateException("attempt " + attempts.incrementAndGet())));
+                .handle(message -> Mono.fromRunnable(attempts::incrementAndGet).then(Mono.error(failure)));
 
-        cluster.await(givenUp.next().and(topic.publish("x")), HOUR);
+        assertThat(cluster.await(
+                        givenUp.next()
+                                .mergeWith(topic.publish("x").then(Mono.empty()))
+                                .single(),
+                        HOUR))
+                .returns(failure, Unhandled::error);
 
         return attempts.get();
     }

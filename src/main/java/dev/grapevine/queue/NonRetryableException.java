@@ -1,6 +1,9 @@
 package dev.grapevine.queue;
 
-/** The error with which a handler makes its job a dead letter immediately, because another attempt cannot succeed. */
+/**
+ * The error with which a handler reports that another attempt cannot succeed. A job becomes a dead letter immediately,
+ * and a topic's message is given up.
+ */
 public class NonRetryableException extends RuntimeException {
 
     private static final long serialVersionUID = 1;

@@ -4,7 +4,7 @@ package dev.grapevine.topic;
  * A delivery that the subscriber must settle: {@link #acknowledge()} it after processing, or {@link #reject()} it to
  * have it redelivered.
  *
- * <p>A {@link Gap} needs no acknowledgement. Both methods can be called from any thread, and only the first call takes
+ * <p>A {@link Gap} needs no acknowledgement. These methods can be called from any thread, and only the first call takes
  * effect.
  *
  * <p>Applications should not implement this interface: later releases may add methods to it.
@@ -41,4 +41,13 @@ public interface Acknowledgeable<T> {
      * @return whether the call took effect, as for {@link #acknowledge()}
      */
     boolean reject();
+
+    /**
+     * Gives the message up without a further attempt. The subscriber receives a gap for it.
+     *
+     * @return whether the call took effect, as for {@link #acknowledge()}
+     */
+    default boolean giveUp() {
+        return reject();
+    }
 }

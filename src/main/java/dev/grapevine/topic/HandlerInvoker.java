@@ -1,6 +1,7 @@
 package dev.grapevine.topic;
 
 import dev.grapevine.internal.LogSanitizer;
+import dev.grapevine.queue.NonRetryableException;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
@@ -157,7 +158,9 @@ final class HandlerInvoker<T> {
         void end(@Nullable Throwable thrown) {
             error = thrown;
             isEnded = true;
-            if (thrown != null) {
+            if (thrown instanceof NonRetryableException) {
+                acknowledgeable.giveUp();
+            } else if (thrown != null) {
                 log.debug(
                         "The handler of topic {} failed on attempt {}",
                         LogSanitizer.sanitize(message.topic()),

@@ -56,8 +56,15 @@ public record SubscriberOptions(
                     .withRedelivery(Duration.ofMillis(200), 10, AcknowledgeOptions.DEFAULT.retention()),
             Duration.ofSeconds(10));
 
-    /** A default retry time would silently override the attempts and the backoff that a user sets. */
-    private static final SubscriberOptions DEFAULTS = DEFAULT.withMaxRetryTime(ChronoUnit.FOREVER.getDuration());
+    private static final Duration UNLIMITED = ChronoUnit.FOREVER.getDuration();
+
+    /**
+     * The retry time while the user has chosen neither it nor the attempts, so that a default does not override the limit
+     * that is chosen. A released record cannot take a component for this.
+     */
+    private static final Duration NO_LIMIT_CHOSEN = UNLIMITED.minusNanos(1);
+
+    private static final SubscriberOptions DEFAULTS = DEFAULT.withMaxRetryTime(NO_LIMIT_CHOSEN);
 
     /**
      * Validates the options.
@@ -205,7 +212,7 @@ public record SubscriberOptions(
      * Returns a copy with the number of attempts after which a message is given up, unless a
      * {@linkplain #withMaxRetryTime retry time} is set and ends first.
      *
-     * @param maxAttempts at least 1, including the first attempt; default 10
+     * @param maxAttempts at least 1, including the first attempt; default 10, or unlimited if a retry time is set
      * @return the modified copy
      * @throws IllegalArgumentException if the number is out of range
      */
@@ -235,13 +242,13 @@ public record SubscriberOptions(
             throw new IllegalArgumentException("A minimum backoff of zero never doubles to the maximum of " + max
                     + "; pass a positive minimum, or zero for both");
         }
-        return with(acknowledge.withRedelivery(min, maxAttempts(), maxRetryTime()), max);
+        return with(acknowledge.withRedelivery(min, maxAttempts(), acknowledge.retention()), max);
     }
 
     /**
      * Returns a copy with the time after its first delivery within which a message may be retried. A message whose next
-     * attempt would be due later is given up, even if it has {@linkplain #withMaxAttempts attempts} left. To retry for
-     * the whole time, raise the number of attempts too.
+     * attempt would be due later is given up. The time replaces the default of 10 attempts; if
+     * {@link #withMaxAttempts} is called too, the limit that is reached first applies.
      *
      * @param maxRetryTime zero or more; unlimited by default
      * @return the modified copy
@@ -251,7 +258,8 @@ public record SubscriberOptions(
         if (maxRetryTime.isNegative()) {
             throw new IllegalArgumentException("maxRetryTime must not be negative, but was " + maxRetryTime);
         }
-        return with(acknowledge.withRedelivery(minBackoff(), maxAttempts(), maxRetryTime), maxRedeliveryDelay);
+        int attempts = isLimitChosen() ? maxAttempts() : Integer.MAX_VALUE;
+        return with(acknowledge.withRedelivery(minBackoff(), attempts, maxRetryTime), maxRedeliveryDelay);
     }
 
     /**
@@ -265,8 +273,7 @@ public record SubscriberOptions(
      */
     @Deprecated(since = "0.4.0")
     public SubscriberOptions withRedelivery(Duration redeliveryDelay, Duration maxRedeliveryDelay, int maxAttempts) {
-        return with(
-                acknowledge.withRedelivery(redeliveryDelay, maxAttempts, acknowledge.retention()), maxRedeliveryDelay);
+        return with(acknowledge.withRedelivery(redeliveryDelay, maxAttempts, maxRetryTime()), maxRedeliveryDelay);
     }
 
     /**
@@ -318,7 +325,11 @@ public record SubscriberOptions(
 
     /** {@return the time after its first delivery within which a message may be retried} */
     public Duration maxRetryTime() {
-        return acknowledge.retention();
+        return isLimitChosen() ? acknowledge.retention() : UNLIMITED;
+    }
+
+    private boolean isLimitChosen() {
+        return !acknowledge.retention().equals(NO_LIMIT_CHOSEN);
     }
 
     private SubscriberOptions with(AcknowledgeOptions other, Duration longest) {

@@ -132,7 +132,8 @@ public interface Topic<T> {
      * Invokes a handler for each message in turn, and retries messages for which it fails.
      *
      * <p>A message is attempted up to 10 times within about 30 s, and then given up in favour of the next one. Later
-     * messages wait in the subscriber's buffer meanwhile. Use {@link #with} to change these limits.
+     * messages wait in the subscriber's buffer meanwhile. Use {@link #with} to change these limits. A
+     * {@link dev.grapevine.queue.NonRetryableException} gives the message up immediately.
      *
      * <p>A handler failure does not terminate the subscription, so no error-handling operator is needed downstream.
      *

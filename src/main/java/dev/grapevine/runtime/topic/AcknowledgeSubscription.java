@@ -238,14 +238,22 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
                 lost.topic(), lost.publisher(), lost.priority(), lost.sequence(), lost.sequence(), Gap.Reason.GIVEN_UP);
     }
 
-    private boolean settle(Attempt attempt, boolean acknowledged) {
+    private enum Outcome {
+        ACKNOWLEDGED,
+        REJECTED,
+        GIVEN_UP
+    }
+
+    private boolean settle(Attempt attempt, Outcome outcome) {
         boolean inTime;
         synchronized (lock) {
             inTime = inFlight.remove(attempt);
-            if (inTime && acknowledged) {
-                largeBytes -= attempt.largeBytes;
-            } else if (inTime) {
-                retryOrGiveUp(attempt, nanos.getAsLong());
+            if (inTime) {
+                switch (outcome) {
+                    case ACKNOWLEDGED -> largeBytes -= attempt.largeBytes;
+                    case REJECTED -> retryOrGiveUp(attempt, nanos.getAsLong());
+                    case GIVEN_UP -> giveUp(attempt);
+                }
             }
         }
         if (inTime) {
@@ -413,12 +421,17 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
 
         @Override
         public boolean acknowledge() {
-            return settle(this, true);
+            return settle(this, Outcome.ACKNOWLEDGED);
         }
 
         @Override
         public boolean reject() {
-            return settle(this, false);
+            return settle(this, Outcome.REJECTED);
+        }
+
+        @Override
+        public boolean giveUp() {
+            return settle(this, Outcome.GIVEN_UP);
         }
 
         @Override

@@ -3,6 +3,7 @@ package dev.grapevine.runtime.topic;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.bytes.HeaderedBytes;
 import dev.grapevine.codec.Codec;
+import dev.grapevine.header.Headers;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.runtime.support.DecodingErrors;
@@ -281,14 +282,23 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
             channel.observer().rejected(RejectReason.UNDECODABLE, topicOf(batch) + ": " + error);
             notifyUndecodable(
                     new Message<>(topicOf(batch), batch.origin(), priority, sequence, HeaderedBytes.strip(payload)),
+                    headersOf(payload),
                     error);
             return null;
         }
     }
 
-    private void notifyUndecodable(Message<Bytes> message, Throwable error) {
+    private static Headers headersOf(Bytes payload) {
         try {
-            undecodable.undecodable(message, error);
+            return Headers.fromBytes(HeaderedBytes.headersOf(payload));
+        } catch (IllegalArgumentException malformed) {
+            return Headers.EMPTY;
+        }
+    }
+
+    private void notifyUndecodable(Message<Bytes> message, Headers headers, Throwable error) {
+        try {
+            undecodable.undecodable(message, headers, error);
         } catch (Throwable e) {
             DecodingErrors.throwIfOutOfMemory(e);
             log.warn("The UndecodableHandler of a subscriber of topic '{}' failed", channel.name(), e);
