@@ -232,14 +232,14 @@ final class NodeLog {
                     "{}: stopping without a remaining member that has confirmed the state; it is kept in storage",
                     node);
         } else if (operations > 0 && alone) {
-            log.info("{}: stopping as the only member; {} map writes and removals are discarded", node, operations);
+            log.info("{}: stopping as the only member; {} changes to maps and queues are discarded", node, operations);
         } else if (operations > 0 && last) {
             log.warn(
                     "{}: stopping as the last member, without storage; the state of all maps and queues is discarded",
                     node);
         } else if (operations > 0) {
             log.warn(
-                    "{}: stopping before any remaining member confirmed the last {} map writes and removals;"
+                    "{}: stopping before any remaining member confirmed the last {} changes to maps and queues;"
                             + " they may be lost",
                     node,
                     operations);

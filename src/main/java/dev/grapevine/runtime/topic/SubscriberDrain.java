@@ -50,7 +50,7 @@ public final class SubscriberDrain {
             } else if (!subscription.downstream().isHandling()) {
                 stalledNanos += elapsed;
             }
-            long unfinished = (subscription.isDraining() ? 1 : 0)
+            long unfinished = (subscription.isDraining() ? 1L : 0L)
                     + subscription.downstream().unsettled();
             return !subscription.isBusy() || taken - unfinished >= target || stalledNanos >= STALL_NANOS;
         }

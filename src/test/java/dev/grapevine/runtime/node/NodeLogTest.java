@@ -144,7 +144,7 @@ class NodeLogTest {
         log.leftBehind(3, false);
         assertThat(lines())
                 .containsExactly(
-                        "WARN shop/till-1: stopping before any remaining member confirmed the last 3 map writes and removals;"
+                        "WARN shop/till-1: stopping before any remaining member confirmed the last 3 changes to maps and queues;"
                                 + " they may be lost");
     }
 
@@ -175,7 +175,7 @@ class NodeLogTest {
         log.leftBehind(3, false);
         assertThat(lines())
                 .last()
-                .isEqualTo("INFO shop/till-1: stopping as the only member; 3 map writes and removals are discarded");
+                .isEqualTo("INFO shop/till-1: stopping as the only member; 3 changes to maps and queues are discarded");
     }
 
     @Test
