@@ -165,6 +165,7 @@ final class AntiEntropyWire {
             out.close(block);
         }
         out.writeBoolean(list.refused());
+        out.writeBoolean(list.behind());
         out.close(body);
     }
 
@@ -176,7 +177,9 @@ final class AntiEntropyWire {
             stores[i] = new StoreList.Held(ValueWire.readName(in), in.readVarint("entries"));
             in.close(block);
         }
-        return new StoreList(ready, ValueWire.listOf(stores), in.remaining() > 0 && in.readBoolean("refused"));
+        boolean refused = in.remaining() > 0 && in.readBoolean("refused");
+        boolean behind = in.remaining() > 0 && in.readBoolean("behind");
+        return new StoreList(ready, ValueWire.listOf(stores), refused, behind);
     }
 
     static StateRequest readRequest(WireReader in) {

@@ -12,6 +12,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A joiner loses the peer that it is syncing from. */
 @NullMarked
@@ -32,6 +34,20 @@ class InterruptedInitialSyncTest {
 
         assertThat(awaitReady(1).stage()).isEqualTo(Stage.COMPLETE);
         assertThat(map(1).size()).isEqualTo(ENTRIES);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 20})
+    void aSecondJoinerWaitsWithTheFirst(int secondsLater) {
+        fill();
+        beginSync();
+        cluster.stall(0, Duration.ofMinutes(1));
+        cluster.advance(Duration.ofSeconds(secondsLater));
+
+        cluster.grow(3);
+
+        assertThat(awaitReady(2).stage()).isEqualTo(Stage.COMPLETE);
+        assertThat(map(2).size()).isEqualTo(ENTRIES);
     }
 
     @Test

@@ -64,10 +64,17 @@ class ForwardCompatibilityTest {
     }
 
     @Test
+    void aStoreListThatEndsWithItsRefusalIsNotBehind() {
+        WireBytes wire = WireBytes.frame()
+                .typed(FrameType.STORE_LIST, WireBytes.part().raw(0).number(0).raw(1));
+        assertThat(codec.decode(wire.buffer()).frames()).containsExactly(new StoreList(false, List.of(), true, false));
+    }
+
+    @Test
     void aStoreListOfAnOlderReleaseReportsNoRefusal() {
         WireBytes wire = WireBytes.frame()
                 .typed(FrameType.STORE_LIST, WireBytes.part().raw(0).number(0));
-        assertThat(codec.decode(wire.buffer()).frames()).containsExactly(new StoreList(false, List.of(), false));
+        assertThat(codec.decode(wire.buffer()).frames()).containsExactly(new StoreList(false, List.of()));
     }
 
     @Test

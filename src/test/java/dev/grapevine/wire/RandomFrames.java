@@ -115,7 +115,10 @@ final class RandomFrames {
                 () -> new AntiEntropyFrame.StoreDigest(name(), context(), random.nextBoolean(), random.nextLong()),
                 () -> new AntiEntropyFrame.StoreSummary(name(), random.nextLong(), random.nextLong()),
                 () -> new StoreList(
-                        random.nextBoolean(), listOf(() -> new StoreList.Held(name(), number())), random.nextBoolean()),
+                        random.nextBoolean(),
+                        listOf(() -> new StoreList.Held(name(), number())),
+                        random.nextBoolean(),
+                        random.nextBoolean()),
                 () -> new AntiEntropyFrame.StateRequest(name(), random.nextLong(), cursor(), 2 + random.nextInt(99)),
                 () -> new AntiEntropyFrame.AppliedQuery(name(), number(), random.nextBoolean() ? dot() : null, -1),
                 () -> new AntiEntropyFrame.Applied(name(), number(), context(), random.nextBoolean()),

@@ -4,13 +4,14 @@ import java.util.List;
 
 /**
  * The replicated stores that the sender holds. It is sent when a link opens, so that a new member knows what its
- * initial sync must fetch, and again when the sender completes its own initial sync or {@code refused} changes.
+ * initial sync must fetch, and again when the sender completes its own initial sync or a flag changes.
  *
  * @param ready whether the sender has completed its initial sync
  * @param stores the stores that have ever been written to, at most {@value #MAX_STORES}
  * @param refused whether the sender is unready because its own dials are refused
+ * @param behind whether the sender is unready and knows of data that it lacks: a ready peer's, or a lost peer's
  */
-public record StoreList(boolean ready, List<Held> stores, boolean refused) implements Frame {
+public record StoreList(boolean ready, List<Held> stores, boolean refused, boolean behind) implements Frame {
 
     /** The maximum number of stores per list, which fits in a frame even with the longest names. */
     public static final int MAX_STORES = 2048;
@@ -28,9 +29,9 @@ public record StoreList(boolean ready, List<Held> stores, boolean refused) imple
         stores = List.copyOf(stores);
     }
 
-    /** Creates the list of a sender that is not refused. */
+    /** Creates the list of a sender that is neither refused nor behind. */
     public StoreList(boolean ready, List<Held> stores) {
-        this(ready, stores, false);
+        this(ready, stores, false, false);
     }
 
     @Override

@@ -17,7 +17,6 @@ import dev.grapevine.protocol.frame.StoreList;
 import dev.grapevine.protocol.step.Capability;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
-import dev.grapevine.protocol.step.Filling;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.PeerCapabilities;
 import dev.grapevine.protocol.step.PeerSearch;
@@ -246,7 +245,7 @@ public final class AntiEntropyCore {
     }
 
     private StoreList storeList() {
-        return stores.list(readiness.filling().isReady(), readiness.isRefused());
+        return stores.list(readiness.filling().isReady(), readiness.isRefused(), readiness.isBehind());
     }
 
     /** Sends the digest of every store to a newly linked peer. */
@@ -434,6 +433,7 @@ public final class AntiEntropyCore {
      */
     public void advanceInitialSync(PeerSearch search, Predicate<Origin> knowsMembers, Time now, Effects out) {
         boolean wasRefused = readiness.isRefused();
+        boolean wasBehind = readiness.isBehind();
         boolean lacksState = !search.standalone() && census.lacksStoredState(readiness.hasReadyPeer());
         if (writers.expected() > 0) {
             readiness.await(lacksState ? recovery.unaccountedMembers() : 0, !links.isEmpty() && !recovery.votes());
@@ -447,12 +447,12 @@ public final class AntiEntropyCore {
             recovery.ready();
         }
         if (changed) {
-            Filling filling = readiness.filling();
-            out.add(new Effect.FillingChanged(filling));
-            if (filling.isReady() || readiness.isRefused() != wasRefused) {
-                StoreList list = storeList();
-                links.forEach(peer -> out.add(new Effect.Send(peer, Lane.DATA, list)));
-            }
+            out.add(new Effect.FillingChanged(readiness.filling()));
+        }
+        if ((changed && (readiness.filling().isReady() || readiness.isRefused() != wasRefused))
+                || readiness.isBehind() != wasBehind) {
+            StoreList list = storeList();
+            links.forEach(peer -> out.add(new Effect.Send(peer, Lane.DATA, list)));
         }
     }
 

@@ -34,7 +34,8 @@ import org.jspecify.annotations.Nullable;
  * that may have the stored state.
  *
  * <p>Data that a peer announced is still awaited after its link has closed, because the peer may only be paused. A
- * member that was ready before it linked replaces such a peer; one that became ready later may lack the same data.
+ * member that was ready before it linked replaces such a peer; one that became ready later may lack the same data. A
+ * member without a ready peer also waits for the peers that are behind in this way, or are syncing from a ready one.
  *
  * <p>Readiness lets a deploy stop the next member, so a member that has the data briefly waits for its vote.
  */
@@ -69,6 +70,7 @@ final class InitialSyncTracker {
     private boolean joined;
     private boolean ownDialsRefused;
     private boolean sawRefusal;
+    private boolean behind;
     private int awaited;
     private boolean lacksVote;
     private boolean hasData;
@@ -117,6 +119,11 @@ final class InitialSyncTracker {
      */
     boolean isRefused() {
         return ownDialsRefused;
+    }
+
+    /** Returns whether this member knows of data that it lacks. Like a refusal, a peer's report is not passed on. */
+    boolean isBehind() {
+        return behind;
     }
 
     boolean hasReadyPeer() {
@@ -222,6 +229,7 @@ final class InitialSyncTracker {
             peers.clear();
             lost.clear();
         }
+        behind = !hasData() && (reference != null || !lost.isEmpty());
         return !filling.equals(before);
     }
 
@@ -273,7 +281,14 @@ final class InitialSyncTracker {
             lost.clear();
         }
         lost.values().removeIf(peer -> hasDelivered(peer, progress));
-        if (onlyLost && lost.isEmpty()) {
+        if (reference == null) {
+            peers.forEach((origin, peer) -> {
+                if (peer.list != null && peer.list.behind()) {
+                    progress.missing.add("the data that " + origin + " is waiting for");
+                }
+            });
+        }
+        if (progress.missing.isEmpty() && !searching) {
             Origin source = reference != null || peers.isEmpty() ? reference : peers.firstKey();
             if (source == null || knowsAllOf.test(source)) {
                 return Filling.FILLED;
