@@ -242,7 +242,9 @@ final class DirectoryLoader {
             tryToWrite(blocks::sync); // later writes will depend on its content
             if (name.isLog()) {
                 tail = new Tail(name, blocks.synced(), blocks.offset());
-                if (length == null && name.equals(reached.file()) && blocks.offset() < reached.length()) {
+                boolean lacksHeader = blocks.offset() == 0; // it was synced before the file got its name
+                boolean isShort = name.equals(reached.file()) && blocks.offset() < reached.length();
+                if (length == null && (lacksHeader || isShort)) {
                     blocks.markDamaged();
                 }
             } else if (!isEnded || replay.skipped() > skipped) {

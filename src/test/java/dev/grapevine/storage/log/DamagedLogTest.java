@@ -75,8 +75,17 @@ class DamagedLogTest {
     @Test
     void everyPrefixOfTheNewestLogIsATornTailAfterItsWholeBatches() {
         byte[] bytes = write(BATCHES.size());
-        for (int length = 0; length <= bytes.length; length++) {
+        for (int length = Block.all(bytes).get(0).to(); length <= bytes.length; length++) {
             assertIsTorn(disk.copy().put(log, Arrays.copyOf(bytes, length)), length, "length " + length);
+        }
+    }
+
+    @Test
+    void aNewestLogWithoutItsHeaderIsDamaged() {
+        byte[] bytes = write(BATCHES.size());
+        assertIsDamaged(disk.copy().put(log, new byte[bytes.length]), 0, "zeroed");
+        for (int length = 0; length < Block.all(bytes).get(0).to(); length++) {
+            assertIsDamaged(disk.copy().put(log, Arrays.copyOf(bytes, length)), 0, "length " + length);
         }
     }
 
