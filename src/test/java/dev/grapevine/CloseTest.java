@@ -160,6 +160,20 @@ class CloseTest {
     }
 
     @Test
+    void theLastMemberDoesNotWaitForAdoptedJobsThatHaveNoWorker() {
+        SimulatedCluster cluster = SimulatedCluster.builder().members(2).start();
+        cluster.awaitMembership(PATIENCE);
+        cluster.await(cluster.node(1).queue("jobs", Codecs.utf8()).enqueue("job"), PATIENCE);
+        cluster.await(cluster.node(1).stop(), PATIENCE);
+        cluster.advance(Duration.ofSeconds(15));
+        Duration began = cluster.time();
+
+        cluster.await(cluster.node(0).stop(), Duration.ofMinutes(2));
+
+        assertThat(cluster.time().minus(began)).isLessThan(Duration.ofSeconds(1));
+    }
+
+    @Test
     void closeThrowsTheErrorOfAFailedStop() {
         IllegalStateException failure = new IllegalStateException("cannot stop");
 

@@ -261,7 +261,9 @@ public final class CallRuntime {
     public Mono<Void> drainCalls(Duration timeout) {
         return Mono.create(sink -> {
             handlers.beginStop();
-            if (!isActive.get()) {
+            JobLoop loop = jobs;
+            // A member that has opened no queue still makes calls for the jobs that it has adopted.
+            if (!isActive.get() && (loop == null || loop.isUnused())) {
                 sink.success();
                 return;
             }

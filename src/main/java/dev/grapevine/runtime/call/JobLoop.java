@@ -355,7 +355,7 @@ final class JobLoop {
         }));
     }
 
-    private boolean isUnused() {
+    boolean isUnused() {
         return !isActive && !isScheduled.get();
     }
 
