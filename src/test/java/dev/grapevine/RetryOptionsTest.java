@@ -13,6 +13,7 @@ import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
 import dev.grapevine.topic.Unhandled;
 import java.time.Duration;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
@@ -122,6 +123,8 @@ class RetryOptionsTest {
     @Test
     void aNonRetryableFailureIsNotRetried() {
         assertThat(attempts(defaults, new NonRetryableException("invalid"))).isEqualTo(1);
+        assertThat(attempts(defaults, new CompletionException(new NonRetryableException("invalid"))))
+                .isEqualTo(1);
     }
 
     private static int attempts(SubscriberOptions options) {

@@ -1,5 +1,6 @@
 package dev.grapevine.topic;
 
+import dev.grapevine.internal.Failures;
 import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.queue.NonRetryableException;
 import java.util.Map;
@@ -158,7 +159,7 @@ final class HandlerInvoker<T> {
         void end(@Nullable Throwable thrown) {
             error = thrown;
             isEnded = true;
-            if (thrown instanceof NonRetryableException) {
+            if (thrown != null && Failures.unwrap(thrown) instanceof NonRetryableException) {
                 acknowledgeable.giveUp();
             } else if (thrown != null) {
                 log.debug(

@@ -1,6 +1,7 @@
 package dev.grapevine.runtime.call;
 
 import dev.grapevine.bytes.Bytes;
+import dev.grapevine.internal.Failures;
 import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.observe.TraceSpan;
 import dev.grapevine.protocol.frame.CallMessage;
@@ -256,7 +257,7 @@ final class Invocation implements CoreSubscriber<Object>, Runnable {
 
     @Override
     public void onError(Throwable thrown) {
-        Throwable error = CallErrors.unwrap(thrown);
+        Throwable error = Failures.unwrap(thrown);
         if (isAborted) {
             log.debug("The handler of {} failed after it was cancelled", registration.name, error);
             return;
