@@ -10,6 +10,7 @@ import dev.grapevine.topic.Message;
 import dev.grapevine.topic.Overflow;
 import dev.grapevine.topic.SubscriberOptions;
 import dev.grapevine.topic.Topic;
+import dev.grapevine.topic.Unhandled;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -102,8 +103,9 @@ class SubscriberDrainTest {
     @Test
     void subscribersWithoutProgressHoldTheStopOnlyBriefly() {
         topic.messages().concatMap(message -> Mono.never()).subscribe();
-        topic.acknowledgeable().subscribe();
-        topic.handle(message -> Mono.error(new IllegalStateException("always"))).subscribe();
+        topic.acknowledgeable()
+                .concatMap(item -> Mono.fromSupplier(item::acknowledge).then(Mono.never()))
+                .subscribe();
         publish(10);
 
         assertThat(stop()).isLessThan(Duration.ofSeconds(3));
@@ -117,17 +119,87 @@ class SubscriberDrainTest {
         assertThat(stop()).isBetween(Duration.ofSeconds(20), Duration.ofSeconds(21));
     }
 
-    @Test
-    void laterMessagesDoNotProlongTheStop() {
-        topic.handle(message -> work(message, Duration.ofMillis(100))).subscribe();
-        Disposable load = remote.publishAll(Flux.interval(Duration.ofMillis(50), cluster.scheduler())
-                        .map(String::valueOf))
+    @ParameterizedTest
+    @ValueSource(ints = {50, 125})
+    void steadyTrafficNeitherProlongsTheStopNorReachesAHandlerThatCannotWrite(int periodMillis) {
+        List<Unhandled<String>> givenUp = new ArrayList<>();
+        topic.handle(message ->
+                        work(message, Duration.ofMillis(100)).then(map(node).put(message.value(), "")))
+                .subscribe(givenUp::add);
+        publish(40);
+        List<Long> published = new ArrayList<>();
+        Disposable load = remote.publishAll(Flux.interval(Duration.ofMillis(periodMillis), cluster.scheduler())
+                        .doOnNext(published::add)
+                        .map(i -> "later " + i))
                 .subscribe();
-        cluster.advance(Duration.ofSeconds(4));
+        cluster.advance(SECOND);
+        int beforeStop = 40 + published.size();
 
         assertThat(stop()).isLessThan(Duration.ofSeconds(6));
-        assertThat(handled).hasSizeGreaterThanOrEqualTo(78);
+        cluster.advance(Duration.ofSeconds(5));
+
+        assertThat(givenUp).isEmpty();
+        assertThat(map(cluster.node(0)).size()).isGreaterThanOrEqualTo(beforeStop);
         load.dispose();
+    }
+
+    @Test
+    void aHandlerOutlastsAnOutageOfItsDependency() {
+        Duration end = cluster.time().plusSeconds(5);
+        topic.handle(message -> cluster.time().compareTo(end) < 0
+                        ? Mono.error(new IllegalStateException("unavailable"))
+                        : work(message, Duration.ZERO))
+                .subscribe();
+        publish(100);
+
+        stop();
+
+        assertThat(handled).hasSize(100);
+    }
+
+    @Test
+    void messagesInFlightAreAwaitedUntilTheyAreAcknowledged() {
+        topic.with(SubscriberOptions.defaults().withMaxUnacknowledged(100))
+                .acknowledgeable()
+                .flatMap(item -> work((Message<String>) item.delivery(), Duration.ofSeconds(3))
+                        .doOnNext(done -> item.acknowledge()))
+                .subscribe();
+        publish(100);
+
+        stop();
+
+        assertThat(handled).hasSize(100);
+    }
+
+    @Test
+    void aHandlerCanFeedAnother() {
+        Topic<String> next = node.topic("next", Codecs.utf8());
+        next.handle(message -> work(message, Duration.ofMillis(100))).subscribe();
+        topic.handle(message ->
+                        Mono.delay(Duration.ofMillis(30), cluster.scheduler()).then(next.publish(message.value())))
+                .subscribe();
+        publish(60);
+
+        stop();
+
+        assertThat(handled).hasSize(60);
+    }
+
+    @Test
+    void aHandlerCanStillEnqueue() {
+        cluster.node(0)
+                .queue("q", Codecs.utf8())
+                .work(job -> Mono.fromRunnable(() -> handled.add(job.value())))
+                .subscribe();
+        topic.handle(message -> Mono.delay(Duration.ofMillis(100), cluster.scheduler())
+                        .then(node.queue("q", Codecs.utf8()).enqueue(message.value())))
+                .subscribe();
+        publish(50);
+
+        stop();
+        cluster.advance(Duration.ofSeconds(10));
+
+        assertThat(handled).hasSize(50).doesNotHaveDuplicates();
     }
 
     private void publish(int messages) {

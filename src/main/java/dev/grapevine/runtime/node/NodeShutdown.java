@@ -86,8 +86,8 @@ public final class NodeShutdown {
         long began = nanos.getAsLong();
         Supplier<Duration> remaining =
                 () -> Collections.max(List.of(Duration.ZERO, timeout.minusNanos(nanos.getAsLong() - began)));
-        Mono<Void> subscribers = drainSubscribers(bound.scheduler(), remaining);
-        return Mono.when(subscribers, node.calls().drain(timeout)).doOnSuccess(none -> {
+        Mono<Void> subscribers = Mono.defer(() -> drainSubscribers(bound.scheduler(), remaining));
+        return node.calls().drain(timeout).then(subscribers).doOnSuccess(none -> {
             if (!timeout.isZero() && remaining.get().isZero()) {
                 log.warn(
                         "{}: the drain ended at its timeout of {} ms. Running responders and workers are cancelled, and"
@@ -99,16 +99,22 @@ public final class NodeShutdown {
         });
     }
 
-    /** Waits for the subscribers that have a backlog, and then for the calls that they made. */
+    /**
+     * Waits for the backlog of the topic subscribers, and then for the calls that they made. Leaves first, so that the
+     * backlog has everything that was published while the others listed this member.
+     */
     private Mono<Void> drainSubscribers(Scheduler eventLoop, Supplier<Duration> remaining) {
-        LongSupplier nanos = node.config().environment().nanos();
         TopicViews topics = node.views().topics();
-        node.calls().setDrainingSubscribers(topics.hasBusySubscriber());
-        return Mono.fromSupplier(() -> new SubscriberDrain(topics, nanos.getAsLong()))
-                .subscribeOn(eventLoop) // after the messages that were published before the stop
-                .filter(drain -> !isAwaitedByUser && !drain.isDone(nanos.getAsLong()))
-                .doOnNext(drain -> node.calls().setDrainingSubscribers(true))
-                .flatMap(drain -> Flux.interval(DRAIN_CHECK, eventLoop)
+        LongSupplier nanos = node.config().environment().nanos();
+        // Checked on the event loop, after the messages that were published before the stop.
+        return Mono.fromSupplier(() -> !isAwaitedByUser && SubscriberDrain.isNeeded(topics))
+                .subscribeOn(eventLoop)
+                .filter(isNeeded -> isNeeded)
+                .doOnNext(isNeeded -> node.calls().setDrainingSubscribers(true))
+                .delayUntil(isNeeded -> joinLeave.leaveNow())
+                .flatMap(isNeeded -> Mono.fromSupplier(() -> new SubscriberDrain(topics, nanos.getAsLong()))
+                        .subscribeOn(eventLoop))
+                .flatMap(drain -> Flux.interval(Duration.ZERO, DRAIN_CHECK, eventLoop)
                         .map(check -> remaining.get())
                         .filter(time -> time.isZero() || isAwaitedByUser || drain.isDone(nanos.getAsLong()))
                         .next())

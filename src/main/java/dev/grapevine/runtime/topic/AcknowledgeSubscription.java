@@ -53,7 +53,6 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
     private final BooleanSupplier ending;
     private final AcknowledgeTimeouts timeouts;
     private final @Nullable TopicChannel<?> pacedTopic;
-    private final boolean hasHandler;
     private final Upstream upstream = new Upstream();
 
     // Guards the mutable state below.
@@ -103,7 +102,6 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
         this.onGivenUp = onGivenUp;
         this.ending = ending;
         this.pacedTopic = pacedTopic;
-        this.hasHandler = AcknowledgeTimeouts.isTracked(actual.currentContext());
     }
 
     @Override
@@ -336,9 +334,9 @@ final class AcknowledgeSubscription<T> extends DrainSubscription<Acknowledgeable
         }
 
         @Override
-        public boolean isHandling() {
+        public boolean isWorking() {
             synchronized (lock) {
-                return hasHandler && !inFlight.isEmpty();
+                return !inFlight.isEmpty() || (!rejected.isEmpty() && hasDemand());
             }
         }
 

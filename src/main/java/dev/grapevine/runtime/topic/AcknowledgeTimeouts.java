@@ -5,7 +5,6 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import reactor.core.publisher.Flux;
-import reactor.util.context.ContextView;
 
 /** Tracks a node's acknowledging subscriptions and drives their timeouts and redeliveries. */
 public final class AcknowledgeTimeouts {
@@ -51,14 +50,7 @@ public final class AcknowledgeTimeouts {
 
     /** Counts a {@code handle} stream until it ends, which is after its last handler call. */
     <T> Flux<T> track(Flux<T> handling) {
-        return handling.doFirst(handlers::incrementAndGet)
-                .doFinally(signal -> handlers.decrementAndGet())
-                .contextWrite(context -> context.put(AcknowledgeTimeouts.class, true));
-    }
-
-    /** Returns whether a subscriber belongs to a {@code handle} stream. */
-    static boolean isTracked(ContextView subscriber) {
-        return subscriber.hasKey(AcknowledgeTimeouts.class);
+        return handling.doFirst(handlers::incrementAndGet).doFinally(signal -> handlers.decrementAndGet());
     }
 
     public boolean isHandling() {

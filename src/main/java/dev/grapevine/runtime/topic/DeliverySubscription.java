@@ -62,6 +62,11 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
     /** The value of {@link #taken} at the end of the current slice. */
     private final AtomicLong polled = new AtomicLong();
 
+    private volatile boolean endsIntake;
+
+    /** The messages from before the end of the intake that are still queued, by priority. Draining thread only. */
+    private long @Nullable [] admitted;
+
     DeliverySubscription(
             TopicChannel<?> channel,
             Codec<T> codec,
@@ -112,6 +117,27 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
     /** Returns whether a message is waiting or being processed. Reads in the order in which messages move, so none is missed. */
     boolean isBusy() {
         return !isCancelled() && (waiting() > 0 || isDraining() || downstream.unsettled() > 0);
+    }
+
+    @SuppressWarnings("ReferenceEquality") // a singleton
+    boolean isAcknowledging() {
+        return downstream != Downstream.UNACKNOWLEDGED;
+    }
+
+    /** Makes the subscription skip the messages of other members that are queued after its next delivery. */
+    void endIntake() {
+        endsIntake = true;
+    }
+
+    private boolean isAdmitted(Priority priority, MessageBatch batch) {
+        long[] remaining = admitted;
+        if (remaining == null) {
+            return true;
+        }
+        int queue = priority == Priority.CRITICAL ? 0 : 1;
+        boolean isEarlier = remaining[queue] > 0;
+        remaining[queue] -= batch.messages();
+        return isEarlier || batch.isGap() || channel.isOwn(batch);
     }
 
     Downstream downstream() {
@@ -211,6 +237,9 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
 
     @Override
     protected long emit(long max) {
+        if (endsIntake && admitted == null) {
+            admitted = new long[] {critical.size(), normal.size()};
+        }
         // Hidden gaps and undecodable messages consume no demand, so continue until something is emitted.
         while (true) {
             int slice = (int) Math.min(SLICE, max);
@@ -228,6 +257,9 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
             }
             if (batch == null) {
                 return 0;
+            }
+            if (!isAdmitted(priority, batch)) {
+                continue;
             }
             grantReplayCredit();
             long emitted = batch.gap() != null ? emitGap(priority, batch, batch.gap()) : emitMessages(priority, batch);

@@ -19,7 +19,7 @@ interface Downstream {
         }
 
         @Override
-        public boolean isHandling() {
+        public boolean isWorking() {
             return false;
         }
     };
@@ -33,6 +33,6 @@ interface Downstream {
     /** Returns the number of deliveries that are neither acknowledged nor given up. */
     int unsettled();
 
-    /** Returns whether a handler is running. A manual acknowledgement that is outstanding does not count. */
-    boolean isHandling();
+    /** Returns whether a message is in flight or will be retried. */
+    boolean isWorking();
 }

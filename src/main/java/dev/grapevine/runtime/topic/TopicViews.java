@@ -109,10 +109,6 @@ public final class TopicViews {
         return subscribed.values().stream().flatMap(TopicChannel::subscriptions);
     }
 
-    public boolean hasBusySubscriber() {
-        return subscriptions().anyMatch(DeliverySubscription::isBusy);
-    }
-
     /** Returns the number of messages that subscribers have not consumed, summed over all of them. Thread-safe. */
     public long unconsumed() {
         return subscriptions()

@@ -59,14 +59,14 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
     /** The maximum time for which an event may delay the next one. */
     static final Duration LISTENER_TIMEOUT = Duration.ofSeconds(10);
 
-    /** The time for which shutdown waits for listeners, as the node does for other subscribers. */
+    /** The time for which shutdown waits for listeners. */
     private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(2);
 
     private static final SubscriberOptions ONE_BY_ONE =
             SubscriberOptions.defaults().withTimeout(LISTENER_TIMEOUT).withMaxAttempts(1);
 
     /** A listener invocation in progress. */
-    private record Call(Thread thread, CountDownLatch done) {}
+    private record Call(Thread thread, CountDownLatch done, Acknowledgeable<?> item) {}
 
     private final Grapevine grapevine;
     private final String name;
@@ -201,6 +201,9 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
                 Thread.currentThread().interrupt();
             }
         }
+        if (last != null) {
+            last.item.acknowledge(); // or the node's drain would wait for it again
+        }
     }
 
     private void next(Acknowledgeable<Envelope<Bytes>> item) {
@@ -249,7 +252,7 @@ final class EventTopic implements SmartLifecycle, ApplicationListener<ContextClo
     }
 
     private void call(Acknowledgeable<?> item, Message<Envelope<Bytes>> message, EventFrame event) {
-        Call call = new Call(Thread.currentThread(), new CountDownLatch(1));
+        Call call = new Call(Thread.currentThread(), new CountDownLatch(1), item);
         latest = call;
         Mono<Void> listeners = Mono.empty();
         try {
