@@ -202,6 +202,32 @@ class SubscriberDrainTest {
         assertThat(handled).hasSize(50).doesNotHaveDuplicates();
     }
 
+    @Test
+    void anIdleHandlerTakesNoMessageOfAnotherMemberAfterTheDrain() {
+        topic.handle(message -> work(message, Duration.ZERO)).subscribe();
+        cluster.await(node.drain(), LIMIT);
+
+        publish(1);
+        cluster.await(topic.publish("own"), LIMIT);
+        cluster.advance(SECOND);
+
+        assertThat(handled).containsExactly("own");
+    }
+
+    @Test
+    void aLargeMessageSurvivesTheEarlyLeaveOfANodeWithHandlers() {
+        String large = "x".repeat(4 << 20);
+        topic.handle(message -> Mono.empty()).subscribe();
+        remote.messages().subscribe(message -> handled.add(message.value()));
+        cluster.faults().bandwidth(2 << 20);
+        cluster.await(topic.publish(large), LIMIT);
+
+        stop();
+        cluster.advance(SECOND);
+
+        assertThat(handled).map(String::length).containsExactly(large.length());
+    }
+
     private void publish(int messages) {
         cluster.await(remote.publishAll(Flux.range(0, messages).map(String::valueOf)), LIMIT);
         cluster.advance(Duration.ofMillis(50));

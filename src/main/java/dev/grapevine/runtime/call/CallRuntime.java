@@ -257,8 +257,7 @@ public final class CallRuntime {
         handlers.setDrainingSubscribers(draining);
     }
 
-    /** Like {@link #drain}, without the enqueued jobs. May be repeated. */
-    public Mono<Void> drainCalls(Duration timeout) {
+    private Mono<Void> drainCalls(Duration timeout) {
         return Mono.create(sink -> {
             handlers.beginStop();
             JobLoop loop = jobs;

@@ -120,7 +120,7 @@ public final class NodeShutdown {
                         .next())
                 .doOnTerminate(() -> node.calls().setDrainingSubscribers(false))
                 .onErrorComplete(RejectedExecutionException.class)
-                .flatMap(node.calls()::drainCalls);
+                .flatMap(node.calls()::drain);
     }
 
     private boolean isOnUsersThread() {

@@ -124,9 +124,10 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
         return downstream != Downstream.UNACKNOWLEDGED;
     }
 
-    /** Makes the subscription skip the messages of other members that are queued after its next delivery. */
+    /** Makes the subscription skip the messages of other members that arrive after it next has demand. */
     void endIntake() {
         endsIntake = true;
+        wake();
     }
 
     private boolean isAdmitted(Priority priority, MessageBatch batch) {
