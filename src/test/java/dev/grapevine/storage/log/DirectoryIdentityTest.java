@@ -62,6 +62,19 @@ class DirectoryIdentityTest {
         assertThat(process.waitFor()).as(output).isZero();
     }
 
+    /**
+     * A parallel test can take the free inodes that keep a copy from reusing the anchor's, so such a copy is repeated.
+     * If the product left none free, every repetition would reuse it.
+     */
+    private void restore(String command) throws IOException, InterruptedException {
+        Path anchor = root.resolve("a/grapevine.id");
+        Object inode = Files.getAttribute(anchor, "unix:ino");
+        int attempts = command.startsWith("rm") && command.contains("cp -a") ? 3 : 1;
+        do {
+            shell(command);
+        } while (--attempts > 0 && inode.equals(Files.getAttribute(anchor, "unix:ino")));
+    }
+
     private void assertIsNew(DirectoryId before) {
         DirectoryId after = nextId();
         assertThat(after.directory()).isNotIn(0L, before.directory());
@@ -249,7 +262,7 @@ class DirectoryIdentityTest {
         shell("cp -a a backup; sleep 0.02"); // the file system's clock advances in ticks
         history.play(BATCHES.subList(3, 7), run);
         run.directory.close(stops);
-        shell(restore);
+        restore(restore);
         assertIsNew(run.directory.id());
     }
 
@@ -259,7 +272,7 @@ class DirectoryIdentityTest {
         DirectoryId id = run(SyncPolicy.ALWAYS, true);
         shell("cp -a a backup");
         nextId();
-        shell(restore + "; chmod -R ug+rw a");
+        restore(restore + "; chmod -R ug+rw a");
         assertIsNew(id);
     }
 
