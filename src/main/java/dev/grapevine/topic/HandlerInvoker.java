@@ -1,17 +1,19 @@
 package dev.grapevine.topic;
 
-import dev.grapevine.internal.Failures;
 import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.queue.NonRetryableException;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import reactor.core.Exceptions;
 import reactor.core.Scannable;
 import reactor.core.publisher.BaseSubscriber;
 import reactor.core.publisher.Flux;
@@ -120,6 +122,13 @@ final class HandlerInvoker<T> {
         calls.values().forEach(BaseSubscriber::cancel);
     }
 
+    /** Looks through the wrappers that Reactor and futures add, as workers do. */
+    private static boolean isNonRetryable(Throwable thrown) {
+        Throwable error = Exceptions.unwrap(thrown);
+        boolean isWrapper = error instanceof CompletionException || error instanceof ExecutionException;
+        return (isWrapper ? error.getCause() : error) instanceof NonRetryableException;
+    }
+
     /** One invocation of the handler, for one delivery attempt. */
     private final class Call extends BaseSubscriber<Object> implements Scannable {
 
@@ -159,7 +168,7 @@ final class HandlerInvoker<T> {
         void end(@Nullable Throwable thrown) {
             error = thrown;
             isEnded = true;
-            if (thrown != null && Failures.unwrap(thrown) instanceof NonRetryableException) {
+            if (thrown != null && isNonRetryable(thrown)) {
                 acknowledgeable.giveUp();
             } else if (thrown != null) {
                 log.debug(

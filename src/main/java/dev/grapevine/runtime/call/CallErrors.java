@@ -11,7 +11,10 @@ import dev.grapevine.request.OutcomeUnknownException;
 import dev.grapevine.request.RemoteFailureException;
 import dev.grapevine.runtime.support.StoppedErrors;
 import java.time.Duration;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
+import reactor.core.Exceptions;
 
 /** Converts between failures of calls and the exceptions that users see. */
 final class CallErrors {
@@ -41,6 +44,13 @@ final class CallErrors {
         String outer = describe(error);
         return printable(
                 outer.substring(0, Math.min(outer.length(), MAX_REASON_CHARS / 2)) + "; caused by " + describe(root));
+    }
+
+    /** Returns the error of a handler without the wrappers that Reactor and futures add. */
+    static Throwable unwrap(Throwable thrown) {
+        Throwable error = Exceptions.unwrap(thrown);
+        boolean isWrapper = error instanceof CompletionException || error instanceof ExecutionException;
+        return isWrapper && error.getCause() != null ? error.getCause() : error;
     }
 
     private static String printable(String text) {

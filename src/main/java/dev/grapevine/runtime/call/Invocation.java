@@ -1,7 +1,6 @@
 package dev.grapevine.runtime.call;
 
 import dev.grapevine.bytes.Bytes;
-import dev.grapevine.internal.Failures;
 import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.observe.TraceSpan;
 import dev.grapevine.protocol.frame.CallMessage;
@@ -257,7 +256,7 @@ final class Invocation implements CoreSubscriber<Object>, Runnable {
 
     @Override
     public void onError(Throwable thrown) {
-        Throwable error = Failures.unwrap(thrown);
+        Throwable error = CallErrors.unwrap(thrown);
         if (isAborted) {
             log.debug("The handler of {} failed after it was cancelled", registration.name, error);
             return;
