@@ -146,7 +146,8 @@ public interface Grapevine extends AutoCloseable {
      * {@link #stop()} does not have to. This method is idempotent.
      *
      * <p>Until it stops, the node can still publish, write and enqueue. It refuses {@code request} and {@code send},
-     * and its topic handlers and acknowledging subscribers take no further messages from other members.
+     * and its topic handlers, and subscribers that acknowledge or apply backpressure, take no further messages from other
+     * members.
      *
      * @return a {@code Mono} that completes when the handlers and calls have ended, or have been cancelled at the timeout
      */

@@ -119,9 +119,10 @@ final class DeliverySubscription<T> extends DrainSubscription<Delivery<T>> {
         return !isCancelled() && (waiting() > 0 || isDraining() || downstream.unsettled() > 0);
     }
 
+    /** Returns whether the subscriber acknowledges or applies backpressure, which marks its messages as work. */
     @SuppressWarnings("ReferenceEquality") // a singleton
-    boolean isAcknowledging() {
-        return downstream != Downstream.UNACKNOWLEDGED;
+    boolean isConsumer() {
+        return downstream != Downstream.UNACKNOWLEDGED || options.stallTimeout() != null;
     }
 
     /** Makes the subscription skip the messages of other members that arrive after it next has demand. */

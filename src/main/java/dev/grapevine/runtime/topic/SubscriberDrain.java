@@ -10,9 +10,9 @@ import org.jspecify.annotations.NullMarked;
 /**
  * Decides when the topic subscribers of a node that has left have consumed their backlog. Confined to the event loop.
  *
- * <p>Acknowledging subscribers take no later messages from other members, so they become idle together. The others, such
- * as those of cache evictions, must keep receiving, and are awaited until each has been idle once. A subscriber may feed
- * another, so the drain proceeds in rounds.
+ * <p>Those that acknowledge or apply backpressure take no later messages from other members, so they become idle
+ * together. The others, such as those of cache evictions, must keep receiving, and are awaited until each has been idle
+ * once. A subscriber may feed another, so the drain proceeds in rounds.
  */
 @NullMarked
 public final class SubscriberDrain {
@@ -30,12 +30,12 @@ public final class SubscriberDrain {
     public SubscriberDrain(TopicViews topics, long now) {
         this.topics = topics;
         this.checkedAt = now;
-        topics.subscriptions().filter(DeliverySubscription::isAcknowledging).forEach(DeliverySubscription::endIntake);
+        topics.subscriptions().filter(DeliverySubscription::isConsumer).forEach(DeliverySubscription::endIntake);
     }
 
     /** Returns whether a stop has to drain any subscriber, now or after further messages. */
     public static boolean isNeeded(TopicViews topics) {
-        return topics.subscriptions().anyMatch(subscription -> subscription.isAcknowledging() || subscription.isBusy());
+        return topics.subscriptions().anyMatch(subscription -> subscription.isConsumer() || subscription.isBusy());
     }
 
     /** Returns whether no subscriber is awaited any more. */
@@ -45,7 +45,7 @@ public final class SubscriberDrain {
         round.removeIf(subscriber -> subscriber.isDone(elapsed));
         if (round.isEmpty()) {
             topics.subscriptions()
-                    .filter(subscription -> isLongRound || subscription.isAcknowledging())
+                    .filter(subscription -> isLongRound || subscription.isConsumer())
                     .filter(subscription -> !finished.contains(subscription) && subscription.isBusy())
                     .forEach(subscription -> round.add(new Progress(subscription)));
             isLongRound = false;
@@ -70,7 +70,7 @@ public final class SubscriberDrain {
             taken = subscription.taken();
             stalledNanos = taken != before || subscription.downstream().isWorking() ? 0 : stalledNanos + elapsed;
             boolean isStalled = stalledNanos >= STALL_NANOS;
-            if (isStalled || !subscription.isAcknowledging()) {
+            if (isStalled || !subscription.isConsumer()) {
                 finished.add(subscription);
             }
             return isStalled || !subscription.isBusy();
