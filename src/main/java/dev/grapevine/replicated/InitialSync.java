@@ -20,7 +20,7 @@ public final class InitialSync {
         /** The node has received everything that a peer held, or it found no peer. */
         COMPLETE,
         /**
-         * The sync exceeded its timeout, or the only peer with the missing data left. That data still arrives in the
+         * The sync exceeded its timeout, or the only peer with the missing data left or lost it. That data still arrives in the
          * background if a member has it.
          */
         TIMED_OUT

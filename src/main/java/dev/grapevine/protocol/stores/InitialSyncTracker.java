@@ -84,7 +84,7 @@ final class InitialSyncTracker {
         private @Nullable StoreList list;
         private long lastDigestAt;
         private boolean wasReady;
-        private boolean hasLeft;
+        private boolean hasEnded;
 
         private Peer(long now) {
             lastDigestAt = now;
@@ -174,7 +174,7 @@ final class InitialSyncTracker {
     void left(Origin member) {
         Peer peer = peers.getOrDefault(member, lost.get(member));
         if (peer != null) {
-            peer.hasLeft = true;
+            peer.hasEnded = true;
         }
     }
 
@@ -281,6 +281,7 @@ final class InitialSyncTracker {
             lost.clear();
         }
         lost.values().removeIf(peer -> hasDelivered(peer, progress));
+        lost.forEach((origin, peer) -> peer.hasEnded |= hasRestarted(origin));
         if (reference == null) {
             peers.forEach((origin, peer) -> {
                 if (peer.list != null && peer.list.behind()) {
@@ -295,11 +296,16 @@ final class InitialSyncTracker {
             }
             progress.missing.add("the members and stores of " + source);
         }
-        boolean hopeless = onlyLost && !lost.isEmpty() && lost.values().stream().allMatch(peer -> peer.hasLeft);
+        boolean hopeless = onlyLost && !lost.isEmpty() && lost.values().stream().allMatch(peer -> peer.hasEnded);
         if (hopeless || hasPassed(settings.readyTimeout(), timeoutFrom, now)) {
             return progress.filling(Stage.TIMED_OUT);
         }
         return progress.filling(peers.isEmpty() && lost.isEmpty() && awaited == 0 ? Stage.SEEKING : Stage.FILLING);
+    }
+
+    /** A later run has all that is left of an earlier one's data. */
+    private boolean hasRestarted(Origin origin) {
+        return peers.keySet().stream().anyMatch(run -> run.id().equals(origin.id()) && run.epoch() > origin.epoch());
     }
 
     /** Adds what a lost peer still owes. Without its digest of a store, only the number of entries is known. */

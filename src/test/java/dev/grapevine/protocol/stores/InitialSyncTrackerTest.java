@@ -187,6 +187,20 @@ class InitialSyncTrackerTest {
         assertThat(readiness.filling().missing()).containsExactly("flags");
     }
 
+    @Test
+    void aLostPeerIsNotAwaitedOnceItsNextRunHasDeliveredWhatItStillHas() {
+        loseReadyPeer();
+        Origin restarted = new Origin(PEER.id(), PEER.epoch() + 1);
+        readiness.linkUp(restarted, now);
+        readiness.list(restarted, new StoreList(false, List.of(new Held("flags", 4))));
+        readiness.digest(restarted, "flags", context(6), now);
+        look(false);
+        assertThat(readiness.filling().isReady()).isFalse();
+        here.put("flags", context(6));
+        look(false);
+        assertThat(readiness.filling().stage()).isEqualTo(Stage.TIMED_OUT);
+    }
+
     private void loseReadyPeer() {
         readiness.linkUp(PEER, now);
         readiness.list(PEER, new StoreList(true, List.of(new Held("flags", 5))));
