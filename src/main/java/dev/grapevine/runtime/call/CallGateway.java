@@ -4,6 +4,7 @@ import dev.grapevine.protocol.step.CallCommand;
 import dev.grapevine.protocol.step.CallEvent;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.runtime.support.CommandQueue;
+import dev.grapevine.runtime.support.TaskDispatcher;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

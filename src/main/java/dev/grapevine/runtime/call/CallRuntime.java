@@ -19,6 +19,7 @@ import dev.grapevine.runtime.ingress.StateBudget;
 import dev.grapevine.runtime.support.CommandQueue;
 import dev.grapevine.runtime.support.InFlightCalls;
 import dev.grapevine.runtime.support.StoppedErrors;
+import dev.grapevine.runtime.support.TaskDispatcher;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashMap;

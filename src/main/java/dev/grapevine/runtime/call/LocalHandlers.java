@@ -10,6 +10,7 @@ import dev.grapevine.request.RequestService;
 import dev.grapevine.request.Serving;
 import dev.grapevine.runtime.UserThreads;
 import dev.grapevine.runtime.support.StoppedErrors;
+import dev.grapevine.runtime.support.TaskDispatcher;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;

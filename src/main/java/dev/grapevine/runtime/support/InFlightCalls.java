@@ -72,6 +72,17 @@ public final class InFlightCalls {
     }
 
     public void release(long size) {
-        state.addAndGet(-CALL - size);
+        release(1, size);
+    }
+
+    /** Releases several calls of this total size. */
+    public void release(int calls, long size) {
+        state.addAndGet(-CALL * calls - size);
+    }
+
+    /** Returns whether more than a quarter of either limit is in use. */
+    public boolean isBusy() {
+        long now = state.get();
+        return now / CALL > maxCalls / 4 || now % CALL > maxBytes / 4;
     }
 }

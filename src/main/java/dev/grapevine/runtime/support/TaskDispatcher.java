@@ -1,4 +1,4 @@
-package dev.grapevine.runtime.call;
+package dev.grapevine.runtime.support;
 
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -18,7 +18,7 @@ import reactor.util.context.Context;
  * Runs tasks that may block, on as few threads as they need. One thread works through a batch of short tasks. Before
  * each task it makes sure that another thread is on its way for the remaining ones. Thread-safe.
  */
-final class TaskDispatcher implements Executor {
+public final class TaskDispatcher implements Executor {
 
     private static final Logger log = LoggerFactory.getLogger(TaskDispatcher.class);
 
@@ -31,7 +31,7 @@ final class TaskDispatcher implements Executor {
     /** Set when the node has stopped. Callers still get their signals, on the thread that causes them. */
     private volatile boolean isRejected;
 
-    TaskDispatcher(Scheduler threads, int maxThreads) {
+    public TaskDispatcher(Scheduler threads, int maxThreads) {
         this.threads = threads;
         this.maxThreads = maxThreads;
     }
@@ -43,11 +43,11 @@ final class TaskDispatcher implements Executor {
     }
 
     /** Queues a task for the next {@link #flush}. */
-    void add(Runnable task) {
+    public void add(Runnable task) {
         tasks.add(task);
     }
 
-    void flush() {
+    public void flush() {
         if (!tasks.isEmpty() && !callStandby()) {
             drain();
         }
