@@ -26,9 +26,6 @@ final class GossipRoundPipeline {
     private boolean isTimerSet;
     private long timerAt;
 
-    /** When the next round is due; later than {@link #timerAt} if the round was postponed. */
-    private long dueAt;
-
     /** Whether the timer fires within one interval, so that no step can need it sooner. */
     private boolean isImminent;
 
@@ -50,49 +47,32 @@ final class GossipRoundPipeline {
         return steps.filter(step -> !isImminent)
                 .mapNotNull(step -> replan(step.time()))
                 .startWith(Mono.fromSupplier(() -> setTimer(nanos.getAsLong(), interval)))
-                .switchMap(this::awaitRound);
+                .switchMap(delay -> Mono.delay(delay, eventLoop).map(fired -> tick()));
     }
 
     /**
-     * Returns the delay of a new timer, or null if the current one fires early enough. Postponing a round leaves the timer
-     * alone, because an early wake-up costs less than resetting it for every acknowledged probe.
+     * Returns the delay of a new timer, or null to keep the current one. A round is postponed too, as when a probe is
+     * acknowledged, because resetting the timer costs less than a wake-up.
      */
     private @Nullable Duration replan(Time now) {
         long wait = untilDue.applyAsLong(now);
-        long at = now.nanos() + wait;
-        if (!isTimerSet || at - timerAt < 0) {
-            return setTimer(now.nanos(), wait);
-        }
-        // The wait is never shorter than an interval, so a steady flow of inputs would otherwise postpone the round
+        long shift = now.nanos() + wait - timerAt;
+        // The wait is never shorter than an interval, so a steady flow of inputs could postpone an overdue round
         // forever.
-        dueAt = wait > interval ? at : timerAt;
-        return null;
+        boolean isPostponed = shift >= interval && wait > interval;
+        return !isTimerSet || shift < 0 || isPostponed ? setTimer(now.nanos(), wait) : null;
     }
 
     private Duration setTimer(long now, long wait) {
         isTimerSet = true;
         isImminent = wait <= interval;
         timerAt = now + wait;
-        dueAt = timerAt;
         return Duration.ofNanos(wait);
     }
 
-    private Mono<Input> awaitRound(Duration delay) {
-        return Mono.delay(delay, eventLoop).flatMap(fired -> tickIfDue());
-    }
-
-    private Mono<Input> tickIfDue() {
-        try {
-            long now = nanos.getAsLong();
-            if (dueAt - now > 0) {
-                return awaitRound(setTimer(now, dueAt - now));
-            }
-            isTimerSet = false;
-            isImminent = false;
-            return Mono.just(TICK);
-        } catch (Throwable error) {
-            // Reactor rethrows fatal errors to the scheduler, which would silently end the rounds.
-            return Mono.error(new IllegalStateException("Failed to start a gossip round", error));
-        }
+    private Input tick() {
+        isTimerSet = false;
+        isImminent = false;
+        return TICK;
     }
 }

@@ -3,15 +3,15 @@ package dev.grapevine.transport.rsocket;
 import dev.grapevine.protocol.step.LinkLoss;
 import dev.grapevine.transport.LinkLimits;
 import io.netty.channel.Channel;
-import io.netty.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Probes an idle connection, and closes it if the peer stays silent.
+ * Probes an idle connection, and closes it if the peer stays silent. {@link KeepAliveTimer} supplies the ticks.
+ *
+ * <p>A probe and its answer are traffic in both directions, so one side is enough to send them. The dialler does, at
+ * every second tick; the acceptor probes only if the dialler has not done so a tick later.
  *
  * <p>Silence is counted in timer ticks of the local event loop rather than in elapsed time. No ticks occur while this
  * process is paused, so a local pause is not blamed on the peer.
@@ -20,39 +20,31 @@ final class KeepAlive {
 
     private static final Logger LOG = LoggerFactory.getLogger(KeepAlive.class);
 
-    private final long intervalNanos;
     private final int maxSilentTicks;
+    private final int ticksBeforeProbe;
     private final Channel channel;
     private final Runnable sendProbe;
     private final Consumer<LinkLoss> close;
-    private @Nullable Future<?> timer;
-    private int silentTicks;
+
+    /** The number of whole intervals without inbound traffic, as of the latest tick. */
+    private int silentTicks = -1;
 
     /**
-     * Creates a keep-alive that is not started yet.
+     * Creates a keep-alive.
      *
-     * @param channel the connection, for its event loop and for logging
+     * @param dialled whether this side opened the connection
+     * @param channel the connection, for logging
      * @param sendProbe sends a probe that the peer must answer
-     * @param close called once when the silence timeout expires or a probe cannot be sent
+     * @param close called when the silence timeout expires or a probe cannot be sent
      */
-    KeepAlive(LinkLimits limits, Channel channel, Runnable sendProbe, Consumer<LinkLoss> close) {
-        this.intervalNanos = limits.keepAliveInterval().toNanos();
-        this.maxSilentTicks = (int)
-                Math.min(Integer.MAX_VALUE, (limits.silenceTimeout().toNanos() + intervalNanos - 1) / intervalNanos);
+    KeepAlive(LinkLimits limits, boolean dialled, Channel channel, Runnable sendProbe, Consumer<LinkLoss> close) {
+        long interval = limits.keepAliveInterval().toNanos();
+        this.maxSilentTicks =
+                (int) Math.min(Integer.MAX_VALUE, (limits.silenceTimeout().toNanos() + interval - 1) / interval);
+        this.ticksBeforeProbe = dialled ? 1 : Math.min(2, maxSilentTicks - 1);
         this.channel = channel;
         this.sendProbe = sendProbe;
         this.close = close;
-    }
-
-    void start() {
-        timer = channel.eventLoop()
-                .scheduleWithFixedDelay(this::tick, intervalNanos, intervalNanos, TimeUnit.NANOSECONDS);
-    }
-
-    void stop() {
-        if (timer != null) {
-            timer.cancel(false);
-        }
     }
 
     /** Records inbound traffic from the peer. */
@@ -60,27 +52,22 @@ final class KeepAlive {
         silentTicks = -1;
     }
 
-    private void tick() {
+    void tick() {
         silentTicks++;
         if (silentTicks >= maxSilentTicks) {
-            end(LinkLoss.SILENT);
-        } else if (silentTicks > 0) {
+            close.accept(LinkLoss.SILENT);
+        } else if (silentTicks >= ticksBeforeProbe) {
             sendProbe();
         }
     }
 
-    /** Catches all errors: an uncaught one would only cancel the timer, and a silent peer would then appear alive. */
+    /** Catches all errors: an uncaught one would cancel the timer, and every silent peer would then appear alive. */
     private void sendProbe() {
         try {
             sendProbe.run();
         } catch (Throwable error) {
             LOG.error("Failed to send a keep-alive on {}; closing the connection", channel, error);
-            end(LinkLoss.LOCAL);
+            close.accept(LinkLoss.LOCAL);
         }
-    }
-
-    private void end(LinkLoss cause) {
-        stop();
-        close.accept(cause);
     }
 }

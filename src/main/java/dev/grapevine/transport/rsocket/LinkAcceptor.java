@@ -142,7 +142,6 @@ final class LinkAcceptor {
             payloads.subscribe(opening.receiver(lane));
             if (openLanes == StreamIds.LANES.size() && connection.isOpen()) {
                 deadline.run();
-                connection.startKeepAlive();
                 endpoint.watch(opening);
                 endpoint.handOver(opening);
             }

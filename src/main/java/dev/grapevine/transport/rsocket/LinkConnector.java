@@ -262,7 +262,6 @@ final class LinkConnector {
         for (Lane lane : Lane.values()) {
             rsocket.requestChannel(link.sender(lane)).subscribe(link.receiver(lane));
         }
-        connection.startKeepAlive();
         endpoint.watch(link);
         return link;
     }

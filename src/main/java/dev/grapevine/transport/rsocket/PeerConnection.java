@@ -98,7 +98,7 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
         this.output = new OutboundFrames(channel, limits);
         this.splitter = new FrameSplitter(dialled, HANDSHAKE_LIMIT, this::abort);
         this.guard = new ProtocolGuard(dialled);
-        this.keepAlive = new KeepAlive(limits, channel, () -> write(output.question()), this::close);
+        this.keepAlive = new KeepAlive(limits, dialled, channel, () -> write(output.question()), this::close);
         this.tls = new TlsSession(channel, this);
     }
 
@@ -168,8 +168,8 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
         guard.lanesOpened();
     }
 
-    void startKeepAlive() {
-        keepAlive.start();
+    KeepAlive keepAlive() {
+        return keepAlive;
     }
 
     boolean isWritable() {
@@ -278,7 +278,6 @@ final class PeerConnection extends ChannelInboundHandlerAdapter implements Duple
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
-        keepAlive.stop();
         end.notifyClosed();
         context.fireChannelInactive();
     }

@@ -65,6 +65,7 @@ final class RSocketEndpoint implements Endpoint {
     private final Sinks.Many<Link> accepted = Sinks.many().unicast().onBackpressureBuffer();
     private final Sinks.Empty<Void> closing = Sinks.empty();
     private final Set<PeerConnection> connections = new LinkedHashSet<>();
+    private final KeepAliveTimer keepAlives;
     private final TlsRotator rotator;
     private final TlsStatusTracker tlsStatus;
 
@@ -80,6 +81,7 @@ final class RSocketEndpoint implements Endpoint {
         this.requested = address;
         this.handshake = handshake;
         this.acceptor = new LinkAcceptor(this, transport, handshake);
+        this.keepAlives = new KeepAliveTimer(transport.thread().loop(), limits.keepAliveInterval());
         this.rotator = new TlsRotator(transport, this::node, this::renew);
         this.tlsStatus = new TlsStatusTracker(transport);
     }
@@ -255,8 +257,9 @@ final class RSocketEndpoint implements Endpoint {
         return !closed && accepted.currentSubscriberCount() > 0;
     }
 
-    /** Starts tracking the TLS state of a new inbound or outbound link. */
+    /** Starts the keep-alive and the TLS tracking of a new inbound or outbound link. */
     void watch(RSocketLink link) {
+        keepAlives.add(link.connection());
         rotator.add(link);
         tlsStatus.add(link);
     }

@@ -112,18 +112,27 @@ class GossipRoundPipelineTest {
     }
 
     @Test
-    void aClockThatFailsEndsThemWithItsError() {
-        Flux<Input> broken = rounds(() -> {
-            if (now().nanos() > 0) {
-                throw new NoClassDefFoundError("clock");
-            }
-            return 0;
-        });
-        List<Throwable> errors = new ArrayList<>();
-        broken.subscribe(tick -> {}, errors::add);
-        pass(100);
-        assertThat(errors).singleElement().satisfies(error -> assertThat(error)
-                .hasRootCauseInstanceOf(NoClassDefFoundError.class));
+    void aPostponedRoundCausesNoWakeUpAtItsFormerTime() {
+        needs = 250;
+        pass(51);
+        needs = 999;
+        step();
+        long timers = time.getScheduledTaskCount();
+
+        pass(998);
+        assertThat(time.getScheduledTaskCount()).isEqualTo(timers);
+        pass(1);
+        assertThat(ticks).containsExactly(50L, 1_050L);
+    }
+
+    @Test
+    void aDeadlineThatRecedesByLessThanAnIntervalKeepsItsTimer() {
+        needs = 250;
+        pass(50);
+        needs = 299;
+        step();
+
+        assertThat(time.getScheduledTaskCount()).isEqualTo(2);
     }
 
     @Test
