@@ -150,6 +150,7 @@ public interface ReplicatedMap<K, V> extends Replicated {
 
     /**
      * Writes the entries of a stream with backpressure, requesting them no faster than the other members can receive.
+     * A node has up to 1,024 entries, or about 1 MiB, of a call in flight.
      *
      * @param entries the keys and values; of two entries with the same key, the later one wins
      * @return a {@code Mono} that behaves like {@link #putAll(Map)}

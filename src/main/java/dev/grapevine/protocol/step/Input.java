@@ -198,6 +198,9 @@ public sealed interface Input {
             default @Nullable Bytes reads() {
                 return null;
             }
+
+            /** Throws what {@link #decide} could not. For the caller of the update; the core never invokes it. */
+            default void throwIfFailed() {}
         }
     }
 

@@ -259,6 +259,11 @@ public final class AdmissionController {
         });
     }
 
+    /** See {@link WriteBackpressure#pause}. */
+    void pauseWrites() {
+        writes.pause();
+    }
+
     /** Reactivates the parked flows of a stream or pattern. They try again after the current step. */
     public void creditAvailable(String stream) {
         if (StreamName.isPattern(stream)) {

@@ -10,9 +10,11 @@ import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.PublishFlow;
 import dev.grapevine.runtime.Environment;
+import dev.grapevine.runtime.UserThreads;
 import dev.grapevine.runtime.support.CommandQueue;
 import dev.grapevine.runtime.support.InFlightCalls;
 import dev.grapevine.runtime.support.StoppedErrors;
+import dev.grapevine.runtime.support.TaskDispatcher;
 import dev.grapevine.topic.Priority;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -34,7 +36,7 @@ import reactor.core.scheduler.Scheduler;
 /**
  * The gate for the node's publish calls and writes. It rejects calls that exceed a limit or arrive after the node has
  * stopped, holds those that arrive before it is bound, and passes the rest to {@link PublishQueue},
- * {@link PublishSession} or {@link WriteQueue}.
+ * {@link PublishSession}, {@link WriteSession} or {@link WriteQueue}.
  *
  * <p>Calls arrive on user threads. Unless a call completes immediately, it completes on an answer thread, so user code
  * never runs on the event loop and a slow subscriber cannot delay a call.
@@ -46,8 +48,6 @@ public final class Ingress implements PublishIngress, WriteIngress {
 
     /** The stages behind the gate, which exist once the node is bound. */
     private record Stages(AdmissionController admission, PublishQueue publishes, WriteQueue writes) {}
-
-    private record BufferedWrite(Input write, int length) {}
 
     private final CommandQueue commands;
     private final NodeSettings settings;
@@ -67,7 +67,7 @@ public final class Ingress implements PublishIngress, WriteIngress {
     private final Set<MonoSink<Stages>> awaitingBind = new LinkedHashSet<>();
 
     /** Writes whose calls have completed. They are applied ahead of all {@link #awaitingBind}. */
-    private final List<BufferedWrite> bufferedWrites = new ArrayList<>();
+    private final List<PendingWrite> bufferedWrites = new ArrayList<>();
 
     private final AtomicLong bufferedBytes = new AtomicLong();
 
@@ -110,9 +110,10 @@ public final class Ingress implements PublishIngress, WriteIngress {
     public void open(AdmissionController admission) {
         PublishCompleter completer = new PublishCompleter(environment.answers());
         admission.connect(commands, completer);
-        Stages opened = new Stages(
-                admission, new PublishQueue(admission, completer, stopping), new WriteQueue(commands, admission));
-        List<BufferedWrite> buffered;
+        TaskDispatcher answers = new TaskDispatcher(environment.answers(), UserThreads.MAX_THREADS);
+        WriteQueue writes = new WriteQueue(commands, admission, barrier, answers);
+        Stages opened = new Stages(admission, new PublishQueue(admission, completer, stopping), writes);
+        List<PendingWrite> buffered;
         synchronized (lock) {
             buffered = takeBufferedWrites();
             // Before the stages become visible, so that a concurrent call queues behind those that waited.
@@ -120,7 +121,7 @@ public final class Ingress implements PublishIngress, WriteIngress {
             awaitingBind.clear();
             stages = opened;
         }
-        buffered.forEach(write -> commands.accept(write.write));
+        buffered.forEach(write -> commands.accept(write.input()));
     }
 
     /** Signals that the node is stopping: from now on no message completes before it is applied. Thread-safe. */
@@ -177,11 +178,6 @@ public final class Ingress implements PublishIngress, WriteIngress {
     }
 
     @Override
-    public Mono<Void> failOnStop() {
-        return onAnswerThread(stopped.asMono().then(Mono.error(StoppedErrors::create)));
-    }
-
-    @Override
     public Mono<Void> bound() {
         return whenOpen(open -> Mono.empty());
     }
@@ -230,22 +226,28 @@ public final class Ingress implements PublishIngress, WriteIngress {
             String store, Bytes key, @Nullable Bytes value, @Nullable Function<Input.Write, Mono<Void>> applier) {
         Input.Write write = withinLimit(new Input.Write(store, key, value));
         if (applier == null) {
-            return submitOrBuffer(store, write, length(write));
+            return submitOrBuffer(PendingWrite.of(write));
         }
         checkBound();
         return writeCalls.track(length(write), () -> whenOpen(open -> open.writes.submitVia(applier, write)));
     }
 
     @Override
+    public Mono<Void> writeAll(Flux<PendingWrite> writes) {
+        Mono<Void> stop = onAnswerThread(stopped.asMono().then(Mono.error(StoppedErrors::create)));
+        Mono<Void> session = WriteSession.create(writes, stop, writeCalls, this::tryBuffer, this::writeQueue);
+        return Mono.defer(() -> closed ? Mono.error(StoppedErrors.create()) : session);
+    }
+
+    @Override
     public Mono<Void> update(String store, int length, Input.Update.Decision decision) {
-        return submitOrBuffer(store, new Input.Update(store, decision), length);
+        return submitOrBuffer(PendingWrite.of(store, length, decision));
     }
 
     @Override
     public Mono<Void> updateUnsynced(String store, int length, Input.Update.Decision decision) {
         return barrier.requiresSync()
-                ? writeCalls.track(
-                        length, () -> whenOpen(open -> open.writes.submit(new Input.Update(store, decision), length)))
+                ? writeCalls.track(length, () -> submitUnsynced(PendingWrite.of(store, length, decision)))
                 : update(store, length, decision);
     }
 
@@ -259,7 +261,7 @@ public final class Ingress implements PublishIngress, WriteIngress {
 
     @Override
     public Mono<Void> maintain(String store, Input.Update.Decision decision) {
-        return whenOpen(open -> open.writes.submit(new Input.Update(store, decision), 0));
+        return submitUnsynced(PendingWrite.of(store, 0, decision));
     }
 
     @Override
@@ -268,10 +270,25 @@ public final class Ingress implements PublishIngress, WriteIngress {
         return whenOpen(open -> open.writes.runInOrder(action));
     }
 
-    private Mono<Void> submitOrBuffer(String store, Input write, int length) {
-        Mono<Void> call = writeCalls.track(
-                length, () -> whenOpen(open -> barrier.afterWrite(store, open.writes.submit(write, length))));
-        return Mono.defer(() -> stages == null && tryBuffer(write, length) ? Mono.empty() : call);
+    private Mono<Void> submitOrBuffer(PendingWrite write) {
+        return Mono.defer(() -> tryBuffer(write)
+                ? Mono.empty()
+                : writeCalls.track(write.length(), () -> writeQueue().submit(write, true)));
+    }
+
+    private Mono<Void> submitUnsynced(PendingWrite write) {
+        return isBound()
+                ? Mono.defer(() -> writeQueue().submit(write, false))
+                : whenOpen(open -> open.writes.submit(write, false));
+    }
+
+    /** Returns the queue of a node that is known to be bound or stopped, and throws in the latter case. */
+    private WriteQueue writeQueue() {
+        Stages open = stages;
+        if (closed || open == null) {
+            throw StoppedErrors.create();
+        }
+        return open.writes;
     }
 
     @Override
@@ -367,22 +384,25 @@ public final class Ingress implements PublishIngress, WriteIngress {
     }
 
     /** Buffers a write until the bind. Returns false if the node is already bound or has stopped. */
-    private boolean tryBuffer(Input write, int length) {
+    private boolean tryBuffer(PendingWrite write) {
+        if (stages != null) {
+            return false;
+        }
         synchronized (lock) {
             if (closed || stages != null) {
                 return false;
             }
-            if (barrier.requiresSync() && !isPresence(write)) {
+            if (barrier.requiresSync() && !isPresence(write.input())) {
                 throw new IllegalStateException("The node is not bound: with the sync policy ALWAYS a write completes"
                         + " only on disk, and nothing was written. Start it first, or write after ready()");
             }
-            String exceeded = writeCalls.tryAcquire(length);
+            String exceeded = writeCalls.tryAcquire(write.length());
             if (exceeded != null) {
                 throw new IllegalStateException(
                         "Cannot buffer more than " + exceeded + " before the node is started; start it first");
             }
-            bufferedWrites.add(new BufferedWrite(write, length));
-            bufferedBytes.addAndGet(WriteQueue.weight(write));
+            bufferedWrites.add(write);
+            bufferedBytes.addAndGet(write.weight());
             return true;
         }
     }
@@ -394,10 +414,10 @@ public final class Ingress implements PublishIngress, WriteIngress {
                 && TypedValue.isPresence(write.value());
     }
 
-    private List<BufferedWrite> takeBufferedWrites() {
-        List<BufferedWrite> taken = List.copyOf(bufferedWrites);
+    private List<PendingWrite> takeBufferedWrites() {
+        List<PendingWrite> taken = List.copyOf(bufferedWrites);
         bufferedWrites.clear();
-        taken.forEach(write -> writeCalls.release(write.length));
+        taken.forEach(write -> writeCalls.release(write.length()));
         return taken;
     }
 }

@@ -72,7 +72,8 @@ final class PublishSession extends AdmissionController.Source implements CoreSub
         this.admission = admission;
         this.sources = sources;
         this.feedback = feedback;
-        this.window = new SourceWindow(() -> admission.isOverBudget(wasThrottled), this::requestUpstream);
+        this.window = new SourceWindow(
+                SourceWindow.MAX_PAYLOADS, () -> admission.isOverBudget(wasThrottled), this::requestUpstream);
     }
 
     /**

@@ -6,7 +6,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 
 /**
- * The prefetch window of a {@code publishAll} call. Outstanding demand is kept small, because the size of those
+ * The prefetch window of a {@code publishAll} or {@code putAll} call. Outstanding demand is kept small, because the size of those
  * payloads is unknown, while received payloads are bounded by their bytes. Demand is replenished on the source's thread
  * as payloads arrive, so a fast source need not pause.
  */
@@ -18,7 +18,7 @@ final class SourceWindow {
     /** The demand before the first payload has shown their size. */
     static final int INITIAL_DEMAND = 8;
 
-    /** The maximum number of payloads that are buffered or outstanding. */
+    /** The maximum number of payloads of a {@code publishAll} call that are buffered or outstanding. */
     static final int MAX_PAYLOADS = 8192;
 
     /** The bytes, buffered or expected from recent payload sizes, at which no more is requested. */
@@ -29,6 +29,7 @@ final class SourceWindow {
     private static final AtomicLongFieldUpdater<SourceWindow> RECEIVED_BYTES =
             AtomicLongFieldUpdater.newUpdater(SourceWindow.class, "receivedBytes");
 
+    private final int maxPayloads;
     private final BooleanSupplier isOverBudget;
     private final IntConsumer request;
     private final AtomicInteger wip = new AtomicInteger();
@@ -42,10 +43,12 @@ final class SourceWindow {
     /**
      * Creates a window without demand.
      *
+     * @param maxPayloads the maximum number of payloads that are buffered or outstanding
      * @param isOverBudget whether the node's calls together buffer so much that each may hold only one payload
      * @param request signals demand to the source
      */
-    SourceWindow(BooleanSupplier isOverBudget, IntConsumer request) {
+    SourceWindow(int maxPayloads, BooleanSupplier isOverBudget, IntConsumer request) {
+        this.maxPayloads = maxPayloads;
         this.isOverBudget = isOverBudget;
         this.request = request;
     }
@@ -69,9 +72,8 @@ final class SourceWindow {
         return requested - received <= MAX_OUTSTANDING / 2;
     }
 
-    /** Records payloads that were taken for the core. Called on the event loop. */
-    @SuppressWarnings("NonAtomicVolatileUpdate") // written by one thread
-    void onTaken(int payloads, long bytes) {
+    /** Records payloads that have left the window. Thread-safe. */
+    synchronized void onTaken(int payloads, long bytes) {
         takenBytes += bytes;
         taken += payloads;
     }
@@ -112,7 +114,7 @@ final class SourceWindow {
             return 0;
         }
         long byBytes = (MAX_BYTES - bufferedBytes()) / typicalBytes - outstanding;
-        return (int) Math.max(0, Math.min(Math.min(MAX_OUTSTANDING - outstanding, MAX_PAYLOADS - pending), byBytes));
+        return (int) Math.max(0, Math.min(Math.min(MAX_OUTSTANDING - outstanding, maxPayloads - pending), byBytes));
     }
 
     /** Returns at least 1, however large the payloads are. */

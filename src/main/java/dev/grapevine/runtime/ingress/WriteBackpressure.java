@@ -15,10 +15,10 @@ import reactor.core.scheduler.Scheduler;
 
 /**
  * Delays the completion of applied writes until the outboxes have capacity, in arrival order. The write itself never
- * waits; the delay holds back the caller's next one.
+ * waits; the delay holds back the caller's next one. A call stands for a whole {@link WriteBatch}.
  *
- * <p>A completed call is often followed immediately by another of the same size. So calls are released one batch at a
- * time, and the next batch only after the event loop has had a turn and the outboxes show the effect.
+ * <p>A completed call is often followed immediately by another of the same size. So calls are released a few at a
+ * time, and the next ones only after the event loop has had a turn and the outboxes show the effect.
  *
  * <p>Confined to the event loop, except for cancellation.
  */
@@ -49,11 +49,11 @@ final class WriteBackpressure {
     /**
      * Waits for capacity. Subscribe on the event loop, once the write is applied.
      *
-     * @param size the size of the entry in bytes
+     * @param size the size of the entries in bytes
      * @return completes when there is capacity, after {@link #MAX_DELAY}, or when the node stops
      */
     Mono<Void> await(int size) {
-        return Mono.defer(() -> closed || (waiting.isEmpty() && hasCapacity.getAsBoolean())
+        return Mono.defer(() -> closed || (!scheduled && waiting.isEmpty() && hasCapacity.getAsBoolean())
                 ? Mono.empty()
                 : Mono.<Void>create(call -> add(call, size)).timeout(MAX_DELAY, Mono.empty(), eventLoop));
     }
@@ -76,6 +76,14 @@ final class WriteBackpressure {
         if (!scheduled && !waiting.isEmpty() && hasCapacity.getAsBoolean()) {
             scheduled = true;
             eventLoop.schedule(this::release);
+        }
+    }
+
+    /** Holds the calls until the event loop has served its sockets and timers. */
+    void pause() {
+        if (!scheduled && !closed) {
+            scheduled = true;
+            eventLoop.schedule(this::release, 1, TimeUnit.NANOSECONDS);
         }
     }
 

@@ -4,6 +4,7 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.protocol.step.Input;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** The entry point for writes to this node's stores. */
@@ -42,6 +43,14 @@ public interface WriteIngress {
      * @return completes as {@link #write(String, Bytes, Bytes)} does
      */
     Mono<Void> update(String store, int length, Input.Update.Decision decision);
+
+    /**
+     * Applies a stream of writes in order, with backpressure.
+     *
+     * @param writes the writes, each {@link #withinLimit}
+     * @return completes when all have, or fails as the stream or the first failed write does
+     */
+    Mono<Void> writeAll(Flux<PendingWrite> writes);
 
     /** Like {@link #update} on a bound node, but leaves the wait for a sync to {@link #synced}. */
     default Mono<Void> updateUnsynced(String store, int length, Input.Update.Decision decision) {
@@ -87,11 +96,6 @@ public interface WriteIngress {
     /** Returns whether the node has stopped, so that every write fails. */
     default boolean isClosed() {
         return false;
-    }
-
-    /** Returns a {@code Mono} that fails once the node has stopped, and never completes. */
-    default Mono<Void> failOnStop() {
-        return Mono.never();
     }
 
     /** Returns the maximum number of non-empty stores. Peers refuse more. */

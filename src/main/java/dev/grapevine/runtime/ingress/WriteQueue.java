@@ -1,11 +1,10 @@
 package dev.grapevine.runtime.ingress;
 
 import dev.grapevine.bytes.Bytes;
-import dev.grapevine.crdt.HeapWeights;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.runtime.support.CommandQueue;
 import dev.grapevine.runtime.support.StoppedErrors;
-import java.util.ArrayList;
+import dev.grapevine.runtime.support.TaskDispatcher;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
@@ -16,48 +15,54 @@ import reactor.core.publisher.MonoSink;
 
 /**
  * Carries writes from user threads to the event loop, in order. Consecutive writes to a store that arrive before the
- * event loop reaches the first form a batch: one step of the core, and one frame for the peers.
+ * event loop reaches the first form a {@link WriteBatch}: if they are plain, one step of the core and one frame for the peers.
  *
- * <p>A write never waits for capacity. Its completion does, in {@link WriteBackpressure}.
+ * <p>A write never waits for capacity. The completion of its batch does, in {@link WriteBackpressure}, and then for the storage.
  */
 final class WriteQueue {
 
-    /** Together with {@link #BATCH_BYTES}, limits a batch to a fraction of a millisecond's work and to one frame. */
-    private static final int BATCH_WRITES = 256;
+    /**
+     * The writes, or their bytes, after which completions pause until the event loop has served its sockets and timers. A fast
+     * caller would otherwise keep it busy with tasks where capacity never runs out, as on a node without peers.
+     */
+    static final int WRITES_PER_TURN = 8 * WriteBatch.MAX_WRITES;
 
-    private static final int BATCH_BYTES = 60 << 10;
+    private static final int BYTES_PER_TURN = 4 << 20;
 
     private final CommandQueue commands;
     private final AdmissionController admission;
+    private final WriteBarrier barrier;
+    private final TaskDispatcher answers;
 
     /** The last batch, while it can take more writes. Guarded by this. */
-    private @Nullable Batch open;
+    private @Nullable WriteBatch open;
 
     /** The heap that the batches will add to the stores, if all their keys are new. */
     private final AtomicLong queuedBytes = new AtomicLong();
 
-    /** Confined to the event loop. */
+    /** This and the following fields are confined to the event loop. */
     private boolean ended;
 
-    WriteQueue(CommandQueue commands, AdmissionController admission) {
+    private int turnWrites;
+    private long turnBytes;
+
+    WriteQueue(CommandQueue commands, AdmissionController admission, WriteBarrier barrier, TaskDispatcher answers) {
         this.commands = commands;
         this.admission = admission;
+        this.barrier = barrier;
+        this.answers = answers;
     }
 
-    /** Applies a write or an update of this many bytes, then waits for capacity. Completes on the event loop. */
-    Mono<Void> submit(Input input, int length) {
-        Mono<Void> applied = input instanceof Input.Write write
-                ? Mono.create(sink -> {
-                    Call call = new Call(write, sink);
-                    sink.onCancel(() -> call.cancelled = true);
-                    enqueue(call, length);
-                })
-                : runInOrder(Mono.fromRunnable(() -> {
-                    if (!apply(input)) {
-                        throw StoppedErrors.create();
-                    }
-                }));
-        return applied.then(admission.afterWrite(length));
+    /** Applies a write, then waits for capacity and optionally for the storage. Completes on an answer thread. */
+    Mono<Void> submit(PendingWrite write, boolean awaitsStorage) {
+        return Mono.create(sink -> {
+            Call call = new Call(sink);
+            sink.onCancel(call::cancel);
+            call.batch = enqueue(write, awaitsStorage, call);
+            if (call.isCancelled) {
+                call.cancel(); // the cancellation may have missed the batch
+            }
+        });
     }
 
     /** Lets {@code applier} pass a write to the core, in order, and completes as its result does. */
@@ -79,54 +84,50 @@ final class WriteQueue {
         return queuedBytes.get();
     }
 
-    /** Returns the heap that a write adds if its key is new. */
-    static long weight(Input input) {
-        return input instanceof Input.Write write && write.value() != null
-                ? HeapWeights.entry(write.key().length(), write.value().length())
-                : 0;
-    }
-
     /** Fails all writes that have not been applied yet. Runs on the event loop. */
     void end() {
         ended = true;
     }
 
-    private synchronized void enqueue(Call call, int length) {
-        queuedBytes.addAndGet(weight(call.write));
-        if (open != null && open.fits(call.write, length)) {
-            open.add(call, length);
-            return;
+    /** Queues a write and returns its batch, which answers the caller exactly once, even if the event loop has stopped. */
+    WriteBatch enqueue(PendingWrite write, boolean awaitsStorage, WriteBatch.Caller caller) {
+        queuedBytes.addAndGet(write.weight());
+        WriteBatch batch;
+        synchronized (this) {
+            if (open != null && open.fits(write, awaitsStorage)) {
+                open.add(write, caller);
+                return open;
+            }
+            batch = new WriteBatch(write, awaitsStorage, answers);
+            batch.add(write, caller);
+            open = batch;
+            try {
+                admission.eventLoop().schedule(() -> apply(batch));
+                return batch;
+            } catch (RejectedExecutionException stopped) {
+                open = null;
+            }
         }
-        Batch batch = new Batch(call.write.store());
-        batch.add(call, length);
-        open = batch;
-        try {
-            admission.eventLoop().schedule(() -> applyBatch(batch));
-        } catch (RejectedExecutionException stopped) {
-            open = null;
-            throw stopped;
-        }
+        complete(batch, Mono.error(StoppedErrors.create())); // outside the lock, since it may run the caller's code
+        return batch;
     }
 
     @SuppressWarnings("ReferenceEquality") // batches are compared by identity
-    private synchronized void seal(Batch batch) {
+    private synchronized void seal(WriteBatch batch) {
         open = open == batch ? null : open;
     }
 
-    private void applyBatch(Batch batch) {
+    private void apply(WriteBatch batch) {
         seal(batch);
-        List<Call> calls = batch.calls.stream().filter(call -> !call.cancelled).toList();
-        List<Input.Write> writes = calls.stream().map(call -> call.write).toList();
-        boolean isApplied =
-                writes.isEmpty() || apply(writes.size() == 1 ? writes.get(0) : new Input.Writes(batch.store, writes));
-        queuedBytes.addAndGet(-batch.weight);
-        for (Call call : calls) {
-            if (isApplied) {
-                call.sink.success();
-            } else {
-                call.sink.error(StoppedErrors.create());
+        for (Input step : batch.steps()) {
+            if (!apply(step)) {
+                complete(batch, Mono.error(StoppedErrors.create()));
+                return;
             }
         }
+        countTurn(batch);
+        Mono<Void> capacity = admission.afterWrite(batch.bytes());
+        complete(batch, batch.awaitsStorage() ? barrier.afterWrite(batch.store(), capacity) : capacity);
     }
 
     private boolean apply(Input input) {
@@ -139,35 +140,48 @@ final class WriteQueue {
         return !ended && commands.accept(input);
     }
 
-    private static final class Call {
-        final Input.Write write;
-        final MonoSink<Void> sink;
-        volatile boolean cancelled;
-
-        Call(Input.Write write, MonoSink<Void> sink) {
-            this.write = write;
-            this.sink = sink;
+    private void countTurn(WriteBatch batch) {
+        turnWrites += batch.size();
+        turnBytes += batch.bytes();
+        if (turnWrites >= WRITES_PER_TURN || turnBytes >= BYTES_PER_TURN) {
+            turnWrites = 0;
+            turnBytes = 0;
+            admission.pauseWrites();
         }
     }
 
-    private static final class Batch {
-        final String store;
-        final List<Call> calls = new ArrayList<>();
-        long bytes;
-        long weight;
+    private void complete(WriteBatch batch, Mono<Void> outcome) {
+        queuedBytes.addAndGet(-batch.weight());
+        batch.completeAfter(outcome);
+    }
 
-        Batch(String store) {
-            this.store = store;
+    /** A call with a single write. */
+    private static final class Call extends WriteBatch.Caller {
+        private final MonoSink<Void> sink;
+        private volatile @Nullable WriteBatch batch;
+
+        Call(MonoSink<Void> sink) {
+            this.sink = sink;
         }
 
-        boolean fits(Input.Write write, int length) {
-            return store.equals(write.store()) && calls.size() < BATCH_WRITES && bytes + length <= BATCH_BYTES;
+        void cancel() {
+            isCancelled = true;
+            WriteBatch joined = batch;
+            if (joined != null) {
+                joined.endIfAbandoned();
+            }
         }
 
-        void add(Call call, int length) {
-            calls.add(call);
-            bytes += length;
-            weight += weight(call.write);
+        @Override
+        void onDone(List<PendingWrite> writes, @Nullable Throwable error) {
+            if (isCancelled) {
+                return;
+            }
+            if (error == null) {
+                sink.success();
+            } else {
+                sink.error(error);
+            }
         }
     }
 }

@@ -6,7 +6,8 @@
  * <pre>
  * publish     Ingress → PublishQueue   → AdmissionController → core → PublishCompleter
  * publishAll  Ingress → PublishSession → AdmissionController → core
- * put         Ingress → WriteQueue     → core → AdmissionController → WriteBackpressure
+ * put         Ingress                  → WriteQueue → core → AdmissionController → WriteBackpressure → WriteBatch
+ * putAll      Ingress → WriteSession   → WriteQueue → the same
  * </pre>
  *
  * <p>A message waits for capacity before it is applied. A write is applied first, and only its completion waits.

@@ -56,7 +56,8 @@ final class ConditionalWrite implements Input.Update.Decision {
     }
 
     /** Marks the call as completed, and rethrows the failure of the decision, if any. */
-    void throwIfFailed() {
+    @Override
+    public void throwIfFailed() {
         isCallCompleted = true;
         RuntimeException thrown = failure;
         if (thrown != null) {

@@ -14,10 +14,12 @@ import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.replicated.NotConfirmedException;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.replicated.ReplicatedMap;
+import dev.grapevine.runtime.ingress.PendingWrite;
 import dev.grapevine.runtime.ingress.WriteIngress;
 import dev.grapevine.runtime.support.ValueEncoder;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -204,8 +206,12 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
 
     @Override
     public Mono<Void> putAll(Flux<? extends Map.Entry<? extends K, ? extends V>> entries) {
-        // While the source is idle, no write would notice that the node has stopped.
-        return ReplicatedMap.super.putAll(entries.takeUntilOther(store.ingress().failOnStop()));
+        return store.ingress().writeAll(entries.map(entry -> pending(prepare(entry.getKey(), entry.getValue()))));
+    }
+
+    @Override
+    public Mono<Void> removeAll(Collection<? extends K> keys) {
+        return store.ingress().writeAll(Flux.fromIterable(keys).map(key -> pending(write(encodeKey(key), null))));
     }
 
     private void checkExpiring() {
@@ -284,17 +290,26 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
     }
 
     private Mono<Void> submit(Input.Write write) {
-        Bytes value = write.value();
+        PendingWrite pending = pending(write);
+        return pending.input() instanceof Input.Update update
+                ? apply(pending.length(), update.decision())
+                : store.ingress().write(store.name(), write.key(), write.value());
+    }
+
+    /** Makes a write conditional if a quota or a merged store must be consulted when it is applied. */
+    private PendingWrite pending(Input.Write write) {
+        PendingWrite plain = PendingWrite.of(write);
         return quota.isLimited() || store.view().isMerged()
-                ? decide(
-                        write.key().length() + (value == null ? 0 : value.length()),
-                        entries -> withinBudget(entries, resolve(entries, write)))
-                : store.ingress().write(store.name(), write.key(), value);
+                ? PendingWrite.of(store.name(), plain.length(), resolving(write))
+                : plain;
+    }
+
+    private ConditionalWrite resolving(Input.Write write) {
+        return conditionalWrite(null, entries -> withinBudget(entries, resolve(entries, write)));
     }
 
     private Mono<Void> confirm(Input.Write write, Replicas replicas, Duration timeout) {
-        ConditionalWrite conditional =
-                conditionalWrite(null, entries -> withinBudget(entries, resolve(entries, write)));
+        ConditionalWrite conditional = resolving(write);
         return store.ingress()
                 .write(
                         store.name(),
@@ -429,12 +444,11 @@ public final class MapView<K, V> implements ReplicatedMap<K, V> {
 
     private Mono<Void> decide(
             @Nullable Bytes reads, int length, Function<SortedTree<Siblings>, List<Input.Write>> decision) {
-        return Mono.defer(() -> {
-            ConditionalWrite conditional = conditionalWrite(reads, decision);
-            return store.ingress()
-                    .update(store.name(), length, conditional)
-                    .then(Mono.fromRunnable(conditional::throwIfFailed));
-        });
+        return Mono.defer(() -> apply(length, conditionalWrite(reads, decision)));
+    }
+
+    private Mono<Void> apply(int length, Input.Update.Decision decision) {
+        return store.ingress().update(store.name(), length, decision).then(Mono.fromRunnable(decision::throwIfFailed));
     }
 
     /** Like {@link #decide}, for a decision that also yields a result. It therefore waits until the node is bound. */

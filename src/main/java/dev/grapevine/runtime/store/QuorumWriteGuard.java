@@ -6,10 +6,12 @@ import dev.grapevine.membership.Quorum;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.replicated.MinorityException;
 import dev.grapevine.runtime.cluster.QuorumView;
+import dev.grapevine.runtime.ingress.PendingWrite;
 import dev.grapevine.runtime.ingress.WriteIngress;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
@@ -36,11 +38,25 @@ record QuorumWriteGuard(WriteIngress delegate, QuorumView quorum) implements Wri
         return guarded(store, () -> delegate.updateUnsynced(store, length, decision));
     }
 
+    @Override
+    public Mono<Void> writeAll(Flux<PendingWrite> writes) {
+        return delegate.writeAll(writes.doOnNext(write -> check(write.store())));
+    }
+
     private Mono<Void> guarded(String store, Supplier<Mono<Void>> write) {
+        try {
+            check(store);
+        } catch (MinorityException refused) {
+            return Mono.error(refused);
+        }
+        return write.get();
+    }
+
+    private void check(String store) {
         Quorum current = quorum.current();
-        return current.isMajority() || delegate.isClosed()
-                ? write.get()
-                : Mono.error(new MinorityException(TypedValue.name(store), current));
+        if (!current.isMajority() && !delegate.isClosed()) {
+            throw new MinorityException(TypedValue.name(store), current);
+        }
     }
 
     @Override
@@ -61,11 +77,6 @@ record QuorumWriteGuard(WriteIngress delegate, QuorumView quorum) implements Wri
     @Override
     public int maxStores() {
         return delegate.maxStores();
-    }
-
-    @Override
-    public Mono<Void> failOnStop() {
-        return delegate.failOnStop();
     }
 
     @Override

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.bytes.Bytes;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.runtime.support.CommandQueue;
+import dev.grapevine.runtime.support.TaskDispatcher;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,15 +23,18 @@ class WriteQueueTest {
     private final List<Input> steps = new ArrayList<>();
     private final CommandQueue commands = new CommandQueue();
     private final Disposable pipeline = commands.flux().subscribe(steps::add);
-    private final WriteQueue writes =
-            new WriteQueue(commands, new AdmissionController((priority, isLarge) -> true, scheduler));
+    private final WriteQueue writes = new WriteQueue(
+            commands,
+            new AdmissionController((priority, isLarge) -> true, scheduler),
+            WriteBarrier.NONE,
+            new TaskDispatcher(scheduler, 1));
 
     private static Input.Write write(String store, String key) {
         return new Input.Write(store, Bytes.utf8(key), Bytes.EMPTY);
     }
 
     private Disposable begin(Input.Write write) {
-        return writes.submit(write, 1).subscribe();
+        return writes.submit(PendingWrite.of(write), true).subscribe();
     }
 
     private void turn() {
@@ -76,7 +80,7 @@ class WriteQueueTest {
     @Test
     void whatTheCoreDoesNotTakeFails() {
         pipeline.dispose();
-        StepVerifier.create(writes.submit(write("a", "1"), 1))
+        StepVerifier.create(writes.submit(PendingWrite.of(write("a", "1")), true))
                 .then(this::turn)
                 .verifyError(IllegalStateException.class);
     }

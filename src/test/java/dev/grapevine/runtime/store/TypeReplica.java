@@ -16,6 +16,7 @@ import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.runtime.cluster.QuorumView;
+import dev.grapevine.runtime.ingress.PendingWrite;
 import dev.grapevine.runtime.ingress.StateBudget;
 import dev.grapevine.runtime.ingress.WriteIngress;
 import dev.grapevine.runtime.support.CommandQueue;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
@@ -113,6 +115,19 @@ final class TypeReplica implements WriteIngress {
                 put(write.key(), write.value());
             }
         });
+    }
+
+    @Override
+    public Mono<Void> writeAll(Flux<PendingWrite> writes) {
+        return writes.doOnNext(pending -> {
+                    if (pending.input() instanceof Input.Update update) {
+                        update.decision().decide(map.entries()).forEach(write -> put(write.key(), write.value()));
+                        update.decision().throwIfFailed();
+                    } else if (pending.input() instanceof Input.Write write) {
+                        put(write.key(), write.value());
+                    }
+                })
+                .then();
     }
 
     @Override
