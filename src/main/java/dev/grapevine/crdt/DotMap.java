@@ -44,10 +44,8 @@ public final class DotMap {
         }
     });
 
-    private static final int REPLAY_BUFFER = 1 << 17;
-
     private final DotSet context;
-    private final BufferedTree<Siblings> entries;
+    private final TreeEditor<Siblings> entries;
     private @Nullable StateMerge merge;
 
     /** Creates a map to which no operation has been applied. */
@@ -61,17 +59,13 @@ public final class DotMap {
      * @param applied the operations that have been applied to it
      */
     public DotMap(CausalContext applied) {
-        this.context = DotSet.of(applied);
-        this.entries = new BufferedTree<>(NOTHING);
+        this(new Snapshot(applied, NOTHING));
     }
 
-    /**
-     * Creates a map onto which a log is replayed. It has no readers yet, so it buffers many more changes: scattered keys
-     * would otherwise each copy a leaf.
-     */
+    /** Creates a map that continues from a state. */
     public DotMap(Snapshot state) {
         this.context = DotSet.of(state.context());
-        this.entries = new BufferedTree<>(state.entries(), REPLAY_BUFFER);
+        this.entries = state.entries().edit();
     }
 
     /**
@@ -87,7 +81,7 @@ public final class DotMap {
         return context;
     }
 
-    /** Returns the current entries as an immutable version. */
+    /** Returns the current entries as an immutable version. The next writes copy their paths, so call it per batch. */
     public SortedTree<Siblings> entries() {
         return entries.version();
     }
@@ -95,6 +89,14 @@ public final class DotMap {
     /** Returns the current writes of a key, or null if there are none. */
     public @Nullable Siblings get(Bytes key) {
         return entries.get(key);
+    }
+
+    /**
+     * Searches a batch of keys together, so that the operations on them that follow wait for fewer cache misses. Has no
+     * visible effect.
+     */
+    public void locate(List<Bytes> keys) {
+        entries.locate(keys);
     }
 
     /** Returns the current state without copying the entries. */
@@ -220,7 +222,7 @@ public final class DotMap {
     void merged(@Nullable SortedTree<Siblings> result, DotSet applied) {
         merge = null;
         if (result != null) {
-            entries.replace(result);
+            entries.reset(result);
             context.addAll(applied);
         }
     }

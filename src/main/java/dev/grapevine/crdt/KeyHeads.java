@@ -21,16 +21,16 @@ final class KeyHeads {
 
     private KeyHeads() {}
 
-    /** Builds the index of sorted keys. */
-    static byte[] of(byte[][] keys) {
-        if (keys.length == 0) {
-            return new byte[1];
+    /** Builds the index of the first {@code count} keys, which are sorted, with room for as many as the array holds. */
+    static byte[] of(byte[][] keys, int count) {
+        if (count == 0) {
+            return new byte[1 + HEAD_BYTES * keys.length];
         }
-        int common = common(keys[0], keys[keys.length - 1]);
+        int common = common(keys[0], keys[count - 1]);
         byte[] heads = new byte[1 + common + HEAD_BYTES * keys.length];
         heads[0] = (byte) common;
         System.arraycopy(keys[0], 0, heads, 1, common);
-        for (int i = 0; i < keys.length; i++) {
+        for (int i = 0; i < count; i++) {
             LONG.set(heads, 1 + common + HEAD_BYTES * i, head(keys[i], common));
         }
         return heads;
@@ -41,18 +41,30 @@ final class KeyHeads {
         return Math.min(mismatch < 0 ? Math.max(0, first.length - HEAD_BYTES) : mismatch, MAX_PREFIX);
     }
 
-    /** Returns the index with one more key at the given position. */
-    static byte[] inserted(byte[] heads, int index, byte[] key, byte[][] keys) {
-        int common = heads[0];
-        if (compareCommon(heads, key) != 0) {
-            return of(keys);
+    /** Returns a copy with room for a number of keys. */
+    static byte[] copyOf(byte[] heads, int slots) {
+        return Arrays.copyOf(heads, offset(heads, slots));
+    }
+
+    /**
+     * Adds the key that was inserted at a position, which makes {@code count} keys.
+     *
+     * @return the same array, which must have room, or a new one if the common prefix has changed
+     */
+    static byte[] insert(byte[] heads, byte[][] keys, int count, int index) {
+        if (compareCommon(heads, keys[index]) != 0) {
+            return of(keys, count);
         }
-        byte[] more = new byte[heads.length + HEAD_BYTES];
-        int at = 1 + common + HEAD_BYTES * index;
-        System.arraycopy(heads, 0, more, 0, at);
-        LONG.set(more, at, head(key, common));
-        System.arraycopy(heads, at, more, at + HEAD_BYTES, heads.length - at);
-        return more;
+        int at = offset(heads, index);
+        System.arraycopy(heads, at, heads, at + HEAD_BYTES, HEAD_BYTES * (count - 1 - index));
+        LONG.set(heads, at, head(keys[index], heads[0]));
+        return heads;
+    }
+
+    /** Removes the key at a position in place, which leaves {@code count} keys. */
+    static void remove(byte[] heads, int count, int index) {
+        int at = offset(heads, index);
+        System.arraycopy(heads, at + HEAD_BYTES, heads, at, HEAD_BYTES * (count - index));
     }
 
     /**
@@ -79,24 +91,17 @@ final class KeyHeads {
      * Searches for a key.
      *
      * @param keys the keys that the heads index
+     * @param count the number of keys
      * @param from the first position to search
      * @return the position or insertion point, encoded as by {@link Arrays#binarySearch(Object[], Object)}
      */
-    static int indexOf(byte[] heads, byte[][] keys, byte[] key, int from) {
-        int common = heads[0];
-        int count = (heads.length - 1 - common) / HEAD_BYTES;
+    static int indexOf(byte[] heads, byte[][] keys, int count, byte[] key, int from) {
         int order = compareCommon(heads, key);
         if (order != 0 || from >= count) {
             return -(order < 0 ? from : Math.max(from, count)) - 1;
         }
-        long head = head(key, common);
-        int low = from;
-        for (int high = count; low < high; ) {
-            int middle = (low + high) >>> 1;
-            boolean isLess = Long.compareUnsigned(headAt(heads, middle), head) < 0;
-            low = isLess ? middle + 1 : low;
-            high = isLess ? high : middle;
-        }
+        long head = head(key, heads[0]);
+        int low = lowerBound(heads, head, from, count);
         for (; low < count && headAt(heads, low) == head; low++) {
             int byKey = Arrays.compareUnsigned(keys[low], key);
             if (byKey >= 0) {
@@ -106,7 +111,27 @@ final class KeyHeads {
         return -low - 1;
     }
 
+    /** Returns the first position in a range whose head is not less than a key's, or {@code to}. Ignores the prefix. */
+    static int lowerBound(byte[] heads, byte[] key, int from, int to) {
+        return lowerBound(heads, head(key, heads[0]), from, to);
+    }
+
+    private static int lowerBound(byte[] heads, long head, int from, int to) {
+        int low = from;
+        for (int high = to; low < high; ) {
+            int middle = (low + high) >>> 1;
+            boolean isLess = Long.compareUnsigned(headAt(heads, middle), head) < 0;
+            low = isLess ? middle + 1 : low;
+            high = isLess ? high : middle;
+        }
+        return low;
+    }
+
     private static long headAt(byte[] heads, int index) {
-        return (long) LONG.get(heads, 1 + heads[0] + HEAD_BYTES * index);
+        return (long) LONG.get(heads, offset(heads, index));
+    }
+
+    private static int offset(byte[] heads, int index) {
+        return 1 + heads[0] + HEAD_BYTES * index;
     }
 }

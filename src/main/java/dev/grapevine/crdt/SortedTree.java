@@ -23,10 +23,12 @@ public final class SortedTree<V> {
 
     private static final SortedTree<?> EMPTY = new SortedTree<>(TreeNode.empty(), (key, value) -> 0);
 
+    /** Must be final, because that publishes the nodes, whose own fields are not. */
     private final TreeNode<V> root;
+
     private final Measure<V> measure;
 
-    private SortedTree(TreeNode<V> root, Measure<V> measure) {
+    SortedTree(TreeNode<V> root, Measure<V> measure) {
         this.root = root;
         this.measure = measure;
     }
@@ -88,7 +90,7 @@ public final class SortedTree<V> {
         byte[] wanted = ByteArrays.of(key);
         TreeNode<V> leaf = leafOf(wanted);
         int index = leaf.indexOf(wanted, 0);
-        return index < 0 ? null : Map.entry(Bytes.wrap(leaf.keys[index]), leaf.value(index));
+        return index < 0 ? null : Map.entry(Bytes.wrap(leaf.key(index)), leaf.value(index));
     }
 
     /** Returns the only leaf that can contain a key. */
@@ -100,26 +102,27 @@ public final class SortedTree<V> {
         return node;
     }
 
+    /** Returns an editor that derives versions from this one. */
+    public TreeEditor<V> edit() {
+        return new TreeEditor<>(this);
+    }
+
     /** Returns a version with one key set, or removed if the value is null. */
     public SortedTree<V> with(Bytes key, @Nullable V value) {
-        if (value == null && get(key) == null) {
-            return this;
-        }
-        TreeNode<V> changed = value == null ? null : new TreeEditor<>(measure).put(root, ByteArrays.of(key), value);
-        return changed == null
-                ? withAll(List.of(new TreeChange<>(key, null, value)))
-                : new SortedTree<>(changed, measure);
+        TreeEditor<V> editor = edit();
+        editor.put(key, value);
+        return editor.version();
     }
 
     /**
-     * Returns a version with a batch of changes applied. Shared paths are copied once, so building a map from entries
-     * in key order is cheap.
+     * Returns a version with a batch of changes applied. Shared paths are copied once, and key order is the fastest.
      *
-     * @param changes changes of distinct keys, in key order; only their {@linkplain TreeChange#after() new values} are
-     *     used
+     * @param changes the changes, of which only the {@linkplain TreeChange#after() new values} are used
      */
     public SortedTree<V> withAll(List<TreeChange<V>> changes) {
-        return changes.isEmpty() ? this : new SortedTree<>(new TreeEditor<>(measure).with(root, changes), measure);
+        TreeEditor<V> editor = edit();
+        changes.forEach(change -> editor.put(change.key(), change.after()));
+        return editor.version();
     }
 
     /**
@@ -178,7 +181,7 @@ public final class SortedTree<V> {
             }
             node = node.child(child);
         }
-        return Map.entry(Bytes.wrap(node.keys[left]), node.value(left));
+        return Map.entry(Bytes.wrap(node.key(left)), node.value(left));
     }
 
     /**
@@ -205,7 +208,7 @@ public final class SortedTree<V> {
             node = node.child(index);
         }
         for (int i = 0; i < left; i++) {
-            sum += measure.hash(Bytes.wrap(node.keys[i]), node.value(i));
+            sum += node.sum(i, measure);
         }
         return sum;
     }
@@ -215,7 +218,9 @@ public final class SortedTree<V> {
      * not depend on their number.
      */
     public SortedTree<V> without(int from, int to) {
-        return from >= to ? this : new SortedTree<>(new TreeEditor<>(measure).without(root, from, to), measure);
+        TreeEditor<V> editor = edit();
+        editor.removeRange(Math.max(from, 0), Math.min(to, size()));
+        return editor.version();
     }
 
     /**
@@ -227,7 +232,10 @@ public final class SortedTree<V> {
         return new TreeDiffIterator<>(earlier.root, root);
     }
 
-    /** Returns the root node, for tests of the tree's balance. */
+    Measure<V> measure() {
+        return measure;
+    }
+
     TreeNode<V> root() {
         return root;
     }

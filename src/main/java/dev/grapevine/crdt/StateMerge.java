@@ -37,7 +37,7 @@ public final class StateMerge {
     /** Whether the result derives from this map's tree or the received one. Using the larger creates fewer nodes. */
     private final boolean ofMine;
 
-    private SortedTree<Siblings> result;
+    private final TreeEditor<Siblings> result;
     private final Set<Bytes> touched = new LinkedHashSet<>();
     private int touchedBefore;
 
@@ -52,7 +52,7 @@ public final class StateMerge {
         // A replica that has applied nothing adopts the state as it is.
         boolean isFirst = map.context().isEmpty() && added == null;
         this.ofMine = !isFirst && held.size() >= received.size();
-        this.result = ofMine ? held : received;
+        this.result = (ofMine ? held : received).edit();
         this.here = (isFirst ? SortedTree.<Siblings>empty() : held).iterator(null);
         this.there = (isFirst ? SortedTree.<Siblings>empty() : received).iterator(null);
         this.mine = next(here);
@@ -76,11 +76,9 @@ public final class StateMerge {
      */
     public boolean step(int keys) {
         int left = keys;
-        List<TreeChange<Siblings>> changes = new ArrayList<>();
         while (left > 0 && (mine != null || theirs != null)) {
-            left -= joinNext(changes);
+            left -= joinNext();
         }
-        result = result.withAll(changes);
         int touchedSince = touched.size() - touchedBefore;
         if (left > 0) {
             joinTouched(Math.max(left / SINGLE_KEY, MIN_REJOINED) + 2L * touchedSince);
@@ -90,7 +88,7 @@ public final class StateMerge {
     }
 
     /** Joins the next key and returns the number of its writes. */
-    private int joinNext(List<TreeChange<Siblings>> changes) {
+    private int joinNext() {
         Map.Entry<Bytes, Siblings> one = mine;
         Map.Entry<Bytes, Siblings> other = theirs;
         int order = one == null ? 1 : other == null ? -1 : one.getKey().compareTo(other.getKey());
@@ -109,7 +107,7 @@ public final class StateMerge {
         }
         Siblings joined = joined(held, incoming);
         if (joined != (ofMine ? held : incoming)) {
-            changes.add(new TreeChange<>(key, null, joined));
+            result.put(key, joined);
         }
         notifyAdded(key, held, joined);
         return (held == null ? 0 : held.all().size())
@@ -125,7 +123,7 @@ public final class StateMerge {
             Bytes key = keys.next();
             Siblings held = map.get(key);
             Siblings joined = joined(held, received.get(key));
-            result = result.with(key, joined);
+            result.put(key, joined);
             notifyAdded(key, held, joined);
             keys.remove();
         }
@@ -162,7 +160,7 @@ public final class StateMerge {
 
     /** Returns the result, which is valid once {@link #step} has returned true. */
     SortedTree<Siblings> joined() {
-        return result;
+        return result.version();
     }
 
     /**
@@ -177,7 +175,7 @@ public final class StateMerge {
             throw new IllegalStateException("Cannot complete the merge: keys remain to be joined");
         }
         SortedTree<Siblings> before = map.entries();
-        map.merged(result, applied);
+        map.merged(joined(), applied);
         return before;
     }
 

@@ -34,9 +34,7 @@ final class TreeCursor<V> implements Iterator<Map.Entry<Bytes, V>> {
 
     TreeCursor(TreeNode<V> root, @Nullable Bytes from) {
         // A virtual parent of the root allows the whole tree to be skipped too.
-        TreeNode<V> above =
-                new TreeNode<>(new byte[1][], new byte[1], new Object[] {root}, root.height + 1, 0, 0, 0, 0);
-        this.position = new Position<>(above, root.size == 0 ? 1 : 0);
+        this.position = new Position<>(root.newParent(), root.size == 0 ? 1 : 0);
         path.add(position);
         if (from != null) {
             byte[] first = ByteArrays.of(from);
@@ -76,7 +74,7 @@ final class TreeCursor<V> implements Iterator<Map.Entry<Bytes, V>> {
 
     /** Returns the key of the next entry, or null at the end. The cursor must not be at a subtree. */
     byte @Nullable [] key() {
-        return position.isPast() ? null : position.node.keys[position.next];
+        return position.isPast() ? null : position.node.key(position.next);
     }
 
     /** Returns the value of the next entry. */

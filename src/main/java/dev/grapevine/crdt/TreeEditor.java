@@ -1,234 +1,288 @@
 package dev.grapevine.crdt;
 
 import dev.grapevine.bytes.Bytes;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Derives a new version of a {@link SortedTree} that shares all unchanged nodes.
+ * Derives versions of a {@link SortedTree}. It is a transient, as in Clojure: the first change of a node after a
+ * {@link #version()} copies the node, and later ones edit that copy in place. A batch of changes therefore copies each
+ * path once, and a node that is reachable from a version never changes.
  *
- * <p>Each affected node is replaced by zero or more nodes of the same height, and the {@link TreeLevel} that collects
- * them merges underfull ones. Single writes, bulk loads and range removals are thus all rebalanced in the same way.
+ * <p>The editor stays at the leaf of its last search, so that a write after a read, or a run of keys in order, does not
+ * search from the root again. Not thread-safe, even for reads.
+ *
+ * @param <V> type of the values
  */
-final class TreeEditor<V> {
+@SuppressWarnings("ReferenceEquality") // nodes, keys and values are shared by reference
+public final class TreeEditor<V> {
 
-    private final Measure<V> measure;
+    /** Enough for {@link Integer#MAX_VALUE} entries in nodes of the minimum width. */
+    private static final int MAX_LEVELS = 11;
 
-    TreeEditor(Measure<V> measure) {
-        this.measure = measure;
+    private Measure<V> measure;
+    private TreeNode<V> root;
+
+    /** The current version. The first change drops it, so that the replaced values can be collected. */
+    private @Nullable SortedTree<V> version;
+
+    /** Marks the nodes that were created since the last version; null if nothing has changed. */
+    private @Nullable Object owner;
+
+    /** The position of the last search in the node of each height. */
+    private final byte[] path = new byte[MAX_LEVELS];
+
+    /** The leaf that {@link #path} leads to; null if the shape of the tree has changed since the search. */
+    private @Nullable TreeNode<V> leaf;
+
+    private boolean isLastLeaf;
+
+    /** The key of the last search. */
+    private byte @Nullable [] sought;
+
+    /** Whether the path ends at the entry of that key, and not at its insertion point. */
+    private boolean isFound;
+
+    /** Never read. Storing it keeps the JIT compiler from eliminating the loads of {@link #locate}. */
+    @SuppressWarnings("UnusedVariable")
+    private long located;
+
+    TreeEditor(SortedTree<V> version) {
+        this.version = version;
+        this.root = version.root();
+        this.measure = version.measure();
     }
 
-    /** Returns the tree with one entry set, or null if its leaf is full and must be split by {@link #with}. */
-    @Nullable TreeNode<V> put(TreeNode<V> node, byte[] key, V value) {
-        if (!node.isLeaf()) {
-            int index = node.childOf(key);
-            TreeNode<V> before = node.child(index);
-            TreeNode<V> after = put(before, key, value);
-            return after == null ? null : node.with(index, before, after, measure);
+    /** Returns the current entries as an immutable version, which is the same instance until the next change. */
+    public SortedTree<V> version() {
+        if (version == null) {
+            owner = null;
+            version = new SortedTree<>(root, measure);
         }
-        int found = node.indexOf(key, 0);
-        long added = measure.hash(Bytes.wrap(key), value);
-        if (found >= 0) {
-            long sum = node.sum + added - measure.hash(Bytes.wrap(key), node.value(found));
-            return node.replaced(found, value, sum, measure);
-        }
-        return node.width() == TreeNode.MAX_WIDTH ? null : node.inserted(-found - 1, key, value, added, measure);
+        return version;
     }
 
-    /** Returns the tree with the changes applied, which must be in key order. */
-    TreeNode<V> with(TreeNode<V> root, List<TreeChange<V>> changes) {
-        TreeLevel<V> level = new TreeLevel<>(measure);
-        change(root, changes, 0, changes.size(), level);
-        return level.root();
+    /** Discards the changes since the last version, and continues from another tree. */
+    void reset(SortedTree<V> other) {
+        version = other;
+        root = other.root();
+        measure = other.measure();
+        owner = null;
+        leaf = null;
     }
 
-    private void change(TreeNode<V> node, List<TreeChange<V>> changes, int from, int to, TreeLevel<V> out) {
-        if (node.isLeaf()) {
-            changeLeaf(node, changes, from, to, out);
-            return;
-        }
-        TreeLevel<V> below = new TreeLevel<>(measure);
-        int done = 0;
-        for (int next = from; next < to; ) {
-            int index = node.childOf(ByteArrays.of(changes.get(next).key()));
-            int end = index + 1 < node.width() ? firstFrom(node.keys[index + 1], changes, next + 1, to) : to;
-            TreeNode<V> child = node.child(index);
-            TreeLevel<V> changed = new TreeLevel<>(measure);
-            change(child, changes, next, end, changed);
-            TreeNode<V> single = changed.single();
-            if (single != null && end - next == to - from) {
-                out.add(node.with(index, child, single, measure));
-                return;
+    /** Loads the entries of the keys into the processor's cache. */
+    void locate(List<Bytes> keys) {
+        located = TreePrefetcher.load(root, keys, measure);
+    }
+
+    /** Returns the value of a key, or null if there is none. */
+    @Nullable V get(Bytes key) {
+        TreeNode<V> at = seek(ByteArrays.of(key));
+        return isFound ? at.value(path[0]) : null;
+    }
+
+    /** Sets the value of a key, or removes the key if the value is null. */
+    public void put(Bytes key, @Nullable V value) {
+        byte[] bytes = ByteArrays.of(key);
+        TreeNode<V> at = seek(bytes);
+        if (value == null) {
+            if (isFound) {
+                remove(at);
             }
-            below.addBelow(node, done, index);
-            changed.nodes().forEach(below::add);
-            done = index + 1;
-            next = end;
-        }
-        below.addBelow(node, done, node.width());
-        below.addTo(out);
-    }
-
-    /** Returns the index of the first change in the range whose key is not less than {@code key}. */
-    private static int firstFrom(byte[] key, List<? extends TreeChange<?>> changes, int from, int to) {
-        Bytes first = Bytes.wrap(key);
-        int low = from;
-        int high = to;
-        while (low < high) {
-            int middle = (low + high) >>> 1;
-            boolean isLess = changes.get(middle).key().compareTo(first) < 0;
-            low = isLess ? middle + 1 : low;
-            high = isLess ? high : middle;
-        }
-        return low;
-    }
-
-    private void changeLeaf(TreeNode<V> leaf, List<TreeChange<V>> changes, int from, int to, TreeLevel<V> out) {
-        // A single change avoids rebuilding the leaf's heads and sum from all its keys, which are scattered in memory.
-        V only = to - from == 1 ? changes.get(from).after() : null;
-        TreeNode<V> changed =
-                only == null ? null : put(leaf, ByteArrays.of(changes.get(from).key()), only);
-        if (changed != null) {
-            out.add(changed);
-            return;
-        }
-        byte[][] keys = new byte[leaf.width() + to - from][];
-        Object[] values = new Object[keys.length];
-        int count = 0;
-        int read = 0;
-        for (int i = from; i < to; i++) {
-            TreeChange<V> change = changes.get(i);
-            V value = change.after();
-            byte[] key = ByteArrays.of(change.key());
-            int found = leaf.indexOf(key, read);
-            int place = found < 0 ? -found - 1 : found;
-            leaf.copy(read, place, keys, values, count);
-            count += place - read;
-            read = found < 0 ? place : place + 1;
-            if (value != null) {
-                keys[count] = key;
-                values[count++] = value;
-            }
-        }
-        leaf.copy(read, leaf.width(), keys, values, count);
-        out.add(keys, values, count + leaf.width() - read, 0);
-    }
-
-    /** Returns the tree without the entries from index {@code from}, inclusive, to {@code to}, exclusive. */
-    TreeNode<V> without(TreeNode<V> root, int from, int to) {
-        TreeLevel<V> level = new TreeLevel<>(measure);
-        removeRange(root, from, to, level);
-        return level.root();
-    }
-
-    private void removeRange(TreeNode<V> node, int from, int to, TreeLevel<V> out) {
-        if (to <= 0 || from >= node.size) {
-            out.add(node);
-        } else if (node.isLeaf()) {
-            int first = Math.max(from, 0);
-            int last = Math.min(to, node.size);
-            byte[][] keys = new byte[node.size - (last - first)][];
-            Object[] values = new Object[keys.length];
-            node.copy(0, first, keys, values, 0);
-            node.copy(last, node.size, keys, values, first);
-            out.add(keys, values, keys.length, 0);
-        } else if (from > 0 || to < node.size) {
-            TreeLevel<V> below = new TreeLevel<>(measure);
-            for (int i = 0, before = 0; i < node.width(); before += node.child(i++).size) {
-                removeRange(node.child(i), from - before, to - before, below);
-            }
-            below.addTo(out);
+        } else if (!isFound) {
+            insert(key, bytes, value);
+        } else if (at.value(path[0]) != value) {
+            overwrite(key, at.value(path[0]), value);
         }
     }
 
     /**
-     * A sequence of nodes of equal height in key order, from which a tree is assembled. Only a sole node may be
-     * underfull.
+     * Removes the entries from index {@code from}, inclusive, to {@code to}, exclusive. Subtrees within the range are
+     * removed as a whole.
      */
-    private static final class TreeLevel<V> {
-
-        private final Measure<V> measure;
-        private final List<TreeNode<V>> nodes = new ArrayList<>(2);
-
-        TreeLevel(Measure<V> measure) {
-            this.measure = measure;
+    void removeRange(int from, int to) {
+        for (int kept = root.size - (to - from); root.size > kept; ) {
+            remove(seekWithin(from, root.size - kept));
+            leaf = null;
         }
+    }
 
-        /** Appends a node, merging it with the last one if either is underfull. */
-        void add(TreeNode<V> node) {
-            TreeNode<V> last = nodes.isEmpty() ? null : nodes.get(nodes.size() - 1);
-            if (node.width() == 0) {
-                return;
+    /** Moves the path to the entry or insertion point of a key, and returns its leaf. */
+    private TreeNode<V> seek(byte[] key) {
+        TreeNode<V> node = leaf;
+        if (node != null && key == sought) {
+            return node;
+        }
+        int index = node == null ? -1 : node.indexOf(key, 0);
+        // A key beyond either end of the leaf may belong to another one.
+        if (node == null || index == -1 || (~index == node.width() && !isLastLeaf)) {
+            node = descend(key);
+            index = node.indexOf(key, 0);
+        }
+        sought = key;
+        isFound = index >= 0;
+        path[0] = (byte) (isFound ? index : ~index);
+        return node;
+    }
+
+    private TreeNode<V> descend(byte[] key) {
+        TreeNode<V> node = root;
+        isLastLeaf = true;
+        while (!node.isLeaf()) {
+            int index = node.childOf(key);
+            path[node.height] = (byte) index;
+            isLastLeaf &= index == node.width() - 1;
+            node = node.child(index);
+        }
+        leaf = node;
+        return node;
+    }
+
+    /** Moves the path to a subtree within a range of entries, or else to the first entry, and returns its parent. */
+    private TreeNode<V> seekWithin(int from, int count) {
+        TreeNode<V> node = root;
+        int skipped = from;
+        while (!node.isLeaf()) {
+            int index = 0;
+            while (skipped >= node.child(index).size) {
+                skipped -= node.child(index++).size;
             }
-            if (last == null || (last.width() >= TreeNode.MIN_WIDTH && node.width() >= TreeNode.MIN_WIDTH)) {
-                nodes.add(node);
-                return;
+            int whole = skipped == 0 ? index : index + 1;
+            int before = skipped == 0 ? 0 : node.child(index).size - skipped;
+            if (whole < node.width() && before + node.child(whole).size <= count) {
+                path[node.height] = (byte) whole;
+                return node;
             }
-            nodes.remove(nodes.size() - 1);
-            if (node.isLeaf()) {
-                byte[][] keys = new byte[last.width() + node.width()][];
-                Object[] values = new Object[keys.length];
-                last.copy(0, last.width(), keys, values, 0);
-                node.copy(0, node.width(), keys, values, last.width());
-                add(keys, values, keys.length, 0);
-            } else {
-                TreeLevel<V> below =
-                        new TreeLevel<>(measure); // merges the adjacent children, which may be underfull too
-                below.addBelow(last, 0, last.width());
-                below.addBelow(node, 0, node.width());
-                below.addTo(this);
+            path[node.height] = (byte) index;
+            node = node.child(index);
+        }
+        path[0] = (byte) skipped;
+        return node;
+    }
+
+    private void overwrite(Bytes key, V before, V after) {
+        long sum = measure.hash(key, after) - measure.hash(key, before);
+        long weight = measure.weight(key.length(), after) - measure.weight(key.length(), before);
+        long due = measure.due(after);
+        TreeNode<V> node = editPath(0, 0, sum, weight, due);
+        node.set(path[0], after);
+        if (node.earliest < due && node.earliest == measure.due(before)) {
+            repair(0, node.earliest);
+        }
+    }
+
+    private void insert(Bytes key, byte[] bytes, V value) {
+        TreeNode<V> node =
+                editPath(0, 1, measure.hash(key, value), measure.weight(bytes.length, value), measure.due(value));
+        node.insert(path[0], bytes, value);
+        isFound = true;
+        if (path[0] == 0 || node.width() > TreeNode.MAX_WIDTH) {
+            repair(0, Long.MAX_VALUE);
+        }
+    }
+
+    /** Removes the entry or subtree that the path selects in a node. */
+    private void remove(TreeNode<V> from) {
+        int index = path[from.height];
+        long due = from.due(index, measure);
+        TreeNode<V> node = editPath(
+                from.height,
+                -from.size(index),
+                -from.sum(index, measure),
+                -from.weight(index, measure),
+                Long.MAX_VALUE);
+        node.remove(index);
+        isFound = false;
+        if (node.width() < TreeNode.MIN_WIDTH || (due != Long.MAX_VALUE && due == node.earliest)) {
+            repair(node.height, due);
+        }
+    }
+
+    /** Takes ownership of the path down to a height, adds a change to its aggregates, and returns its last node. */
+    private TreeNode<V> editPath(int height, int size, long sum, long weight, long due) {
+        TreeNode<V> node = root.ownedBy(owner());
+        if (node != root) {
+            root = node;
+        }
+        node.add(size, sum, weight, due);
+        while (node.height > height) {
+            node = node.ownChild(path[node.height]);
+            node.add(size, sum, weight, due);
+        }
+        if (node != leaf) { // storing a reference in this long-lived object costs a GC barrier
+            leaf = node;
+        }
+        return node;
+    }
+
+    private Object owner() {
+        if (owner == null) {
+            owner = new Object();
+            version = null;
+        }
+        return owner;
+    }
+
+    /**
+     * Restores the widths, first keys and earliest due times along the path.
+     *
+     * @param height the height of the node that was edited
+     * @param lostDue the due time that the edit has removed, or {@link Long#MAX_VALUE}
+     */
+    private void repair(int height, long lostDue) {
+        repair(root, height, lostDue);
+        if (root.width() > TreeNode.MAX_WIDTH) {
+            TreeNode<V> full = root;
+            root = full.newParent();
+            split(root, 0, cut(full));
+        } else if (!root.isLeaf() && root.width() == 1) {
+            root = root.child(0);
+            leaf = null;
+        }
+    }
+
+    private void repair(TreeNode<V> node, int height, long lostDue) {
+        if (node.height > height) {
+            int index = path[node.height];
+            TreeNode<V> child = node.child(index);
+            repair(child, height, lostDue);
+            if (index == 0 && Arrays.compareUnsigned(child.key(0), node.key(0)) < 0) {
+                node.remove(0);
+                node.insert(0, child.key(0), child);
+            }
+            if (child.width() > TreeNode.MAX_WIDTH) {
+                split(node, index, cut(child));
+            } else if (child.width() < TreeNode.MIN_WIDTH) {
+                merge(node, Math.max(0, index - 1));
             }
         }
-
-        /** Appends a range of a node's children. */
-        void addBelow(TreeNode<V> node, int from, int to) {
-            for (int i = from; i < to; i++) {
-                add(node.child(i));
-            }
+        if (lostDue != Long.MAX_VALUE && lostDue == node.earliest) {
+            node.raiseEarliest(measure);
         }
+    }
 
-        /** Appends the items as the fewest possible nodes, all of about equal width. */
-        void add(byte[][] keys, Object[] items, int count, int height) {
-            int parts = (count + TreeNode.MAX_WIDTH - 1) / TreeNode.MAX_WIDTH;
-            for (int part = 0, from = 0; part < parts; part++) {
-                int to = (int) ((part + 1L) * count / parts);
-                add(TreeNode.of(
-                        Arrays.copyOfRange(keys, from, to), Arrays.copyOfRange(items, from, to), height, measure));
-                from = to;
-            }
-        }
+    /** Returns where to split a node. Keys that arrive in order would otherwise leave all nodes half empty. */
+    private int cut(TreeNode<V> full) {
+        boolean isAppended = path[full.height] >= TreeNode.MAX_WIDTH - 1;
+        return isAppended ? full.width() - TreeNode.MIN_WIDTH : full.width() / 2;
+    }
 
-        /** Appends parents for all nodes of this level to the level above. */
-        void addTo(TreeLevel<V> above) {
-            if (!nodes.isEmpty()) {
-                byte[][] keys = nodes.stream().map(node -> node.keys[0]).toArray(byte[][]::new);
-                above.add(keys, nodes.toArray(), keys.length, nodes.get(0).height + 1);
-            }
-        }
+    private void split(TreeNode<V> parent, int index, int cut) {
+        TreeNode<V> right = parent.ownChild(index).splitOff(cut, measure);
+        parent.insert(index + 1, right.key(0), right);
+        leaf = null;
+    }
 
-        /** Returns the sole node if it is not underfull, otherwise null. */
-        @Nullable TreeNode<V> single() {
-            return nodes.size() == 1 && nodes.get(0).width() >= TreeNode.MIN_WIDTH ? nodes.get(0) : null;
+    /** Merges a child with the next one, and splits the result evenly if it is too wide. */
+    private void merge(TreeNode<V> parent, int index) {
+        TreeNode<V> left = parent.ownChild(index);
+        left.append(parent.child(index + 1));
+        parent.remove(index + 1);
+        if (left.width() > TreeNode.MAX_WIDTH) {
+            split(parent, index, left.width() / 2);
         }
-
-        List<TreeNode<V>> nodes() {
-            return nodes;
-        }
-
-        /** Returns the root of a tree that contains all nodes of this level. */
-        TreeNode<V> root() {
-            if (nodes.size() > 1) {
-                TreeLevel<V> above = new TreeLevel<>(measure);
-                addTo(above);
-                return above.root();
-            }
-            TreeNode<V> root = nodes.isEmpty() ? TreeNode.empty() : nodes.get(0);
-            while (!root.isLeaf() && root.width() == 1) {
-                root = root.child(0);
-            }
-            return root;
-        }
+        leaf = null;
     }
 }

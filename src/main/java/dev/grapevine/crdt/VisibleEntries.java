@@ -46,7 +46,7 @@ public final class VisibleEntries {
     private boolean knowsRule;
 
     /** The visible entries while any key is hidden; otherwise the map's own tree is used. */
-    private final BufferedTree<Siblings> visible = new BufferedTree<>(DotMap.NOTHING);
+    private final TreeEditor<Siblings> visible = DotMap.NOTHING.edit();
 
     /** Keys with hidden values. During a merge, also keys that may have some. */
     private HiddenKeys hidden = new HiddenKeys();
@@ -263,7 +263,7 @@ public final class VisibleEntries {
 
     private void hide(Bytes key, long removal) {
         if (hidden.isEmpty()) {
-            visible.replace(map.entries());
+            visible.reset(map.entries());
         }
         hidden.add(key, removal);
     }
@@ -271,7 +271,7 @@ public final class VisibleEntries {
     private void unhide(Bytes key) {
         hidden.remove(key);
         if (hidden.isEmpty()) {
-            visible.replace(DotMap.NOTHING);
+            visible.reset(DotMap.NOTHING);
         }
     }
 
@@ -454,7 +454,7 @@ public final class VisibleEntries {
         merge = null;
         hidden = whole.hidden();
         expiredWinners.addAll(whole.expiredWinners);
-        visible.replace(hidden.isEmpty() ? DotMap.NOTHING : whole.entries());
+        visible.reset(hidden.isEmpty() ? DotMap.NOTHING : whole.entries());
         findLost(before);
     }
 
@@ -541,8 +541,7 @@ public final class VisibleEntries {
 
         private void recheck(Collection<Bytes> keys, long now) {
             SortedTree<Siblings> joined = merge.joined();
-            SortedTree<Siblings> before = entries();
-            List<TreeChange<Siblings>> changes = new ArrayList<>();
+            TreeEditor<Siblings> editor = entries().edit();
             for (Bytes key : keys) {
                 Siblings held = joined.get(key);
                 Siblings visible = visible(held, now);
@@ -554,11 +553,9 @@ public final class VisibleEntries {
                 if (hidesLoser(held, now)) {
                     expiredWinners.add(key);
                 }
-                if (visible != before.get(key)) {
-                    changes.add(new TreeChange<>(key, null, visible));
-                }
+                editor.put(key, visible);
             }
-            entries = before.withAll(changes);
+            entries = editor.version();
         }
     }
 }

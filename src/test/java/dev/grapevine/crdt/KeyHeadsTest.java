@@ -34,11 +34,11 @@ class KeyHeadsTest {
                 set.add(key(random, alike));
             }
             byte[][] keys = set.toArray(byte[][]::new);
-            byte[] heads = KeyHeads.of(keys);
+            byte[] heads = KeyHeads.of(keys, keys.length);
             for (int i = 0; i < 40; i++) {
                 byte[] wanted = i < keys.length ? keys[i] : key(random, random.nextInt(5) == 0 ? 0 : alike);
                 int from = i < keys.length ? random.nextInt(i + 1) : 0;
-                int index = KeyHeads.indexOf(heads, keys, wanted, from);
+                int index = KeyHeads.indexOf(heads, keys, keys.length, wanted, from);
                 assertThat(index)
                         .as("seed %d, %s from %d", seed, Arrays.toString(wanted), from)
                         .isEqualTo(Arrays.binarySearch(keys, from, keys.length, wanted, ORDER));
@@ -47,9 +47,10 @@ class KeyHeadsTest {
                     int at = -index - 1;
                     System.arraycopy(keys, at, more, at + 1, keys.length - at);
                     more[at] = wanted;
-                    byte[] grown = KeyHeads.inserted(heads, at, wanted, more);
+                    byte[] grown = KeyHeads.insert(KeyHeads.copyOf(heads, more.length), more, more.length, at);
                     for (int j = 0; j < more.length; j++) {
-                        assertThat(KeyHeads.indexOf(grown, more, more[j], 0)).isEqualTo(j);
+                        assertThat(KeyHeads.indexOf(grown, more, more.length, more[j], 0))
+                                .isEqualTo(j);
                     }
                 } else {
                     found++;

@@ -208,8 +208,8 @@ class SortedTreeTest {
             TreeNode<?> child = node.child(i);
             assertThat(child.height).isEqualTo(node.height - 1);
             assertThat(child.width()).isGreaterThanOrEqualTo(TreeNode.MIN_WIDTH);
-            for (byte[] key : child.keys) {
-                assertThat(node.childOf(key)).isEqualTo(i);
+            for (int j = 0; j < child.width(); j++) {
+                assertThat(node.childOf(child.key(j))).isEqualTo(i);
             }
             check(child);
             size += child.size;

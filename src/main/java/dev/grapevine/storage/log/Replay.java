@@ -5,11 +5,10 @@ import dev.grapevine.clock.Dot;
 import dev.grapevine.crdt.CausalContext;
 import dev.grapevine.crdt.DotMap;
 import dev.grapevine.crdt.DotSet;
-import dev.grapevine.crdt.HeapWeights;
 import dev.grapevine.crdt.Sibling;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
-import dev.grapevine.crdt.TreeChange;
+import dev.grapevine.crdt.TreeEditor;
 import dev.grapevine.protocol.frame.AntiEntropyFrame;
 import dev.grapevine.protocol.frame.Operation;
 import dev.grapevine.protocol.step.StoredState;
@@ -26,11 +25,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class Replay {
 
-    private static final int BATCH_KEYS = 4096;
-
-    /** A map buffers its changes, and holds the values that they replace until it applies them. This bounds those of all maps. */
-    private static final int MAX_BUFFERED_BYTES = 8 << 20;
-
     private static final class Store {
         final DotMap map;
         long emptiedAt;
@@ -45,11 +39,9 @@ final class Replay {
     }
 
     private final Map<String, Store> stores = new LinkedHashMap<>();
-    private final List<TreeChange<Siblings>> batch = new ArrayList<>();
     private @Nullable String staging;
-    private SortedTree<Siblings> staged = DotMap.NOTHING;
+    private TreeEditor<Siblings> staged = DotMap.NOTHING.edit();
     private long skipped;
-    private long bufferedBytes;
     private boolean hasLostRecords;
 
     void apply(String name, Operation operation) {
@@ -69,16 +61,9 @@ final class Replay {
         }
         Bytes value = operation.value();
         Sibling written = value == null ? null : new Sibling(dot, operation.stamp(), value);
-        Siblings replaced = operation.superseded().isEmpty() ? null : store.map.get(operation.key());
-        bufferedBytes +=
-                replaced == null ? 0 : HeapWeights.entry(operation.key().length(), replaced);
         store.map.apply(operation.key(), dot, written, operation.superseded());
         store.ranges = ranges;
         store.emptiedAt = 0;
-        if (bufferedBytes > MAX_BUFFERED_BYTES) {
-            stores.values().forEach(each -> each.map.entries());
-            bufferedBytes = 0;
-        }
     }
 
     private static int addedRanges(DotSet context, Dot dot) {
@@ -89,33 +74,24 @@ final class Replay {
 
     void begin(String name, boolean isComplete) {
         Store store = stores.get(name);
-        batch.clear();
         staging = name;
-        staged = isComplete || store == null ? DotMap.NOTHING : store.map.entries();
+        staged = (isComplete || store == null ? DotMap.NOTHING : store.map.entries()).edit();
     }
 
     void entry(Bytes key, @Nullable Siblings siblings) {
         if (staging != null) {
-            batch.add(new TreeChange<>(key, null, siblings));
-            if (batch.size() == BATCH_KEYS) {
-                applyBatch();
-            }
+            staged.put(key, siblings);
         }
     }
 
-    private void applyBatch() {
-        staged = staged.withAll(batch);
-        batch.clear();
-    }
-
     void commit(long rootHash, long emptiedAt, CausalContext context) {
-        applyBatch();
-        if (staging == null || staged.sum() != rootHash) {
+        SortedTree<Siblings> entries = staged.version();
+        if (staging == null || entries.sum() != rootHash) {
             skipped++;
         } else if (context.equals(CausalContext.EMPTY)) {
             stores.remove(staging);
         } else {
-            stores.put(staging, new Store(new DotMap.Snapshot(context, staged), emptiedAt));
+            stores.put(staging, new Store(new DotMap.Snapshot(context, entries), emptiedAt));
         }
         interrupt();
     }
@@ -129,8 +105,7 @@ final class Replay {
     /** Discards an uncommitted state at the end of a file. */
     void interrupt() {
         staging = null;
-        staged = DotMap.NOTHING;
-        batch.clear();
+        staged = DotMap.NOTHING.edit();
     }
 
     /** Returns the number of operations and states that were skipped. */
