@@ -133,6 +133,10 @@ public final class DotSet {
 
     /** Adds a dot; returns false if it was already present. */
     public boolean add(Dot dot) {
+        CounterRanges spans = origins.get(dot.origin());
+        if (spans != null && spans.extendRun(dot.counter())) {
+            return true;
+        }
         if (contains(dot)) {
             return false;
         }

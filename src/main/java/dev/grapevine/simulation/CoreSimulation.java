@@ -147,7 +147,7 @@ public final class CoreSimulation {
             context.trace(index, "gap", gap.toString());
             workload.deliveries().gap(node.life(), gap.topic(), gap.origin().toString(), gap.from(), gap.to());
         } else if (effect instanceof Effect.StoreChanged changed) {
-            sees(node, changed.store(), changed.key(), changed.value());
+            changed.changes().forEach(change -> sees(node, changed.store(), change.key(), change.value()));
         } else if (effect instanceof Effect.StateMerged filled) {
             filled.entries().changesSince(filled.before()).forEachRemaining(change -> {
                 Siblings held = change.after();

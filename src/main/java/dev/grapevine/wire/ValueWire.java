@@ -46,7 +46,11 @@ final class ValueWire {
     }
 
     static List<Dot> readDots(WireReader in) {
-        Dot[] dots = new Dot[in.readCount(AntiEntropyFrame.MAX_DOTS, MIN_DOT_BYTES, "dots")];
+        int count = in.readCount(AntiEntropyFrame.MAX_DOTS, MIN_DOT_BYTES, "dots");
+        if (count <= 1) { // hot path: avoids the array
+            return count == 0 ? List.of() : List.of(readDot(in));
+        }
+        Dot[] dots = new Dot[count];
         for (int i = 0; i < dots.length; i++) {
             dots[i] = readDot(in);
         }

@@ -78,8 +78,10 @@ final class RollingRestart {
     }
 
     private void told(CoreNode node, Effect effect) {
-        if (effect instanceof Effect.StoreChanged changed && changed.value() != null) {
-            applied(node, changed.key());
+        if (effect instanceof Effect.StoreChanged changed) {
+            changed.changes().stream()
+                    .filter(change -> change.value() != null)
+                    .forEach(change -> applied(node, change.key()));
         } else if (effect instanceof Effect.StateMerged filled) {
             filled.entries().changesSince(filled.before()).forEachRemaining(change -> applied(node, change.key()));
         } else if (effect instanceof Effect.FillingChanged changed

@@ -108,12 +108,25 @@ public sealed interface Effect {
     record LeaveConfirmed() implements OfMembership {}
 
     /**
-     * The visible value of a key changed.
+     * The visible values of keys changed. One effect covers a frame or a batch of local writes.
      *
-     * @param value the winning value, or null if the key was removed
-     * @param writer the member that wrote or removed it
+     * @param changes at least one, in the order of application
      */
-    record StoreChanged(String store, Bytes key, @Nullable Bytes value, Origin writer) implements OfStore {}
+    record StoreChanged(String store, List<Change> changes) implements OfStore {
+
+        /**
+         * The new state of a key.
+         *
+         * @param value the winning value, or null if the key was removed
+         * @param writer the member that wrote or removed it
+         */
+        public record Change(Bytes key, @Nullable Bytes value, Origin writer) {}
+
+        /** Creates the effect for one key. */
+        public StoreChanged(String store, Bytes key, @Nullable Bytes value, Origin writer) {
+            this(store, List.of(new Change(key, value, writer)));
+        }
+    }
 
     /**
      * A store merged the full state of a peer, which may change any number of keys.

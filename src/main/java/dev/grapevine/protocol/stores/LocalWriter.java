@@ -40,25 +40,36 @@ final class LocalWriter {
 
     /** Writes or removes keys of one store in order, and returns the resulting operations. */
     List<Operation> write(String name, List<Input.Write> writes, Time now, Effects out) {
-        List<Operation> made = new ArrayList<>(writes.size());
+        List<Input.Write> valid = new ArrayList<>(writes.size());
+        List<Bytes> keys = new ArrayList<>(writes.size());
         for (Input.Write write : writes) {
             Bytes value = write.value();
             if (write.key().length() + (value == null ? 0 : value.length()) > settings.maxEntryBytes()) {
                 out.add(new Effect.Rejected(RejectReason.INVALID_RANGE, self, name + ": entry exceeds maxEntryBytes"));
-                continue;
+            } else {
+                valid.add(write);
+                keys.add(write.key());
             }
-            StoreReplica replica = stores.open(name, now).replica();
-            Operation operation = value != null && isRenewal(name, value)
+        }
+        List<Operation> made = new ArrayList<>(valid.size());
+        if (!valid.isEmpty()) {
+            Store store = stores.open(name, now);
+            store.replica().batch(keys, out, () -> apply(store.replica(), valid, made, now, out));
+            broadcast(store, made, now, out);
+        }
+        return made;
+    }
+
+    private void apply(StoreReplica replica, List<Input.Write> writes, List<Operation> made, Time now, Effects out) {
+        for (Input.Write write : writes) {
+            Bytes value = write.value();
+            Operation operation = value != null && isRenewal(replica.name(), value)
                     ? replica.renew(write.key(), value, stores.canRenew(links), now, out)
                     : replica.write(write.key(), value, now, out);
             if (operation != null) {
                 made.add(operation);
             }
         }
-        if (!made.isEmpty()) {
-            broadcast(stores.open(name, now), made, now, out);
-        }
-        return made;
     }
 
     /** Writes or removes keys of a store that belongs to the library, whose entries have limits of their own. */

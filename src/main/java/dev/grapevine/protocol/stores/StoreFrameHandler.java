@@ -1,5 +1,6 @@
 package dev.grapevine.protocol.stores;
 
+import dev.grapevine.bytes.Bytes;
 import dev.grapevine.clock.Dot;
 import dev.grapevine.crdt.CausalContext;
 import dev.grapevine.membership.Origin;
@@ -24,6 +25,8 @@ import dev.grapevine.protocol.step.Effects;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Time;
 import dev.grapevine.protocol.stores.StoreRegistry.Store;
+import dev.grapevine.protocol.stores.replica.StoreReplica;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -117,25 +120,9 @@ final class StoreFrameHandler {
         long applied = store.replica().applied();
         long overflowed = store.replica().overflowed();
         int waiting = store.replica().waiting();
-        int fresh = 0;
-        long lag = 0;
-        for (Operation operation : frame.operations()) {
-            // A relay may have received the forgery from another peer and must not be penalized: accept the rest.
-            if (FrameValidator.isForged(operation, lastOwn)) {
-                reject(RejectReason.FORGED_ORIGIN, from, frame, "forged operation " + operation.dot(), out);
-            } else {
-                clocks.stamped(operation.dot().origin(), operation.stamp(), now);
-                long before = store.replica().applied();
-                store.replica().receive(from, operation, now, out);
-                if (store.replica().applied() != before) {
-                    fresh++;
-                    lag = Math.max(lag, now.wallMillis() - operation.stamp().millis());
-                }
-            }
-        }
-        if (fresh > 0) {
-            out.add(new Effect.WritesApplied(frame.store(), fresh, lag));
-        }
+        List<Bytes> keys = new ArrayList<>(frame.operations().size());
+        frame.operations().forEach(operation -> keys.add(operation.key()));
+        store.replica().batch(keys, out, () -> apply(from, frame, store.replica(), lastOwn, now, out));
         if (store.replica().applied() != applied) {
             store.sync().changed(now);
         }
@@ -144,6 +131,28 @@ final class StoreFrameHandler {
         }
         if (store.replica().waiting() > waiting) {
             store.sync().waits(from, now, out);
+        }
+    }
+
+    private void apply(Origin from, Operations frame, StoreReplica replica, Dot lastOwn, Time now, Effects out) {
+        int fresh = 0;
+        long lag = 0;
+        for (Operation operation : frame.operations()) {
+            // A relay may have received the forgery from another peer and must not be penalized: accept the rest.
+            if (FrameValidator.isForged(operation, lastOwn)) {
+                reject(RejectReason.FORGED_ORIGIN, from, frame, "forged operation " + operation.dot(), out);
+            } else {
+                clocks.stamped(operation.dot().origin(), operation.stamp(), now);
+                long before = replica.applied();
+                replica.receive(from, operation, now, out);
+                if (replica.applied() != before) {
+                    fresh++;
+                    lag = Math.max(lag, now.wallMillis() - operation.stamp().millis());
+                }
+            }
+        }
+        if (fresh > 0) {
+            out.add(new Effect.WritesApplied(frame.store(), fresh, lag));
         }
     }
 

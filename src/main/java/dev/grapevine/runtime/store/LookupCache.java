@@ -93,11 +93,13 @@ final class LookupCache {
             return;
         }
         Object marker = new Object(); // unique, since a reader may still expect the marker of an earlier change
-        for (Effect change : changes) {
-            byte[] key = ByteArrays.of(((Effect.StoreChanged) change).key());
-            int slot = current.find(key, hash(key));
-            if (slot >= 0) {
-                current.setRelease(slot + 1, marker);
+        for (Effect batch : changes) {
+            for (Effect.StoreChanged.Change change : ((Effect.StoreChanged) batch).changes()) {
+                byte[] key = ByteArrays.of(change.key());
+                int slot = current.find(key, hash(key));
+                if (slot >= 0) {
+                    current.setRelease(slot + 1, marker);
+                }
             }
         }
     }

@@ -129,9 +129,11 @@ final class StoreSubscription extends StoreWatcher<Change> {
     synchronized void changed(SortedTree<Siblings> current, List<Effect> changes) {
         for (int i = 0; i < changes.size(); i++) {
             Effect change = changes.get(i);
-            if (change instanceof Effect.StoreChanged single) {
-                if (keyFilter == null || keyFilter.equals(single.key())) {
-                    changed(single.key(), single.value() == null ? single.writer() : null);
+            if (change instanceof Effect.StoreChanged batch) {
+                for (Effect.StoreChanged.Change single : batch.changes()) {
+                    if (keyFilter == null || keyFilter.equals(single.key())) {
+                        changed(single.key(), single.value() == null ? single.writer() : null);
+                    }
                 }
             } else if (change instanceof Effect.StateMerged filled) {
                 syncSource = filled.from();
@@ -143,8 +145,12 @@ final class StoreSubscription extends StoreWatcher<Change> {
         }
         entries = filter(current);
         for (int i = 0; i < changes.size(); i++) {
-            if (changes.get(i) instanceof Effect.StoreChanged single && single.value() == null) {
-                dropUndelivered(single.key());
+            if (changes.get(i) instanceof Effect.StoreChanged batch) {
+                for (Effect.StoreChanged.Change single : batch.changes()) {
+                    if (single.value() == null) {
+                        dropUndelivered(single.key());
+                    }
+                }
             }
         }
     }

@@ -222,8 +222,9 @@ public final class StoreView {
      * compare versions instead.
      */
     private Effect asStateTransfer(Effect last, SortedTree<Siblings> visible) {
-        Origin writer =
-                last instanceof Effect.StoreChanged change ? change.writer() : ((Effect.StateMerged) last).from();
+        Origin writer = last instanceof Effect.StoreChanged batch
+                ? batch.changes().get(batch.changes().size() - 1).writer()
+                : ((Effect.StateMerged) last).from();
         return new Effect.StateMerged("", entries, visible, writer);
     }
 

@@ -107,9 +107,11 @@ class AntiEntropyCoreTest {
                 .as("what it waits for is asked for at once")
                 .containsExactly(new Effect.Send(PEER, Lane.BULK, asks(Map.of(PEER, 1L))));
         assertThat(at.receive(THIRD, b))
-                .containsExactly(
-                        new Effect.StoreChanged(STORE, bytes("k"), bytes("b"), THIRD),
-                        new Effect.StoreChanged(STORE, bytes("k"), bytes("c"), PEER));
+                .containsExactly(new Effect.StoreChanged(
+                        STORE,
+                        List.of(
+                                new Effect.StoreChanged.Change(bytes("k"), bytes("b"), THIRD),
+                                new Effect.StoreChanged.Change(bytes("k"), bytes("c"), PEER))));
         assertThat(at.entries()).containsExactly("k=c");
     }
 

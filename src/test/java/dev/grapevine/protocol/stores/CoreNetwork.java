@@ -263,7 +263,7 @@ final class CoreNetwork {
             } else if (effect instanceof Effect.Journaled changes) {
                 journals.accept(at, changes);
             } else if (effect instanceof Effect.StoreChanged changed) {
-                show(members.get(at), changed.key(), changed.value());
+                changed.changes().forEach(change -> show(members.get(at), change.key(), change.value()));
             } else if (effect instanceof Effect.StateMerged filled) {
                 filled.entries().changesSince(filled.before()).forEachRemaining(change -> {
                     Siblings held = change.after();

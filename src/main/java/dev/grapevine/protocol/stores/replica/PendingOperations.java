@@ -66,7 +66,7 @@ final class PendingOperations {
 
     /** Removes and returns the operations that waited for a dot. They may still be waiting for other dots. */
     List<Operation> release(Dot applied) {
-        List<Operation> waiting = byMissing.remove(applied);
+        List<Operation> waiting = byMissing.isEmpty() ? null : byMissing.remove(applied);
         if (waiting == null) {
             return List.of();
         }

@@ -69,6 +69,9 @@ public final class StoreReplica {
     /** Removals of this step that have yet to be replicated. */
     private final List<Operation> unsent = new ArrayList<>(0);
 
+    /** The changes of the current {@link #batch}; null outside of one. */
+    private @Nullable List<Effect.StoreChanged.Change> batched;
+
     /** False while the store is used for presence, whose entries end with their members. */
     private boolean isPersistent = true;
 
@@ -211,6 +214,21 @@ public final class StoreReplica {
         return pending.size() + released.size();
     }
 
+    /**
+     * Runs the writes or receipts of a batch as a whole: their keys are searched together, and their changes are one
+     * effect.
+     */
+    public void batch(List<Bytes> keys, Effects out, Runnable operations) {
+        List<Effect.StoreChanged.Change> changes = new ArrayList<>(keys.size());
+        map.locate(keys);
+        batched = changes;
+        operations.run();
+        batched = null;
+        if (!changes.isEmpty()) {
+            out.add(new Effect.StoreChanged(name, changes));
+        }
+    }
+
     /** Writes or removes a key; returns the operation to replicate, or null if there was nothing to remove. */
     public @Nullable Operation write(Bytes key, @Nullable Bytes value, Time now, Effects out) {
         Siblings held = map.get(key);
@@ -220,13 +238,16 @@ public final class StoreReplica {
             }
             return null;
         }
-        List<Dot> superseded = held == null
-                ? List.of()
+        return make(key, value, held == null ? List.of() : dotsOf(held), now, out);
+    }
+
+    private static List<Dot> dotsOf(Siblings held) {
+        return held instanceof Sibling only
+                ? List.of(only.dot())
                 : held.all().stream()
                         .map(Sibling::dot)
                         .limit(AntiEntropyFrame.MAX_DOTS)
                         .toList();
-        return make(key, value, superseded, now, out);
     }
 
     /**
@@ -538,8 +559,8 @@ public final class StoreReplica {
     }
 
     private boolean isTooFarAhead(Dot dot) {
-        return dot.counter() > map.context().run(dot.origin()) + 1
-                && map.context().ahead() >= settings.cloudDots();
+        return map.context().ahead() >= settings.cloudDots()
+                && dot.counter() > map.context().run(dot.origin()) + 1;
     }
 
     /**
@@ -547,8 +568,8 @@ public final class StoreReplica {
      */
     private boolean hasCapacityFor(Origin origin) {
         DotSet context = map.context();
-        int own = context.names(dots.writer()) ? 0 : 1;
-        return context.names(origin) || context.origins() + own < AntiEntropyFrame.MAX_ORIGINS;
+        int free = AntiEntropyFrame.MAX_ORIGINS - context.origins();
+        return free > 1 || context.names(origin) || (free == 1 && context.names(dots.writer()));
     }
 
     /** Returns whether the union of another replica's context and the local one fits in a digest. */
@@ -603,10 +624,12 @@ public final class StoreReplica {
 
     private void emitChange(KeyChange change, Origin remover, Effects out) {
         Sibling winner = change.shown();
-        out.add(
-                winner == null
-                        ? new Effect.StoreChanged(name, change.key(), null, remover)
-                        : new Effect.StoreChanged(
-                                name, change.key(), winner.value(), winner.dot().origin()));
+        Bytes value = winner == null ? null : winner.value();
+        Origin writer = winner == null ? remover : winner.dot().origin();
+        if (batched == null) {
+            out.add(new Effect.StoreChanged(name, change.key(), value, writer));
+        } else {
+            batched.add(new Effect.StoreChanged.Change(change.key(), value, writer));
+        }
     }
 }
