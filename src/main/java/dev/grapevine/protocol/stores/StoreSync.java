@@ -60,6 +60,7 @@ final class StoreSync {
     private final DigestSender digests;
     private final PeerCapabilities capabilities;
     private final OriginPruner pruner;
+    private final LogTrimmer trimmer;
 
     private long changedAt;
     private long digestRequestedAt;
@@ -83,6 +84,8 @@ final class StoreSync {
         this.comparisons = new ComparisonTracker(name);
         this.digests = new DigestSender(name, settings.chunkBytes(), replica.map(), replica.log(), capabilities);
         this.pruner = pruner;
+        this.trimmer = new LogTrimmer(
+                replica.log(), replica.map().context(), settings.syncInterval().toNanos(), now);
         this.rounds = new SyncSchedule(settings, random, now);
         this.fetch = new StateFetcher(name, settings, replica, window, random);
         this.settleNanos = settings.syncInterval().toNanos() / 10;
@@ -183,6 +186,7 @@ final class StoreSync {
                 ask(current.peer, now, out);
             }
         }
+        trimLog(links, now, out);
         if (links.isEmpty()) {
             return;
         }
@@ -194,6 +198,15 @@ final class StoreSync {
         } else if (rounds.isDue(now)) {
             digests.compare(links.get(random.nextInt(links.size())), out);
             rounds.made(now);
+        }
+    }
+
+    private void trimLog(List<Origin> links, Time now, Effects out) {
+        long unchanged = now.nanos() - changedAt;
+        trimmer.tick(links, unchanged, now);
+        // While writes are in flight, the answers would repeat them. The rounds bring reports then.
+        if (unchanged >= settleNanos && asked == null && !fetch.isActive()) {
+            trimmer.takeDuePeers(now).forEach(peer -> requestDigest(peer, out));
         }
     }
 
@@ -222,6 +235,7 @@ final class StoreSync {
     }
 
     void linkUp(Origin peer, Effects out) {
+        trimmer.linkUp(peer);
         if (!replica.map().context().isEmpty()) {
             digests.send(peer, Lane.DATA, out);
         }
@@ -234,6 +248,7 @@ final class StoreSync {
         comparisons.linkDown(peer);
         divergence.linkDown(peer);
         pruner.linkDown(peer);
+        trimmer.linkDown(peer, now);
 
         boolean wasFetching = fetch.linkDown(peer);
         deferred = deferred != null && deferred.peer.equals(peer) ? null : deferred;
@@ -251,6 +266,7 @@ final class StoreSync {
             return;
         }
         peers.heard(from, here.toContext(), here, now);
+        trimmer.reported(from, here);
         comparisons.compared(from, here, here, List.of(), List.of(), now, out);
         asked = from.equals(asked) ? null : asked;
         compare(from, summary.sum(), now, out);
@@ -268,6 +284,7 @@ final class StoreSync {
         List<DotRange> missing = there.minus(here);
         boolean lacking = past == DotSet.Past.BEHIND || !missing.isEmpty();
         comparisons.compared(from, here, there, missing, surplus, now, out);
+        trimmer.reported(from, there);
         if (!peers.heard(from, digest.context(), there, now)) {
             out.note(ProtocolEvent.STALE_DIGEST);
         }

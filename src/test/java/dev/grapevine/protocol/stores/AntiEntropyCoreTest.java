@@ -37,6 +37,23 @@ class AntiEntropyCoreTest {
     private final Fixture at = new Fixture(AntiEntropySettings.DEFAULT);
 
     @Test
+    void aFrameIsReportedAsOneChangeEffectWithoutItsDuplicates() {
+        at.receive(PEER, put(PEER, 1, 0, "a", "1"));
+        assertThat(at.receive(
+                        PEER,
+                        put(PEER, 1, 0, "a", "1"),
+                        put(PEER, 2, 1, "b", "2"),
+                        removal(PEER, 3, 2, "a", new Dot(PEER, 1))))
+                .containsExactly(
+                        new Effect.Noted(ProtocolEvent.DUPLICATE_OPERATION, 1),
+                        new Effect.StoreChanged(
+                                STORE,
+                                List.of(
+                                        new Effect.StoreChanged.Change(bytes("b"), bytes("2"), PEER),
+                                        new Effect.StoreChanged.Change(bytes("a"), null, PEER))));
+    }
+
+    @Test
     void aWriteIsShownAndSentAsOneFrameToEveryLinkedPeerAtOnce() {
         at.linkUp(THIRD);
         at.linkUp(PEER);

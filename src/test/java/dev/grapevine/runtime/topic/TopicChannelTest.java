@@ -13,6 +13,7 @@ import dev.grapevine.protocol.step.Input;
 import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.runtime.cluster.QuorumView;
+import dev.grapevine.runtime.ingress.PendingWrite;
 import dev.grapevine.runtime.ingress.PublishIngress;
 import dev.grapevine.runtime.ingress.StateBudget;
 import dev.grapevine.runtime.ingress.WriteIngress;
@@ -273,6 +274,11 @@ class TopicChannelTest {
             @Override
             public Mono<Void> write(
                     String store, Bytes key, @Nullable Bytes value, @Nullable Function<Input.Write, Mono<Void>> way) {
+                throw new AssertionError("written");
+            }
+
+            @Override
+            public Mono<Void> writeAll(Flux<PendingWrite> writes) {
                 throw new AssertionError("written");
             }
 

@@ -15,6 +15,9 @@ public final class LogBudget {
 
     private static final int MANY_LOGS = 1024;
 
+    /** Smaller logs are kept, because they spare a joining member a state transfer per store. */
+    private static final int UNTRIMMED_BYTES = 128 << 10;
+
     private final long maxBytes;
 
     /** In opening order, so that eviction is deterministic. */
@@ -39,16 +42,25 @@ public final class LogBudget {
         }
     }
 
-    /** Accounts for the growth of a log, and evicts operations if the budget is exceeded. */
+    /** Returns the bytes that an eviction frees. */
+    long part() {
+        return maxBytes / PARTS;
+    }
+
+    boolean isWorthTrimming() {
+        return bytes > UNTRIMMED_BYTES;
+    }
+
+    /** Accounts for a change in the size of a log, and evicts operations if the budget is exceeded. */
     void taken(long more) {
         bytes += more;
         while (bytes > maxBytes) {
-            long freed = largest().evict(maxBytes / PARTS);
+            long freed = largest().evict(part());
             if (logs.size() > MANY_LOGS) {
                 // The largest of many small logs frees too little to pay for the search.
-                for (Iterator<OperationLog> all = logs.iterator(); all.hasNext() && freed < maxBytes / PARTS; ) {
+                for (Iterator<OperationLog> all = logs.iterator(); all.hasNext() && freed < part(); ) {
                     OperationLog log = all.next();
-                    freed += log.bytes() == 0 ? 0 : log.evict(maxBytes / PARTS);
+                    freed += log.bytes() == 0 ? 0 : log.evict(part());
                 }
             }
             bytes -= freed;
