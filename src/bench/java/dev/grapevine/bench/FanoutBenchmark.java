@@ -19,11 +19,12 @@ import java.util.concurrent.TimeUnit;
  * <p>Run: {@code mvn -Pbench}; {@code -Dbench.args="--arrangements 3,8,3p --bytes 100,1024 --rates 200,5000 --rounds 5"} to
  * change; {@code 3p} are three members in processes of their own. {@code --minutes} bounds the whole run: rounds for which there
  * is no time are left out. {@code --baseline} names the jar or classes of another build, which then takes turns with this one.
- * {@code --record} names a file for the {@link Recording}.
+ * {@code --warmups} is the number of rounds before the measured ones, which may take half of the time. {@code --record}
+ * names a file for the {@link Recording}.
  */
 public final class FanoutBenchmark {
 
-    /** Until then compilers work beside what is measured, and the longer the more code there is. */
+    /** Enough for throughput. The p99 needs about 48: a thread that wakes behind a JIT compiler waits for up to 4 ms. */
     private static final int WARM_UP_ROUNDS = 16;
 
     /** What the peers ask the JVM for. */
@@ -153,7 +154,8 @@ public final class FanoutBenchmark {
     private int rounds(List<Contender> contenders, long end) {
         int wanted = arguments.number("rounds", 7);
         long halfWay = System.nanoTime() + (end - System.nanoTime()) / 2;
-        for (int i = 0; i < WARM_UP_ROUNDS && (i == 0 || System.nanoTime() < halfWay); i++) {
+        int warmups = arguments.number("warmups", WARM_UP_ROUNDS);
+        for (int i = 0; i < warmups && (i == 0 || System.nanoTime() < halfWay); i++) {
             contenders.forEach(contender -> round(contender, WARM_UP_SECONDS));
         }
         contenders.forEach(Contender::forget);

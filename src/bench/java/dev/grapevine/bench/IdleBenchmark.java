@@ -18,7 +18,8 @@ import java.util.TreeMap;
  * account, payload bytes by the counters of its sockets ({@code ss}, of iproute2), threads and sockets; with nothing
  * opened, and with topics and maps that are subscribed to and never used. Beside them runs a JVM without a member. Linux
  * only. Run: {@code mvn -Pbench -Dbench.main=dev.grapevine.bench.IdleBenchmark}; {@code -Dbench.args="--members 8
- * --opened 0,20 --warmup 300 --windows 3 --seconds 60"} to change, {@code --tls 1} for members with TLS.
+ * --opened 0,20 --warmup 300 --windows 3 --seconds 60"} to change, {@code --tls 1} for members with TLS. {@code --together 8,50}
+ * runs that many members in one process instead, with nothing opened; each link takes two file descriptors.
  */
 public final class IdleBenchmark {
 
@@ -42,13 +43,20 @@ public final class IdleBenchmark {
      */
     public static void main(String[] args) throws Exception {
         Arguments arguments = new Arguments(args);
+        int warmup = arguments.number("warmup", 300);
+        int windows = arguments.number("windows", 3);
+        int seconds = arguments.number("seconds", 60);
+        int[] together = arguments.numbers("together", "");
+        if (together.length > 0) {
+            new IdleCluster().run(together, warmup, windows, seconds);
+            return;
+        }
         List<String> options = arguments.number("tls", 0) == 0 ? List.of() : List.of(BenchTls.option());
         System.out.println("| topics and maps opened | window | CPU of a core: median member | most | JVM alone"
                 + " | bytes/s sent + received: median | most | segments/s | threads | JVM alone | sockets |");
         System.out.println("|---|---|---|---|---|---|---|---|---|---|---|");
         for (int opened : arguments.numbers("opened", "0,20")) {
-            new IdleBenchmark(arguments.number("members", 8), opened, arguments.number("seconds", 60), options)
-                    .run(arguments.number("warmup", 300), arguments.number("windows", 3));
+            new IdleBenchmark(arguments.number("members", 8), opened, seconds, options).run(warmup, windows);
         }
     }
 
