@@ -92,6 +92,9 @@ final class LookupCache {
             table = new Table(INITIAL_CAPACITY);
             return;
         }
+        if (!current.isUsed) {
+            return; // spares the hashing on a member that does not read the store by key
+        }
         Object marker = new Object(); // unique, since a reader may still expect the marker of an earlier change
         for (Effect batch : changes) {
             for (Effect.StoreChanged.Change change : ((Effect.StoreChanged) batch).changes()) {
@@ -127,6 +130,9 @@ final class LookupCache {
         private final int capacity;
         private final AtomicInteger claimed = new AtomicInteger();
 
+        /** Set by every reader before it checks for a change, unlike {@link #claimed}, which may lag behind a slot. */
+        private volatile boolean isUsed;
+
         Table(int capacity) {
             super(2 * capacity);
             this.capacity = capacity;
@@ -156,6 +162,9 @@ final class LookupCache {
 
         /** Finds or claims the slot of a key. Returns -1 if all probed slots hold other keys. */
         int claim(byte[] key, int hash) {
+            if (!isUsed) {
+                isUsed = true;
+            }
             for (int probe = 0; probe < MAX_PROBES; probe++) {
                 int slot = slot(hash, probe);
                 if (get(slot) == null && compareAndSet(slot, null, key)) {
