@@ -2,8 +2,8 @@ package dev.grapevine.protocol.overlay;
 
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
-import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.MemberStatus;
+import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Effects;
 import org.jspecify.annotations.Nullable;
 
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class MemberChangeHandler {
 
-    private final MemberId self;
+    private final Origin self;
     private final int maxPeers;
     private final DialBackoff backoff;
     private final RemoteMembers present;
@@ -24,7 +24,7 @@ final class MemberChangeHandler {
     private final PartialView view;
 
     MemberChangeHandler(
-            MemberId self,
+            Origin self,
             int maxPeers,
             DialBackoff backoff,
             RemoteMembers present,
@@ -116,11 +116,15 @@ final class MemberChangeHandler {
         }
     }
 
-    /** Schedules a dial of an unlinked member. The side with the smaller id dials first. */
+    /**
+     * Schedules a dial of an unlinked member. The younger side dials first, because a joiner learns of the members before
+     * gossip tells them of it. The smaller id breaks a tie.
+     */
     private void found(Member member, long now) {
         DialTarget target = targets.of(member, now);
         target.failures = 0;
-        boolean first = self.compareTo(member.id()) < 0;
+        Origin other = member.origin();
+        boolean first = self.epoch() == other.epoch() ? self.compareTo(other) < 0 : self.epoch() > other.epoch();
         if (!target.dialling && (first || !target.seed)) {
             target.notBefore = now + (first ? 0 : backoff.deferred());
         }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * automatically: seeds are retried indefinitely, and dead members are still dialled periodically.
  *
  * <p>This is a pure, single-threaded state machine. Each address has at most one dial in flight. If two members dial
- * each other simultaneously, the handshake keeps one link. To make that rare, the smaller id dials first when members
+ * each other simultaneously, the handshake keeps one link. To make that rare, the younger one dials first when members
  * learn of each other by gossip. The tables are bounded to {@value #MAX_SEEDS} seeds (further ones are ignored) and
  * {@value #MAX_LOST} lost members (the oldest is evicted).
  */
@@ -88,8 +88,8 @@ public final class OverlayCore {
         this.backoff = new DialBackoff(settings, random);
         this.lost = new LostMembers(settings.lostRetention().toNanos(), MAX_LOST);
         this.view = new PartialView(self.origin(), settings, backoff, random, present, links, targets, lost);
-        this.memberChanges =
-                new MemberChangeHandler(self.id(), settings.maxPeers(), backoff, present, links, targets, lost, view);
+        this.memberChanges = new MemberChangeHandler(
+                self.origin(), settings.maxPeers(), backoff, present, links, targets, lost, view);
         this.queue = new DialQueue(settings.maxDials(), targets, links, lost, view);
         this.outcomes =
                 new DialOutcomeHandler(settings.retryMax().toNanos(), backoff, present, links, targets, lost, view);

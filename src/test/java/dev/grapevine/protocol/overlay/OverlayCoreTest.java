@@ -3,7 +3,9 @@ package dev.grapevine.protocol.overlay;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.membership.Address;
+import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberStatus;
+import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Input;
@@ -11,6 +13,8 @@ import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.protocol.step.LinkLoss;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /** Who is dialled in a full mesh, and what is told of it. */
@@ -35,6 +39,18 @@ class OverlayCoreTest extends OverlayScript {
         assertThat(failed(new Address("many", 1), DialFailure.TIMEOUT))
                 .as("one ends, the next begins")
                 .containsExactly(dial(new Address("many", 33)), state(JoinState.SEEKING));
+    }
+
+    @Test
+    void theYoungerOfTwoMembersDialsFirstWhateverTheirIds() {
+        Member joiner = new Member(new Origin(self.id(), 2), "joiner", self.address(), "", Map.of());
+        Member younger = new Member(new Origin(larger.id(), 3), "younger", larger.address(), "", Map.of());
+        OverlayCore overlay = new OverlayCore(joiner, OverlaySettings.DEFAULT, new SplittableRandom(3));
+        overlay.join(List.of(), false, now(), effect -> {});
+        overlay.memberChanged(smaller, MemberStatus.ALIVE, now());
+        overlay.memberChanged(younger, MemberStatus.ALIVE, now());
+        overlay.settle(now(), effects::add);
+        assertThat(taken()).containsExactly(dial(smaller.address()), state(JoinState.JOINED));
     }
 
     @Test
