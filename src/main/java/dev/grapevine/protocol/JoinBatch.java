@@ -24,12 +24,18 @@ import org.jspecify.annotations.Nullable;
  * never emitted unless one of its messages is delivered. Once a member has been emitted, its suspicion, death or leave
  * is never delayed.
  *
+ * <p>The members that a joiner finds look like a burst too. If none of them has held its join, there is no burst, and
+ * the joiner {@linkplain #endOwnJoin emits them} without waiting.
+ *
  * <p>The state is bounded by the member table and by the links over which messages can arrive.
  */
 final class JoinBatch {
 
     /** The maximum time that a join is held, in quiet times. */
     static final int MOST_QUIETS = 32;
+
+    /** Peers hold the second join of a burst for two quiet times, and emit it at their next tick. */
+    private static final int SETTLING_QUIETS = 3;
 
     private final long quiet;
     private final TreeMap<Origin, Effect.MemberChanged> held = new TreeMap<>();
@@ -43,6 +49,10 @@ final class JoinBatch {
     /** The number of joins in the current or last burst. */
     private int burst;
 
+    /** The window of the local join, if that ended early. */
+    private long skippedWindow;
+
+    private long begun;
     private long lastJoin;
     private long firstHeld;
 
@@ -56,7 +66,20 @@ final class JoinBatch {
     /** Starts a burst at the local join, so the members that the node discovers are emitted together. */
     void begin(long now) {
         burst = 1;
+        begun = now;
         lastJoin = now;
+    }
+
+    /** Emits the members that this one has found, and counts them as a single join, as they have counted this one. */
+    void endOwnJoin(Effects out) {
+        skippedWindow = window();
+        burst = 1;
+        show(out);
+    }
+
+    /** Returns whether the members that this one has found have had their time to link with it and to emit its join. */
+    boolean hasSettled(long now) {
+        return now - lastJoin >= Math.max(skippedWindow, SETTLING_QUIETS * quiet) || now - begun >= MOST_QUIETS * quiet;
     }
 
     /**

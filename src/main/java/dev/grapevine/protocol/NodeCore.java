@@ -105,6 +105,7 @@ public final class NodeCore {
         this.out = step::add;
         this.shown = step::show;
         this.swim = new SwimCore(self, settings.membership(), random, now);
+        swim.setHoldingCheck(joins::isHolding);
         this.overlay = new OverlayCore(self, settings.overlay(), random);
         this.topics = new DisseminationCore(
                 self.origin(),
@@ -175,6 +176,9 @@ public final class NodeCore {
     private void onLink(Input.OfLink input, Time now) {
         if (input instanceof Input.Received received) {
             receive(received, now);
+            if (joins.isHolding() && hasJoinedAlone(now)) {
+                joins.endOwnJoin(shown);
+            }
         } else if (input instanceof Input.LinkUp up) {
             linkUp(up, now);
         } else if (input instanceof Input.LinkDown down) {
@@ -424,7 +428,7 @@ public final class NodeCore {
         }
         stores.advanceInitialSync(
                 overlay.search(),
-                peer -> swim.knowsMembersOf(peer, now, fromSwim(now)) && !joins.isHolding(),
+                peer -> swim.knowsMembersOf(peer, now, fromSwim(now)) && hasMetMembers(now),
                 now,
                 out);
         if (!stores.isInInitialSync()) {
@@ -432,6 +436,22 @@ public final class NodeCore {
         } else if (stores.isInGracePeriod()) {
             overlay.retrySoon(now, out);
         }
+    }
+
+    /** Returns whether this member is joining a running cluster, all of which has linked with it and reported it. */
+    private boolean hasJoinedAlone(Time now) {
+        return stores.joinsRunningCluster() && swim.isKnownToAll(now, fromSwim(now)) && !overlay.isSeeking();
+    }
+
+    /**
+     * Returns whether readiness need not wait for the other members any longer. The initial sync has one source, but
+     * the others may hold more, and a vote needs most of them. Those that do not answer delay it only as long as a burst of joins would.
+     */
+    private boolean hasMetMembers(Time now) {
+        return !joins.isHolding()
+                && (!stores.joinsRunningCluster()
+                        || joins.hasSettled(now.nanos())
+                        || (hasJoinedAlone(now) && !stores.isSyncing()));
     }
 
     private void linkUp(Input.LinkUp up, Time now) {

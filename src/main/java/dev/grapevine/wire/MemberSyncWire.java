@@ -38,6 +38,9 @@ final class MemberSyncWire {
             out.writeVarint(digest.members(), "members");
             out.writeLong(digest.hash());
             MemberRumorWire.writeAll(out, digest.rumors());
+            if (digest.reported()) {
+                out.writeBoolean(true);
+            }
         } else if (frame instanceof SyncBuckets buckets) {
             writeHashes(out, buckets.hashes(), MembershipFrame.SYNC_BUCKETS);
         } else if (frame instanceof SyncHashes hashes) {
@@ -75,7 +78,10 @@ final class MemberSyncWire {
 
     static SyncDigest readDigest(WireReader in) {
         return new SyncDigest(
-                in.readInt(Integer.MAX_VALUE, "members"), in.readLong("hash"), MemberRumorWire.readAll(in));
+                in.readInt(Integer.MAX_VALUE, "members"),
+                in.readLong("hash"),
+                MemberRumorWire.readAll(in),
+                in.remaining() > 0 && in.readBoolean("reported"));
     }
 
     static SyncBuckets readBuckets(WireReader in) {

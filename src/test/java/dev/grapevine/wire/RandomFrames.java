@@ -67,7 +67,8 @@ final class RandomFrames {
                 () -> new MembershipFrame.Nack(random.nextLong(), rumors()),
                 () -> new MembershipFrame.Gossip(rumors()),
                 () -> new MembershipFrame.Sync(rumors()),
-                () -> new MembershipFrame.SyncDigest(random.nextInt(1 << 20), random.nextLong(), rumors()),
+                () -> new MembershipFrame.SyncDigest(
+                        random.nextInt(1 << 20), random.nextLong(), rumors(), random.nextBoolean()),
                 () -> new MembershipFrame.SyncBuckets(listOf(random::nextLong)),
                 () -> new MembershipFrame.SyncHashes(listOf(this::part)),
                 () -> new MembershipFrame.SyncRequest(random.nextBoolean(), listOf(random::nextLong)),

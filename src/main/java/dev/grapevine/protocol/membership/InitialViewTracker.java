@@ -57,6 +57,19 @@ final class InitialViewTracker {
         }
     }
 
+    /** Returns whether every other member is linked, and has reported its view, which includes this member. */
+    boolean isReportedByAll() {
+        int others = table.presentCount() - 1;
+        if (peers.size() < others) {
+            return false;
+        }
+        for (Map.Entry<Origin, Peer> peer : peers.entrySet()) {
+            SyncDigest digest = peer.getValue().digest;
+            others -= digest != null && digest.reported() && table.isPresent(peer.getKey()) ? 1 : 0;
+        }
+        return others == 0;
+    }
+
     /**
      * Returns whether the local view covers the peer's, and queries the peer again if not. Views may never be equal
      * while members join, so the size suffices from the second digest on, which follows the records that the first one

@@ -16,6 +16,7 @@ import dev.grapevine.protocol.step.RejectReason;
 import dev.grapevine.protocol.step.Time;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -110,6 +111,21 @@ public final class SwimCore {
         MemberStatus status = status(peer);
         boolean mustRefute = status == MemberStatus.SUSPECT || status == MemberStatus.DEAD;
         return sync.knowsMembersOf(peer, Step.at(now, out)) && !mustRefute && !view.isAnnouncing();
+    }
+
+    /** Sets the test for whether join events are being held back from the application, which digests tell the peers. */
+    public void setHoldingCheck(BooleanSupplier check) {
+        sync.setHoldingCheck(check);
+    }
+
+    /**
+     * Returns, during the initial sync, whether every other member is linked, has reported this one to its application,
+     * and knows no member that is unknown here.
+     */
+    public boolean isKnownToAll(Time now, Effects out) {
+        return sync.isReportedByAll()
+                && table.present().keySet().stream()
+                        .allMatch(member -> self.has(member) || knowsMembersOf(member, now, out));
     }
 
     /**

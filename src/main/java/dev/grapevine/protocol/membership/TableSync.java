@@ -19,6 +19,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,6 +51,7 @@ final class TableSync {
     private final TableDelta delta;
     private final TableTransferTracker transfers = new TableTransferTracker();
     private final SyncQuota quota = new SyncQuota();
+    private BooleanSupplier holdsJoins = () -> true;
     private long next;
     private long turnover;
 
@@ -84,6 +86,14 @@ final class TableSync {
     boolean knowsMembersOf(Origin peer, Step step) {
         // The reply to a query during a transfer would be mistaken for its end.
         return initial == null || (isIdle() && initial.covers(peer, step));
+    }
+
+    void setHoldingCheck(BooleanSupplier check) {
+        holdsJoins = check;
+    }
+
+    boolean isReportedByAll() {
+        return initial != null && initial.isReportedByAll();
     }
 
     boolean isIdle() {
@@ -173,7 +183,8 @@ final class TableSync {
     }
 
     private SyncDigest digest(List<MemberRumor> rumors) {
-        return new SyncDigest(table.presentCount(), table.digest().root(), rumors);
+        boolean reported = !holdsJoins.getAsBoolean() && !view.isAnnouncing();
+        return new SyncDigest(table.presentCount(), table.digest().root(), rumors, reported);
     }
 
     private void compare(Origin from, SyncDigest digest, Step step) {

@@ -391,7 +391,8 @@ public final class AntiEntropyCore {
         horizons.tick(now, out);
     }
 
-    private boolean isSyncing() {
+    /** Returns whether some of the data that a linked peer held when its link opened may still be missing. */
+    public boolean isSyncing() {
         return !inventories.isIdle();
     }
 
@@ -419,6 +420,11 @@ public final class AntiEntropyCore {
     /** Returns whether the initial sync is in progress and has no ready peer to sync from. */
     public boolean lacksReadyPeer() {
         return readiness.lacksReadyPeer();
+    }
+
+    /** Returns whether the initial sync is in progress, from a peer that was ready before it linked. */
+    public boolean joinsRunningCluster() {
+        return readiness.joinsRunningCluster();
     }
 
     /** Returns whether readiness is waiting for unreached peers, as of the latest {@link #advanceInitialSync}. */

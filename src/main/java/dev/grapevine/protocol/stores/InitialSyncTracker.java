@@ -109,6 +109,10 @@ final class InitialSyncTracker {
         return isInProgress() && reference == null;
     }
 
+    boolean joinsRunningCluster() {
+        return isInProgress() && reference != null && Objects.requireNonNull(peers.get(reference)).wasReady;
+    }
+
     boolean isInGracePeriod() {
         return inGracePeriod;
     }
@@ -277,7 +281,7 @@ final class InitialSyncTracker {
             progress.missing.add(awaited + " more of the expected members, which may have the stored state");
         }
         boolean onlyLost = progress.missing.isEmpty() && !searching;
-        if (reference != null && Objects.requireNonNull(peers.get(reference)).wasReady) {
+        if (joinsRunningCluster()) {
             lost.clear();
         }
         lost.values().removeIf(peer -> hasDelivered(peer, progress));
