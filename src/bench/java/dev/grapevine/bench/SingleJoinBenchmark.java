@@ -37,7 +37,7 @@ public final class SingleJoinBenchmark {
             benchmark.startCluster(arguments.number("members", 8), arguments.number("entries", 0));
             benchmark.measure(arguments.number("warmups", 3), arguments.number("joins", 11));
         } finally {
-            benchmark.members.forEach(Grapevine::close);
+            benchmark.members.forEach(member -> member.stop().block(PATIENCE));
         }
     }
 
@@ -77,7 +77,8 @@ public final class SingleJoinBenchmark {
     }
 
     private Times join() {
-        try (Grapevine joiner = newMember()) {
+        Grapevine joiner = newMember();
+        try {
             Mono<Void> listed = Flux.fromIterable(members)
                     .startWith(joiner)
                     .flatMap(member -> member.views().takeUntil(view -> view.size() > members.size()))
@@ -87,6 +88,8 @@ public final class SingleJoinBenchmark {
                     .then(Mono.zip(millisUntil(listed, start), millisUntil(joiner.ready(), start), Times::new))
                     .blockOptional(PATIENCE)
                     .orElseThrow();
+        } finally {
+            joiner.stop().block(PATIENCE);
         }
     }
 
