@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import reactor.core.publisher.Flux;
 
-/** Grapevine with its defaults, but that a property may bound the log of operations, which counts apart from the entries. */
+/** Grapevine with its defaults. */
 final class GrapevineMaps implements Maps {
 
     private final List<Grapevine> nodes = new ArrayList<>();
@@ -20,8 +20,6 @@ final class GrapevineMaps implements Maps {
                 .forEach(member -> nodes.add(Grapevine.builder("bench")
                         .bind(placement.address(member))
                         .seeds(placement.address(0))
-                        .settings(settings ->
-                                settings.withAntiEntropy(any -> any.withLogBytes(Long.getLong("log", any.logBytes()))))
                         .build()
                         .start()
                         .block(Fanout.PATIENCE)));

@@ -13,11 +13,13 @@ import java.util.Set;
  * -Dbench.main=dev.grapevine.bench.MapsBenchmark}, with {@code -Pbench,peers} and {@code MapsPeersBenchmark} beside its peers;
  * {@code -Dbench.args="--members 8 --writes 10000 --warmups 10 --rounds 11 --entries 1000000 --kinds Grapevine"} to change.
  * A system drops out when its puts have taken {@code --seconds} (20) in all. {@code --entries 0} leaves out heap and reads, and
- * {@code --record} names a file for the {@link Recording} of the writes.
+ * {@code --record} names a file for the {@link Recording} of the writes. {@code --baseline} names the jar of another build,
+ * which then takes turns with this one, and {@code --footprint 1} adds the heap per key of a small map.
  */
 public final class MapsBenchmark {
 
     private static final int REST_MILLIS = 200;
+    private static final String BASELINE = "Grapevine, baseline";
 
     private final Map<String, Class<?>> kinds;
     private final Arguments arguments;
@@ -29,6 +31,9 @@ public final class MapsBenchmark {
                 .retainAll(Set.of(arguments
                         .text("kinds", String.join(",", kinds.keySet()))
                         .split(",")));
+        if (!arguments.text("baseline", "").isEmpty()) {
+            kinds.put(BASELINE, GrapevineMaps.class);
+        }
     }
 
     static Map<String, Class<?>> ownKinds() {
@@ -51,6 +56,9 @@ public final class MapsBenchmark {
         System.out.println("| | puts by one, ms: median (range) | updates by all, ms: median (range) |");
         System.out.println("|---|---|---|");
         writes(arguments.number("members", 8), arguments.number("writes", 10_000));
+        if (arguments.number("footprint", 0) > 0) {
+            footprints(arguments.number("members", 8), arguments.number("writes", 10_000));
+        }
         int entries = arguments.number("entries", 1_000_000);
         if (entries == 0) {
             return;
@@ -110,8 +118,19 @@ public final class MapsBenchmark {
         return millis;
     }
 
+    private void footprints(int members, int count) throws IOException {
+        System.out.printf("%n| | heap per key of %,d, B |%n|---|---|%n", count);
+        for (String kind : kinds.keySet()) {
+            try (Host host = host(kind, members, "-Xmx2g")) {
+                host.answer();
+                host.ask("puts 100"); // what a map needs once is not counted
+                System.out.printf("| %s | %s |%n", kind, host.ask("footprint " + count));
+            }
+        }
+    }
+
     private void entries(String kind, int count) throws IOException {
-        try (Host host = host(kind, 2, "-Xmx5g", "-Dlog=0")) {
+        try (Host host = host(kind, 2, "-Xmx5g")) {
             host.answer();
             String[] heap = host.ask("heap " + count).split(" ");
             System.out.printf(
@@ -124,6 +143,10 @@ public final class MapsBenchmark {
         List<String> all = new ArrayList<>(FanoutBenchmark.OPENED);
         all.addAll(arguments.options());
         all.addAll(List.of(options));
-        return new Host(all, MapsHost.class, kinds.get(kind).getName(), FanoutCluster.freePorts(members));
+        return new Host(
+                kind.equals(BASELINE) ? Host.withBaseline(all, arguments.text("baseline", "")) : all,
+                MapsHost.class,
+                kinds.get(kind).getName(),
+                FanoutCluster.freePorts(members));
     }
 }

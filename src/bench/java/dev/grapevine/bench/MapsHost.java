@@ -54,6 +54,7 @@ public final class MapsHost {
                 yield "" + write(List.of(entries(written - count, count)));
             }
             case "updates" -> "" + updates(count);
+            case "footprint" -> "" + footprint(count);
             case "heap" -> heap(count);
             case "hot" -> "" + reads(1);
             case "any" -> "" + reads(count);
@@ -107,6 +108,17 @@ public final class MapsHost {
             }
         }
         return waited;
+    }
+
+    /** Returns the bytes of heap per new key and member, with key and value, after each key has been updated seven times. */
+    private long footprint(int count) throws Exception {
+        long before = usedBytes();
+        written += count;
+        write(List.of(entries(written - count, count)));
+        for (int i = 0; i < 7; i++) {
+            updates(count);
+        }
+        return (usedBytes() - before) / members / count;
     }
 
     /**
