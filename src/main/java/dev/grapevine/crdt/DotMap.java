@@ -142,6 +142,9 @@ public final class DotMap {
     }
 
     private static @Nullable Siblings without(Siblings siblings, List<Dot> superseded) {
+        if (superseded.size() == 1 && siblings instanceof Sibling only) { // hot path: avoids a lambda and a dot
+            return only.contains(superseded.get(0)) ? null : only;
+        }
         Collection<Dot> gone = superseded.size() < 8 ? superseded : new HashSet<>(superseded);
         return siblings.filter(sibling -> !gone.contains(sibling.dot()));
     }

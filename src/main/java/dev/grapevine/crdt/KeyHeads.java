@@ -56,7 +56,9 @@ final class KeyHeads {
             return of(keys, count);
         }
         int at = offset(heads, index);
-        System.arraycopy(heads, at, heads, at + HEAD_BYTES, HEAD_BYTES * (count - 1 - index));
+        if (index < count - 1) {
+            System.arraycopy(heads, at, heads, at + HEAD_BYTES, HEAD_BYTES * (count - 1 - index));
+        }
         LONG.set(heads, at, head(keys[index], heads[0]));
         return heads;
     }
@@ -74,6 +76,9 @@ final class KeyHeads {
         if (key.length - from >= HEAD_BYTES) {
             return (long) LONG.get(key, from);
         }
+        if (key.length >= HEAD_BYTES && from < key.length) {
+            return (long) LONG.get(key, key.length - HEAD_BYTES) << (Byte.SIZE * (from + HEAD_BYTES - key.length));
+        }
         long head = 0;
         for (int i = from; i < from + HEAD_BYTES; i++) {
             head = head << 8 | (i < key.length ? key[i] & 0xff : 0);
@@ -84,7 +89,15 @@ final class KeyHeads {
     /** Compares a key with the common prefix; returns 0 if it starts with the prefix. */
     private static int compareCommon(byte[] heads, byte[] key) {
         int common = heads[0];
-        return Arrays.compareUnsigned(key, 0, Math.min(key.length, common), heads, 1, 1 + common);
+        int shared = Math.min(key.length, common);
+        int at = 0; // prefixes are too short for Arrays.compareUnsigned to pay off
+        while (at + Long.BYTES <= shared && (long) LONG.get(key, at) == (long) LONG.get(heads, 1 + at)) {
+            at += Long.BYTES;
+        }
+        while (at < shared && key[at] == heads[1 + at]) {
+            at++;
+        }
+        return at < shared ? Byte.compareUnsigned(key[at], heads[1 + at]) : shared - common;
     }
 
     /**
@@ -101,7 +114,10 @@ final class KeyHeads {
             return -(order < 0 ? from : Math.max(from, count)) - 1;
         }
         long head = head(key, heads[0]);
-        int low = lowerBound(heads, head, from, count);
+        if (Long.compareUnsigned(headAt(heads, count - 1), head) < 0) { // as for each key of a sorted load
+            return -count - 1;
+        }
+        int low = lowerBound(heads, head, from, count - 1);
         for (; low < count && headAt(heads, low) == head; low++) {
             int byKey = Arrays.compareUnsigned(keys[low], key);
             if (byKey >= 0) {
@@ -116,15 +132,19 @@ final class KeyHeads {
         return lowerBound(heads, head(key, heads[0]), from, to);
     }
 
+    /** Has no branch that depends on the heads, because the processor would mispredict every other one. */
     private static int lowerBound(byte[] heads, long head, int from, int to) {
         int low = from;
-        for (int high = to; low < high; ) {
-            int middle = (low + high) >>> 1;
-            boolean isLess = Long.compareUnsigned(headAt(heads, middle), head) < 0;
-            low = isLess ? middle + 1 : low;
-            high = isLess ? high : middle;
+        for (int left = to - from + 1; left > 1; left -= left >>> 1) {
+            int half = left >>> 1;
+            low += half & lessMask(headAt(heads, low + half - 1), head);
         }
         return low;
+    }
+
+    /** Returns -1 if a head is less than another, and otherwise 0: the borrow of their unsigned subtraction. */
+    private static int lessMask(long head, long other) {
+        return (int) (((~head & other) | (~(head ^ other) & (head - other))) >> 63);
     }
 
     private static long headAt(byte[] heads, int index) {

@@ -79,6 +79,11 @@ public final class Sibling extends Siblings {
     }
 
     @Override
+    public boolean sameDots(Siblings other) {
+        return other instanceof Sibling only && hasDotOf(only);
+    }
+
+    @Override
     long hash() {
         return hash;
     }

@@ -121,7 +121,7 @@ public final class SortedTree<V> {
      */
     public SortedTree<V> withAll(List<TreeChange<V>> changes) {
         TreeEditor<V> editor = edit();
-        changes.forEach(change -> editor.put(change.key(), change.after()));
+        editor.putAll(changes);
         return editor.version();
     }
 

@@ -98,6 +98,46 @@ public final class TreeEditor<V> {
         }
     }
 
+    /** Sets keys to the new values of the changes, in order. */
+    void putAll(List<TreeChange<V>> changes) {
+        for (int next = 0; next < changes.size(); ) {
+            if (changes.size() - next >= TreeNode.MAX_WIDTH && appendLeaf(changes, next)) {
+                next += TreeNode.MAX_WIDTH;
+            } else {
+                put(changes.get(next).key(), changes.get(next++).after());
+            }
+        }
+    }
+
+    /**
+     * Adds the next changes as a full leaf, if they are insertions in key order behind the last entry. That halves the
+     * cost of a sorted load.
+     */
+    private boolean appendLeaf(List<TreeChange<V>> changes, int from) {
+        TreeNode<V> last = seek(ByteArrays.of(changes.get(from).key()));
+        if (root.isLeaf() || !isLastLeaf || path[0] < last.width()) {
+            return false;
+        }
+        byte[][] keys = new byte[TreeNode.MAX_WIDTH][];
+        Object[] values = new Object[keys.length];
+        for (int i = 0; i < keys.length; i++) {
+            V value = changes.get(from + i).after();
+            keys[i] = ByteArrays.of(changes.get(from + i).key());
+            if (value == null || (i > 0 && Arrays.compareUnsigned(keys[i - 1], keys[i]) >= 0)) {
+                return false;
+            }
+            values[i] = value;
+        }
+        TreeNode<V> added = TreeNode.of(owner(), 0, keys, values, measure);
+        TreeNode<V> parent = editPath(1, added.size, added.sum, added.weight, added.earliest);
+        parent.insert(parent.width(), keys[0], added);
+        if (parent.width() > TreeNode.MAX_WIDTH) {
+            repair(1, Long.MAX_VALUE);
+        }
+        leaf = null;
+        return true;
+    }
+
     /**
      * Removes the entries from index {@code from}, inclusive, to {@code to}, exclusive. Subtrees within the range are
      * removed as a whole.

@@ -85,6 +85,15 @@ final class TreeNode<V> {
         return node;
     }
 
+    /** Creates a node that owns the arrays, and computes its aggregates. */
+    static <V> TreeNode<V> of(@Nullable Object owner, int height, byte[][] keys, Object[] items, Measure<V> measure) {
+        TreeNode<V> node = of(owner, height, keys, items);
+        for (int i = 0; i < items.length; i++) {
+            node.add(node.size(i), node.sum(i, measure), node.weight(i, measure), node.due(i, measure));
+        }
+        return node;
+    }
+
     /** Returns the empty leaf. */
     @SuppressWarnings("unchecked") // it holds no value
     static <V> TreeNode<V> empty() {
@@ -198,8 +207,10 @@ final class TreeNode<V> {
         } else if (width == keys.length) {
             reallocate(index == width ? MAX_WIDTH + 1 : width + GROWTH);
         }
-        System.arraycopy(keys, index, keys, index + 1, width - index);
-        System.arraycopy(items, index, items, index + 1, width - index);
+        if (index < width) {
+            System.arraycopy(keys, index, keys, index + 1, width - index);
+            System.arraycopy(items, index, items, index + 1, width - index);
+        }
         keys[index] = key;
         items[index] = item;
         heads = KeyHeads.insert(heads, keys, ++width, index);
@@ -236,11 +247,8 @@ final class TreeNode<V> {
 
     /** Moves the items from an index onwards, with their aggregates, into a new node. */
     TreeNode<V> splitOff(int from, Measure<V> measure) {
-        TreeNode<V> right =
-                of(owner, height, Arrays.copyOfRange(keys, from, width), Arrays.copyOfRange(items, from, width));
-        for (int i = from; i < width; i++) {
-            right.add(size(i), sum(i, measure), weight(i, measure), due(i, measure));
-        }
+        TreeNode<V> right = of(
+                owner, height, Arrays.copyOfRange(keys, from, width), Arrays.copyOfRange(items, from, width), measure);
         resize(from);
         heads = KeyHeads.of(keys, width);
         add(-right.size, -right.sum, -right.weight, Long.MAX_VALUE);

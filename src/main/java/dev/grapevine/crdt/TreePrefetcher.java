@@ -12,8 +12,8 @@ import java.util.List;
  */
 final class TreePrefetcher {
 
-    /** A smaller tree is likely to be in the cache already. */
-    static final int MIN_ENTRIES = 4096;
+    /** In a smaller tree, the additional search costs more than the cache misses that it saves. */
+    static final int MIN_ENTRIES = 100_000;
 
     private static final int MIN_KEYS = 4;
 
@@ -38,7 +38,10 @@ final class TreePrefetcher {
                 nodes.set(i, root);
             }
             for (int height = root.height; height > 0; height--) {
-                loaded += descend(nodes, group, count);
+                for (int i = 0; i < count; i++) {
+                    positions[i] = nodes.get(i).childOf(group[i]);
+                }
+                loaded += descend(nodes, positions, count);
             }
             for (int i = 0; i < count; i++) {
                 positions[i] = nodes.get(i).nearest(group[i]);
@@ -50,11 +53,10 @@ final class TreePrefetcher {
         return loaded;
     }
 
-    /** Replaces each node with its child for the key. */
-    private static <V> long descend(List<TreeNode<V>> nodes, byte[][] keys, int count) {
+    /** Replaces each node with a child. The loops are separate, because only short ones let the processor run ahead. */
+    private static <V> long descend(List<TreeNode<V>> nodes, int[] positions, int count) {
         for (int i = 0; i < count; i++) {
-            TreeNode<V> node = nodes.get(i);
-            nodes.set(i, node.child(node.childOf(keys[i])));
+            nodes.set(i, nodes.get(i).child(positions[i]));
         }
         long loaded = 0;
         for (int i = 0; i < count; i++) {

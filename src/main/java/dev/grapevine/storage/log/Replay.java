@@ -8,7 +8,7 @@ import dev.grapevine.crdt.DotSet;
 import dev.grapevine.crdt.Sibling;
 import dev.grapevine.crdt.Siblings;
 import dev.grapevine.crdt.SortedTree;
-import dev.grapevine.crdt.TreeEditor;
+import dev.grapevine.crdt.TreeChange;
 import dev.grapevine.protocol.frame.AntiEntropyFrame;
 import dev.grapevine.protocol.frame.Operation;
 import dev.grapevine.protocol.step.StoredState;
@@ -25,6 +25,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Replay {
 
+    private static final int BATCH_KEYS = 4096;
+
     private static final class Store {
         final DotMap map;
         long emptiedAt;
@@ -39,8 +41,9 @@ final class Replay {
     }
 
     private final Map<String, Store> stores = new LinkedHashMap<>();
+    private final List<TreeChange<Siblings>> batch = new ArrayList<>();
     private @Nullable String staging;
-    private TreeEditor<Siblings> staged = DotMap.NOTHING.edit();
+    private SortedTree<Siblings> staged = DotMap.NOTHING;
     private long skipped;
     private boolean hasLostRecords;
 
@@ -74,24 +77,33 @@ final class Replay {
 
     void begin(String name, boolean isComplete) {
         Store store = stores.get(name);
+        batch.clear();
         staging = name;
-        staged = (isComplete || store == null ? DotMap.NOTHING : store.map.entries()).edit();
+        staged = isComplete || store == null ? DotMap.NOTHING : store.map.entries();
     }
 
     void entry(Bytes key, @Nullable Siblings siblings) {
         if (staging != null) {
-            staged.put(key, siblings);
+            batch.add(new TreeChange<>(key, null, siblings));
+            if (batch.size() == BATCH_KEYS) {
+                applyBatch();
+            }
         }
     }
 
+    private void applyBatch() {
+        staged = staged.withAll(batch);
+        batch.clear();
+    }
+
     void commit(long rootHash, long emptiedAt, CausalContext context) {
-        SortedTree<Siblings> entries = staged.version();
-        if (staging == null || entries.sum() != rootHash) {
+        applyBatch();
+        if (staging == null || staged.sum() != rootHash) {
             skipped++;
         } else if (context.equals(CausalContext.EMPTY)) {
             stores.remove(staging);
         } else {
-            stores.put(staging, new Store(new DotMap.Snapshot(context, entries), emptiedAt));
+            stores.put(staging, new Store(new DotMap.Snapshot(context, staged), emptiedAt));
         }
         interrupt();
     }
@@ -105,7 +117,8 @@ final class Replay {
     /** Discards an uncommitted state at the end of a file. */
     void interrupt() {
         staging = null;
-        staged = DotMap.NOTHING.edit();
+        staged = DotMap.NOTHING;
+        batch.clear();
     }
 
     /** Returns the number of operations and states that were skipped. */
