@@ -4,6 +4,7 @@ import dev.grapevine.runtime.support.InFlightCalls;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -62,11 +63,17 @@ final class WriteSession extends WriteBatch.Caller {
             InFlightCalls inFlight,
             Predicate<PendingWrite> buffer,
             Supplier<WriteQueue> queue) {
-        return Mono.create(sink -> {
-            WriteSession session = new WriteSession(sink, inFlight, buffer, queue);
-            sink.onCancel(session::cancel);
-            sink.onDispose(stop.subscribe(null, session::onStop));
-            writes.contextWrite(sink.contextView()).subscribe(session.source);
+        return Mono.defer(() -> {
+            AtomicBoolean hasSourceEnded = new AtomicBoolean();
+            Mono<Void> call = Mono.create(sink -> {
+                WriteSession session = new WriteSession(sink, inFlight, buffer, queue);
+                sink.onCancel(session::cancel);
+                writes.doOnTerminate(() -> hasSourceEnded.set(true))
+                        .contextWrite(sink.contextView())
+                        .subscribe(session.source);
+            });
+            // Once the source has ended, its last writes decide the outcome.
+            return Mono.firstWithSignal(stop.onErrorResume(error -> hasSourceEnded.get(), error -> Mono.never()), call);
         });
     }
 
@@ -74,12 +81,6 @@ final class WriteSession extends WriteBatch.Caller {
         isCancelled = true;
         source.cancel();
         batches.forEach(WriteBatch::endIfAbandoned);
-    }
-
-    private void onStop(Throwable error) {
-        if (!source.isDisposed()) { // otherwise the last writes decide
-            fail(error);
-        }
     }
 
     @Override
