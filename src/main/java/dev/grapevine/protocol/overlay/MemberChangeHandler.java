@@ -4,6 +4,7 @@ import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.step.Effect;
 import dev.grapevine.protocol.step.Effects;
 import org.jspecify.annotations.Nullable;
 
@@ -102,8 +103,10 @@ final class MemberChangeHandler {
     void settle(long now, Effects out) {
         view.settle(now, out);
         if (!view.isActive() && present.size() > maxPeers) {
+            out.add(new Effect.ModeChanged(true, present.size(), maxPeers));
             view.enter(now, out);
         } else if (view.isActive() && isFewEnoughForMesh()) {
+            out.add(new Effect.ModeChanged(false, present.size(), maxPeers));
             view.leave(out);
             for (Member member : present.all()) {
                 if (!links.isLinked(member.origin())) {

@@ -87,6 +87,13 @@ public sealed interface Effect {
     }
 
     /**
+     * The node switched between a full mesh and partial-view mode.
+     *
+     * @param peers the number of other members
+     */
+    record ModeChanged(boolean isPartial, int peers, int maxPeers) implements OfMembership {}
+
+    /**
      * What is known about the members that are not present has changed.
      *
      * @param voters how many of them the present members must outnumber to be a majority

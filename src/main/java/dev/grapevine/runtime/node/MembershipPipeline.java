@@ -52,6 +52,8 @@ final class MembershipPipeline {
             log.joinChanged(changed);
             views.joinChanged(changed.state());
             observer.joinChanged(changed.state());
+        } else if (effect instanceof Effect.ModeChanged changed) {
+            log.modeChanged(changed);
         } else if (effect instanceof Effect.HealthChanged changed) {
             log.healthChanged(changed.health());
             views.healthChanged(changed.health());

@@ -80,6 +80,10 @@ public final class NodeBinder {
         status.becomeBound(resources, () -> self.describe(origin, endpoint.address()));
         Member described = self.member();
         node.log().named(config.cluster(), described);
+        node.log()
+                .checkLimits(
+                        config.settings().overlay().maxPeers(),
+                        transport.limits().maxConnections());
         node.handshake().identify(described, links);
         node.storage().restore(node.commands());
         node.handles().maps().forEach(map -> node.commands()

@@ -124,6 +124,32 @@ final class NodeLog {
         }
     }
 
+    void modeChanged(Effect.ModeChanged change) {
+        if (change.isPartial()) {
+            log.info(
+                    "{}: switched to partial-view mode, because {} other members exceed maxPeers of {}. To keep a full"
+                            + " mesh and its guarantees, raise maxPeers (grapevine.max-peers) on all members",
+                    node,
+                    change.peers(),
+                    change.maxPeers());
+        } else {
+            log.info("{}: returned to a full mesh with {} other members", node, change.peers());
+        }
+    }
+
+    /** Equal limits conflict too: a full mesh would refuse the member whose arrival starts partial-view mode. */
+    void checkLimits(int maxPeers, int maxConnections) {
+        if (maxPeers >= maxConnections) {
+            log.warn(
+                    "{}: maxPeers is {}, but maxConnections is only {}, so a growing full mesh runs out of connections"
+                            + " before it switches to partial-view mode. Set maxConnections"
+                            + " (grapevine.links.max-connections) above maxPeers (grapevine.max-peers)",
+                    node,
+                    maxPeers,
+                    maxConnections);
+        }
+    }
+
     /** Logs what differs from the previous health. Isolation is logged with the join state. */
     void healthChanged(NodeHealth changed) {
         if (!ids(changed).equals(ids(health))) {
