@@ -5,6 +5,7 @@ import dev.grapevine.spring.GrapevineAutoConfiguration;
 import dev.grapevine.spring.GrapevineJson;
 import dev.grapevine.spring.GrapevineLifecycle;
 import dev.grapevine.spring.support.OnEnabled;
+import dev.grapevine.spring.support.Waiter;
 import java.time.Duration;
 import java.util.Objects;
 import org.springframework.beans.factory.ObjectProvider;
@@ -73,11 +74,12 @@ public class GrapevineStreamsAutoConfiguration {
     /** Delays readiness, or a deploy could stop the last instance from which this one can copy its buffers. */
     @Bean
     @Order(Ordered.HIGHEST_PRECEDENCE + 1)
-    ApplicationRunner grapevineStreamsReadiness(BrowserStreams streams, @Qualifier(THREADS) Scheduler threads) {
+    ApplicationRunner grapevineStreamsReadiness(
+            BrowserStreams streams, @Qualifier(THREADS) Scheduler threads, ObjectProvider<Waiter> waiter) {
         return arguments -> {
             Mono<Void> ready = streams.ready();
             if (Objects.nonNull(ready)) { // the bean may be a mock
-                ready.take(MAX_READINESS_DELAY, threads).block();
+                waiter.getIfAvailable(() -> Mono::block).await(ready.take(MAX_READINESS_DELAY, threads));
             }
         };
     }

@@ -12,6 +12,7 @@ import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.shared.Events;
 import dev.grapevine.shared.Events.Said;
 import dev.grapevine.simulation.SimulatedCluster;
+import dev.grapevine.spring.web.BrowserStreams;
 import dev.grapevine.test.GrapevineCluster;
 import dev.grapevine.topic.Message;
 import java.time.Duration;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
@@ -61,6 +63,11 @@ class SimulatedApplicationTest {
         assertThat(grapevine).isSameAs(cluster.node(0));
         assertThat(grapevine.currentState()).isEqualTo(JoinState.JOINED);
         assertThat(cluster.node(2).members()).hasSize(3);
+    }
+
+    @Test
+    void theStartAdvancesVirtualTimeUntilTheBrowserStreamsAreReady() {
+        assertThat(application.getBean(App.class).wereStreamsReady).isTrue();
     }
 
     @Test
@@ -131,9 +138,16 @@ class SimulatedApplicationTest {
     static class App {
 
         private final Seen seen;
+        private boolean wereStreamsReady;
 
         App(Seen seen) {
             this.seen = seen;
+        }
+
+        @EventListener
+        void onReady(ApplicationReadyEvent event) {
+            BrowserStreams streams = event.getApplicationContext().getBean(BrowserStreams.class);
+            wereStreamsReady = streams.ready().toFuture().isDone();
         }
 
         @EventListener
