@@ -14,6 +14,7 @@ import dev.grapevine.simulation.CallHistory.Task;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -32,6 +33,7 @@ final class JobChecker {
 
     private final CallHistory history;
     private final List<String> violations = new ArrayList<>();
+    private final Map<Life, Occupancy> occupancies = new IdentityHashMap<>();
 
     private JobChecker(CallHistory history) {
         this.history = history;
@@ -158,21 +160,15 @@ final class JobChecker {
     }
 
     /** The longest part of a period in which a worker had a free slot. */
-    private static long longestIdle(Life worker, long from, long to) {
+    private long longestIdle(Life worker, long from, long to) {
         if (to - from <= MAX_IDLE) {
             return 0;
         }
         long longest = 0;
         long since = from;
+        Occupancy occupancy = occupancies.computeIfAbsent(worker, Occupancy::new);
         for (long time = from; time < to; time += TICK) {
-            long now = time;
-            boolean filled = worker.jobRuns.stream()
-                    .anyMatch(
-                            run -> run.start <= now && run.start > now - TICK && run.concurrent >= worker.concurrency);
-            long running = worker.jobRuns.stream()
-                    .filter(run -> run.start <= now && run.end > now)
-                    .count();
-            since = filled || running >= worker.concurrency ? time : since;
+            since = occupancy.isFull(time) ? time : since;
             longest = Math.max(longest, time - since);
         }
         return longest;
@@ -200,6 +196,50 @@ final class JobChecker {
     private void require(boolean holds, String otherwise, Task job) {
         if (!holds) {
             violations.add("A job " + otherwise + ": " + job);
+        }
+    }
+
+    /** The runs of a worker as sorted times, because a flood asks for its slots millions of times. */
+    private static final class Occupancy {
+
+        private final int slots;
+        private final long[] starts;
+        private final long[] ends;
+
+        /** The starts that took the last slot. */
+        private final long[] fills;
+
+        Occupancy(Life worker) {
+            this.slots = worker.concurrency;
+            this.starts =
+                    worker.jobRuns.stream().mapToLong(run -> run.start).sorted().toArray();
+            this.ends =
+                    worker.jobRuns.stream().mapToLong(run -> run.end).sorted().toArray();
+            this.fills = worker.jobRuns.stream()
+                    .filter(run -> run.concurrent >= slots)
+                    .mapToLong(run -> run.start)
+                    .sorted()
+                    .toArray();
+        }
+
+        /** Whether all slots are taken at a time, or were in the tick before it. */
+        boolean isFull(long time) {
+            return countUpTo(fills, time) > countUpTo(fills, time - TICK)
+                    || countUpTo(starts, time) - countUpTo(ends, time) >= slots;
+        }
+
+        private static int countUpTo(long[] sorted, long time) {
+            int low = 0;
+            int high = sorted.length;
+            while (low < high) {
+                int middle = (low + high) >>> 1;
+                if (sorted[middle] <= time) {
+                    low = middle + 1;
+                } else {
+                    high = middle;
+                }
+            }
+            return low;
         }
     }
 }
