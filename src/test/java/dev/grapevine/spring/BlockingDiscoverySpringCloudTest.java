@@ -149,7 +149,9 @@ class BlockingDiscoverySpringCloudTest {
         lookup.dispose();
 
         assertThat(interrupted.await(SOON.toSeconds(), TimeUnit.SECONDS)).isTrue();
-        caller.join();
+        Disposable next = adapter.getInstances("shop").subscribe();
+        assertThat(callers.take()).as("the only thread has finished the first lookup").isSameAs(caller);
+        next.dispose();
         assertThat(output).doesNotContain("lookup aborted");
     }
 

@@ -3,13 +3,14 @@ package dev.grapevine.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import java.util.concurrent.CompletableFuture;
+import dev.grapevine.Await;
 import dev.grapevine.observe.NodeState;
 import java.net.BindException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -103,14 +104,19 @@ class GrapevineLifecycleTest {
                 .isFalse();
     }
 
-    /** In real time, because the limit of {@code block} ignores virtual time. */
+    /** The limit of {@code block} ignores virtual time, but a wait with any limit shows as {@code TIMED_WAITING}. */
     @Test
-    @Tag("full")
-    void aLoadMayTakeLongerThanTheOtherStepsOfTheStart() {
+    void aLoadMayTakeLongerThanTheOtherStepsOfTheStart() throws InterruptedException {
         FakeGrapevine grapevine = new FakeGrapevine();
-        grapevine.onBind = Mono.delay(Duration.ofSeconds(31)).then();
+        CompletableFuture<Void> load = new CompletableFuture<>();
+        grapevine.onBind = Mono.fromFuture(load);
+        Thread starting = new Thread(GrapevineLifecycle.transport(grapevine)::start);
+        starting.setDaemon(true);
 
-        GrapevineLifecycle.transport(grapevine).start();
+        starting.start();
+        Await.until("the start waits without a limit", () -> starting.getState() == Thread.State.WAITING);
+        load.complete(null);
+        starting.join();
 
         assertThat(grapevine.state()).isEqualTo(NodeState.BOUND);
     }
