@@ -14,7 +14,6 @@ import dev.grapevine.simulation.CallHistory.Task;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -33,7 +32,7 @@ final class JobChecker {
 
     private final CallHistory history;
     private final List<String> violations = new ArrayList<>();
-    private final Map<Life, Occupancy> occupancies = new IdentityHashMap<>();
+    private final Map<Life, Occupancy> occupancies = new HashMap<>();
 
     private JobChecker(CallHistory history) {
         this.history = history;

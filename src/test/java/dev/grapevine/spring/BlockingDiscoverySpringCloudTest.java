@@ -150,7 +150,9 @@ class BlockingDiscoverySpringCloudTest {
 
         assertThat(interrupted.await(SOON.toSeconds(), TimeUnit.SECONDS)).isTrue();
         Disposable next = adapter.getInstances("shop").subscribe();
-        assertThat(callers.take()).as("the only thread has finished the first lookup").isSameAs(caller);
+        assertThat(callers.take())
+                .as("the only thread has finished the first lookup")
+                .isSameAs(caller);
         next.dispose();
         assertThat(output).doesNotContain("lookup aborted");
     }

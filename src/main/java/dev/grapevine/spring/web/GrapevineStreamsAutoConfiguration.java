@@ -79,7 +79,7 @@ public class GrapevineStreamsAutoConfiguration {
         return arguments -> {
             Mono<Void> ready = streams.ready();
             if (Objects.nonNull(ready)) { // the bean may be a mock
-                waiter.getIfAvailable(() -> Mono::block).await(ready.take(MAX_READINESS_DELAY, threads));
+                waiter.getIfAvailable(() -> Mono::blockOptional).await(ready.take(MAX_READINESS_DELAY, threads));
             }
         };
     }
