@@ -55,6 +55,9 @@ final class StateFetcher {
 
     private long stagedBytes;
 
+    /** The entries of the latest full state transfer so far. They are readable only after its merge. */
+    private int stagedEntries;
+
     StateFetcher(
             String name,
             AntiEntropySettings settings,
@@ -71,6 +74,11 @@ final class StateFetcher {
     /** Returns whether a state is being fetched or merged. */
     boolean isActive() {
         return transfer != null || comparison != null || replica.isMerging();
+    }
+
+    /** Returns the number of entries that have arrived, whether readable or still staged. */
+    int receivedEntries() {
+        return Math.max(replica.map().entries().size(), transfer != null || replica.isMerging() ? stagedEntries : 0);
     }
 
     /**
@@ -112,6 +120,7 @@ final class StateFetcher {
         end();
         IncomingTransfer begun = new IncomingTransfer(peer, session, now);
         transfer = begun;
+        stagedEntries = 0;
         share = window.acquire();
         ask(begun, now, out);
     }
@@ -179,7 +188,9 @@ final class StateFetcher {
             refuse(from, out);
             return;
         }
-        switch (current.accept(chunk, map.entries(), now)) {
+        IncomingTransfer.Progress progress = current.accept(chunk, map.entries(), now);
+        stagedEntries = current.state().entries().size();
+        switch (progress) {
             case DUPLICATE -> out.note(ProtocolEvent.DUPLICATE_OPERATION);
             case BROKEN -> beginWhole(from, random.nextLong(), now, out);
             case EARLY -> {}

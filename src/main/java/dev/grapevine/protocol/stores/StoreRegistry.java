@@ -458,7 +458,7 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
     @Override
     public long entries(String name) {
         Store store = byName.get(name);
-        return store == null ? 0 : store.replica.map().entries().size();
+        return store == null ? 0 : store.sync.receivedEntries();
     }
 
     /** Returns the list of stores that is sent to a newly linked peer. */
@@ -466,7 +466,7 @@ final class StoreRegistry implements InitialSyncTracker.LocalState {
         List<StoreList.Held> held = new ArrayList<>();
         byName.forEach((name, store) -> {
             if (!store.replica.map().context().isEmpty() && held.size() < StoreList.MAX_STORES) {
-                held.add(new StoreList.Held(name, entries(name)));
+                held.add(new StoreList.Held(name, store.replica.map().entries().size()));
             }
         });
         return new StoreList(ready, held, refused, behind);

@@ -144,6 +144,11 @@ final class StoreSync {
         }
     }
 
+    /** Returns the number of entries that have arrived, including those of an unfinished state transfer. */
+    int receivedEntries() {
+        return fetch.receivedEntries();
+    }
+
     /** Returns the contexts that the linked peers have reported. */
     PeerContexts peers() {
         return peers;
