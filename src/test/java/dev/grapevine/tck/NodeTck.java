@@ -11,17 +11,11 @@ public abstract class NodeTck<T> extends StreamTck<T> {
 
     static final Duration PATIENCE = Duration.ofSeconds(30);
 
-    /** The kit leaves subscribers without demand behind, and a stop would wait for them. */
-    private static final Duration DRAIN_TIMEOUT = Duration.ofMillis(100);
-
     private final List<Grapevine> nodes = new ArrayList<>();
 
     /** A node that runs. */
     final Grapevine node() {
-        Grapevine node = Grapevine.builder("tck")
-                .bind("127.0.0.1:0")
-                .drainTimeout(DRAIN_TIMEOUT)
-                .build();
+        Grapevine node = Grapevine.builder("tck").bind("127.0.0.1:0").build();
         nodes.add(node);
         return node.start().block(PATIENCE);
     }
