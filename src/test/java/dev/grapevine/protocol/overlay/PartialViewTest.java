@@ -188,7 +188,8 @@ class PartialViewTest {
         assertThat(core.isPartial()).isFalse();
         List<Effect> effects = changed(member(17), MemberStatus.ALIVE);
         assertThat(core.isPartial()).isTrue();
-        assertThat(effects).hasSize(1).allMatch(effect -> {
+        assertThat(effects).hasSize(2).startsWith(new Effect.ModeChanged(true, 17, 16));
+        assertThat(effects.get(1)).matches(effect -> {
             return effect.equals(dial(member(17)))
                     || effect instanceof Effect.Send send && send.frame() instanceof Join;
         });
