@@ -615,8 +615,6 @@
         <configuration>
           <skipTests>${grapevine.tests.skip}</skipTests>
           <trimStackTrace>false</trimStackTrace>
-          <!-- Two JVMs, because many tests wait for timeouts or child processes. -->
-          <forkCount>2</forkCount>
           <argLine>@{jacoco.agent} ${test.jvm}</argLine>
           <excludedGroups>${grapevine.excluded-tags}</excludedGroups>
           <systemPropertyVariables>
@@ -638,8 +636,10 @@
         </configuration>
         <executions>
           <execution>
+            <!-- Two JVMs, because many tests wait for child processes. -->
             <id>default-test</id>
             <configuration>
+              <forkCount>2</forkCount>
               <excludes>
                 <exclude>**/*BlockHoundTest.java</exclude>
                 <exclude>**/*BareClasspathTest.java</exclude>
@@ -804,13 +804,14 @@
             </configuration>
           </execution>
           <execution>
-            <!-- Vert.x's own suites, with Grapevine as their cluster manager. -->
+            <!-- Vert.x's own suites, with Grapevine as their cluster manager. They mostly wait, so two JVMs run them. -->
             <id>vertx-suites</id>
             <phase>integration-test</phase>
             <goals><goal>test</goal></goals>
             <configuration>
               <skipTests>${grapevine.vertx-suites.skip}</skipTests>
               <argLine>${test.jvm}</argLine>
+              <forkCount>2</forkCount>
               <failIfNoTests>true</failIfNoTests>
               <includes>**/*VertxSuite.java</includes>
               <classpathDependencyExcludes>
