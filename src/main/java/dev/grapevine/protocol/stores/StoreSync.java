@@ -209,8 +209,8 @@ final class StoreSync {
     private void trimLog(List<Origin> links, Time now, Effects out) {
         long unchanged = now.nanos() - changedAt;
         trimmer.tick(links, unchanged, now);
-        // While writes are in flight, the answers would repeat them. The rounds bring reports then.
-        if (unchanged >= settleNanos && asked == null && !fetch.isActive()) {
+        // While writes are in flight, requests would queue behind them and answers repeat them. Rounds report then.
+        if (unchanged >= settings.syncInterval().toNanos() && asked == null && !fetch.isActive()) {
             trimmer.takeDuePeers(now).forEach(peer -> requestDigest(peer, out));
         }
     }

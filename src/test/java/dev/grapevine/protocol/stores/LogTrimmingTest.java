@@ -50,7 +50,7 @@ class LogTrimmingTest {
     void everyLogIsTrimmedSoonAfterAllPeersHaveItsOperationsAndNoneIsSentTwice(int members) {
         CoreNetwork network = linked(members);
         write(network, 0, 100);
-        network.run(2_000);
+        network.run(4_000);
 
         assertThat(trimmed(network)).containsOnly(true);
         assertThat(network.areEqual()).isTrue();
