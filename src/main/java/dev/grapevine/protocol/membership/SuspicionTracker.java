@@ -148,7 +148,9 @@ final class SuspicionTracker {
 
     /** Handles a remote verdict that a present member is dead: verifies, defers or accepts it. */
     void condemn(MemberRecord record, MemberRumor.Dead claim, Step step) {
-        boolean doubtful = hadNoTimeToRefute(record, step.now()) || isAcrossPartition(claim.accuser(), step.now());
+        boolean doubtful = isDeferred(record, step.now())
+                || hadNoTimeToRefute(record, step.now())
+                || isAcrossPartition(claim.accuser(), step.now());
         if (isDirectlyReachable(record)) {
             if (record.condemn(claim.incarnation(), claim.accuser())) {
                 if (!prober.probeSoon(record.origin, step.now())) {
@@ -164,6 +166,11 @@ final class SuspicionTracker {
             view.markDead(record, claim.incarnation(), claim.accuser(), step);
             sender.spread(claim);
         }
+    }
+
+    /** Returns whether an earlier verdict still awaits a refutation, even if the reason to doubt it has since passed. */
+    private static boolean isDeferred(MemberRecord record, long now) {
+        return record.verdict() != null && record.suspicion != null && !record.suspicion.mayEnd(now);
     }
 
     /**

@@ -140,6 +140,19 @@ class FewLinksSwimTest {
     }
 
     @Test
+    void aDeferredVerdictStaysDeferredWhenTheNodeReturnsToAFullMesh() {
+        SwimScript script = watching(two, three);
+        script.gossip(two, alive(four, 0), alive(five, 0));
+        script.quiet();
+        assertThat(script.gossip(two, dead(five, 0, four))).contains(changed(five, MemberStatus.SUSPECT));
+
+        script.core.watchNeighbours(false);
+
+        assertThat(script.gossip(three, dead(five, 0, four))).doesNotContain(changed(five, MemberStatus.DEAD));
+        assertThat(script.run(4_100, two, three)).contains(changed(five, MemberStatus.DEAD));
+    }
+
+    @Test
     void aDeathIsBelievedAtOnceIfTheMemberHadTimeToRefute() {
         SwimScript script = watching(two, three);
         script.gossip(two, alive(four, 0));
