@@ -43,13 +43,6 @@ final class CounterRanges {
         return run == 0 && ahead == 0;
     }
 
-    /** Adds a counter if it follows the run and there is no gap, as for nearly every operation of a frame. */
-    boolean extendRun(long counter) {
-        boolean follows = beyond == null && counter == run + 1;
-        run += follows ? 1 : 0;
-        return follows;
-    }
-
     boolean add(long counter) {
         if (contains(counter)) {
             return false;

@@ -133,15 +133,14 @@ public final class DotSet {
 
     /** Adds a dot; returns false if it was already present. */
     public boolean add(Dot dot) {
-        CounterRanges spans = origins.get(dot.origin());
-        if (spans != null && spans.extendRun(dot.counter())) {
-            return true;
-        }
-        if (contains(dot)) {
+        if (hasPruned(dot.origin())) {
             return false;
         }
-        add(new DotRange(dot.origin(), dot.counter(), dot.counter()));
-        return true;
+        CounterRanges spans = origins.computeIfAbsent(dot.origin(), origin -> new CounterRanges());
+        long before = spans.ahead();
+        boolean isNew = spans.add(dot.counter());
+        ahead += spans.ahead() - before;
+        return isNew;
     }
 
     /**
