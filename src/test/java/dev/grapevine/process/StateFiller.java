@@ -56,11 +56,8 @@ final class StateFiller {
                                 List.of(node.self().address().toString())))
                 : List.of(node);
         long before = usedHeap();
-        try {
-            Flux.range(0, Integer.MAX_VALUE).flatMap(writer(shape, node), 256).blockLast();
-        } catch (StateFullException expected) {
-            settle(shape, nodes);
-        }
+        writeUntil(StateFullException.class, writer(shape, node));
+        settle(shape, nodes);
         long stores = node.storeStats().stream().mapToLong(StoreStats::bytes).sum();
         Await.until("the size is reported", () -> estimate.get() > stores);
         System.out.println("RESULT " + estimate.get() * nodes.size() + " " + (usedHeap() - before) + " "
@@ -97,6 +94,13 @@ final class StateFiller {
         return node;
     }
 
+    /** Handles the refusal per write, because {@code flatMap} combines concurrent errors into a composite one. */
+    private static void writeUntil(Class<? extends Throwable> refusal, Function<Integer, Mono<?>> writer) {
+        Flux.range(0, Integer.MAX_VALUE)
+                .flatMap(i -> writer.apply(i).then(Mono.<Boolean>empty()).onErrorReturn(refusal, true), 256)
+                .blockFirst();
+    }
+
     private static Function<Integer, Mono<?>> writer(Shape shape, Grapevine node) {
         return switch (shape) {
             case TINY_ENTRIES, TWO_MEMBERS -> entries(node, 1);
@@ -117,10 +121,7 @@ final class StateFiller {
             case MANY_COUNTERS -> i -> node.counter("data" + i).add(1);
             case JOBS_AND_ENTRIES -> {
                 WorkQueue<String> queue = node.queue("jobs", Codecs.utf8());
-                Flux.range(0, Integer.MAX_VALUE)
-                        .flatMap(i -> queue.enqueue("job"), 256)
-                        .onErrorComplete(BacklogFullException.class)
-                        .blockLast();
+                writeUntil(BacklogFullException.class, i -> queue.enqueue("job"));
                 yield entries(node, 100);
             }
         };
