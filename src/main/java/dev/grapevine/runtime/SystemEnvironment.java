@@ -17,14 +17,13 @@ public final class SystemEnvironment {
     /**
      * Creates the environment of a production node.
      *
-     * @param threadPrefix the prefix of the thread names; the threads are daemons, started on demand, and limited to 16
-     *     per scheduler
+     * @param threadPrefix the prefix of the thread names; the threads are daemons, started on demand, and limited in number
      * @return a new environment, whose threads are disposed by the node's {@code stop()}
      */
     public static Environment create(String threadPrefix) {
         return new Environment(
                 new UserThreads(threadPrefix + "-delivery", System::nanoTime),
-                new UserThreads(threadPrefix + "-answers", System::nanoTime),
+                new UserThreads(threadPrefix + "-answers", UserThreads.MAX_ANSWER_THREADS, System::nanoTime),
                 new UserThreads(threadPrefix + "-lifecycle", System::nanoTime),
                 System::nanoTime,
                 System::currentTimeMillis,

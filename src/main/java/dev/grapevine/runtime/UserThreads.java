@@ -23,6 +23,12 @@ public final class UserThreads implements Scheduler {
     /** The default maximum number of threads per scheduler. */
     public static final int MAX_THREADS = 16;
 
+    /**
+     * The maximum number of threads that complete writes. A continuation that blocks on another write needs a further
+     * thread, so this is well above the default concurrency of {@code flatMap}.
+     */
+    public static final int MAX_ANSWER_THREADS = 1_024;
+
     private static final Duration KEEP_ALIVE = Duration.ofSeconds(10);
 
     private final String name;

@@ -32,6 +32,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.publisher.MonoSink;
 import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Scheduler;
+import reactor.core.scheduler.Schedulers;
 
 /**
  * The gate for the node's publish calls and writes. It rejects calls that exceed a limit or arrive after the node has
@@ -52,6 +53,8 @@ public final class Ingress implements PublishIngress, WriteIngress {
     private final CommandQueue commands;
     private final NodeSettings settings;
     private final Environment environment;
+    private final TaskDispatcher answers;
+    private final Scheduler answerScheduler;
     private final WriteBarrier barrier;
     private final InFlightCalls normalCalls;
     private final InFlightCalls criticalCalls;
@@ -104,13 +107,14 @@ public final class Ingress implements PublishIngress, WriteIngress {
         this.commands = commands;
         this.settings = settings;
         this.environment = environment;
+        this.answers = new TaskDispatcher(environment.answers(), UserThreads.MAX_ANSWER_THREADS);
+        this.answerScheduler = Schedulers.fromExecutor(answers);
     }
 
     /** Opens the gate once the node is bound. Runs on the event loop, so no call can overtake the buffered writes. */
     public void open(AdmissionController admission) {
-        PublishCompleter completer = new PublishCompleter(environment.answers());
+        PublishCompleter completer = new PublishCompleter(answers);
         admission.connect(commands, completer);
-        TaskDispatcher answers = new TaskDispatcher(environment.answers(), UserThreads.MAX_THREADS);
         WriteQueue writes = new WriteQueue(commands, admission, barrier, answers);
         Stages opened = new Stages(admission, new PublishQueue(admission, completer, stopping), writes);
         List<PendingWrite> buffered;
@@ -358,8 +362,8 @@ public final class Ingress implements PublishIngress, WriteIngress {
     }
 
     private Mono<Void> onAnswerThread(Mono<Void> call) {
-        // The schedulers reject tasks once the node has stopped.
-        return call.publishOn(environment.answers())
+        // The event loop rejects tasks once the node has stopped.
+        return call.publishOn(answerScheduler)
                 .onErrorMap(
                         error -> closed && error instanceof RejectedExecutionException,
                         error -> StoppedErrors.create());

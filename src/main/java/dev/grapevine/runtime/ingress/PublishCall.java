@@ -23,9 +23,6 @@ final class PublishCall extends Waiter {
     /** The waiting caller, or null if the message was accepted on the fast path and its call has completed. */
     final @Nullable MonoSink<Void> caller;
 
-    /** The reason why the message was not published, or null. Set before the call is queued for completion. */
-    @Nullable String refusal;
-
     private final PublishFlow flow;
     private final AtomicBoolean claimed = new AtomicBoolean();
     private final AtomicReference<@Nullable AtomicInteger> blockers = new AtomicReference<>();

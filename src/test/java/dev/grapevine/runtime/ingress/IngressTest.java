@@ -286,7 +286,7 @@ class IngressTest {
         counted.publish("t", Priority.NORMAL, PAYLOAD, false).subscribe();
         StepVerifier.create(counted.publish("t", Priority.NORMAL, PAYLOAD, false))
                 .verifyErrorMessage("In-flight limit of 2 publish calls exceeded; wait for earlier calls to complete");
-        answers.forEach(Runnable::run);
+        List.copyOf(answers).forEach(Runnable::run);
         counted.publish("t", Priority.NORMAL, PAYLOAD, false).subscribe();
         assertThat(accepted).hasSize(3);
     }

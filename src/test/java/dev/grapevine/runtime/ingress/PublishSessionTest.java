@@ -6,6 +6,7 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.protocol.frame.StreamName;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.runtime.support.CommandQueue;
+import dev.grapevine.runtime.support.TaskDispatcher;
 import dev.grapevine.topic.Priority;
 import java.util.ArrayList;
 import java.util.List;
@@ -58,7 +59,7 @@ class PublishSessionTest {
     }
 
     private static AdmissionController connected(AdmissionController controller, CommandQueue core) {
-        controller.connect(core, new PublishCompleter(Schedulers.immediate()));
+        controller.connect(core, new PublishCompleter(new TaskDispatcher(Schedulers.immediate(), 1)));
         return controller;
     }
 
