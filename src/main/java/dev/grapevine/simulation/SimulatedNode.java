@@ -36,10 +36,11 @@ final class SimulatedNode extends SimulatedMember {
         int alterations = disk.alterations();
         Grapevine started = builder().seeds(seeds).build();
         grapevine = started;
-        started.start()
-                .subscribe(
-                        joined -> alterationsBeforeStoredEpoch = alterations,
-                        context().network()::broken);
+        started.start().subscribe(joined -> alterationsBeforeStoredEpoch = alterations, error -> {
+            if (isRunning() && grapevine == started) { // otherwise a stop has overtaken the start
+                context().network().broken(error);
+            }
+        });
         return started;
     }
 

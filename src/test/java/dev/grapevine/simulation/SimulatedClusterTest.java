@@ -105,6 +105,14 @@ class SimulatedClusterTest {
     }
 
     @Test
+    void aMemberCanBeStoppedWhileItStarts() {
+        SimulatedCluster cluster = SimulatedCluster.builder().members(3).seed(6).start();
+        cluster.stop(1);
+        cluster.awaitMembership(SOON);
+        assertThat(cluster.node(0).members()).hasSize(2);
+    }
+
+    @Test
     void labelsChangedAtRunTimeAreAnUpdateForEverybodyAndSurviveLoss() {
         SimulatedCluster cluster = SimulatedCluster.builder().members(5).seed(8).start();
         cluster.node(1).updateMetadata(Map.of("early", "yes")).subscribe();
