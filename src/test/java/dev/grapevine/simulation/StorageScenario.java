@@ -226,6 +226,10 @@ final class StorageScenario {
         }
         cluster.runUntil(workload::allBound, DEADLINE);
         cluster.awaitMembership(DEADLINE);
+        // A confirmed write may still wait for members, and would change the state after the comparison.
+        if (!cluster.runUntil(workload::allWritesEnded, DEADLINE)) {
+            throw cluster.failure("a write has not ended");
+        }
         Duration end = cluster.time().plus(DEADLINE);
         for (String difference = difference(); difference != null; difference = difference()) {
             if (cluster.time().compareTo(end) > 0) {

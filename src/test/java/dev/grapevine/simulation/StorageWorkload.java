@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -36,6 +37,7 @@ final class StorageWorkload {
         final OpenStores stores;
         boolean bound;
         boolean hadDiskFault;
+        int writesInFlight;
 
         Run(int member) {
             this.member = member;
@@ -119,7 +121,8 @@ final class StorageWorkload {
         Mono<Void> write = confirmed
                 ? entry.write(writer.stores, step, Replicas.to(runs.length))
                 : entry.write(writer.stores, step);
-        write.subscribe(null, error -> failed(writer, error), () -> {
+        writer.writesInFlight++;
+        write.doOnTerminate(() -> writer.writesInFlight--).subscribe(null, error -> failed(writer, error), () -> {
             completed++;
             holders.forEach(holder -> completedAt(holder, entry, step));
         });
@@ -158,6 +161,10 @@ final class StorageWorkload {
                         .filter(tick -> run.isAlive())
                         .flatMap(tick -> map.put("key", value)))
                 .subscribe(null, error -> failed(run, error));
+    }
+
+    boolean allWritesEnded() {
+        return Stream.of(runs).allMatch(run -> run.writesInFlight == 0);
     }
 
     boolean allBound() {
