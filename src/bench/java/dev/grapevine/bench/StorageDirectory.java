@@ -4,6 +4,7 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
@@ -37,6 +38,8 @@ record StorageDirectory(Path path) implements AutoCloseable {
         for (Path file : tree()) {
             try (FileChannel channel = FileChannel.open(file)) {
                 channel.force(true);
+            } catch (NoSuchFileException compacted) {
+                // nothing is left to write back
             }
         }
     }
