@@ -46,6 +46,38 @@ class BlockingContinuationTest extends LoopbackNodes {
     }
 
     @Test
+    void continuationsOfUpdatesCanBlockOnUpdatesOfTheSameMap() {
+        assertAllComplete(key -> orders.update(key, old -> "v")
+                .doOnSuccess(value -> orders.update("count", old -> old == null ? "x" : old + "x")
+                        .block(PATIENCE))
+                .doOnSuccess(value -> audit(key))
+                .then());
+        assertThat(orders.get("count")).hasSize(CALLS);
+    }
+
+    @Test
+    void aStopFailsAllPendingUpdatesEvenIfTheirContinuationsBlockOnUpdates() {
+        int pending = 2_000;
+        CountDownLatch stopped = new CountDownLatch(1);
+        Mono<String> first = orders.update("k", old -> Await.opened(stopped) ? "v" : "interrupted");
+        Mono<Boolean> fails =
+                orders.update("k", old -> "v").thenReturn(false).onErrorReturn(IllegalStateException.class, true);
+        Flux<Boolean> failures = Flux.range(0, pending)
+                .flatMap(
+                        i -> fails.map(failed ->
+                                failed && fails.blockOptional(PATIENCE).orElseThrow()),
+                        pending);
+        first.onErrorComplete().subscribe();
+
+        StepVerifier.create(failures.filter(failed -> failed))
+                .then(() -> node.stop().block(PATIENCE))
+                .then(stopped::countDown)
+                .expectNextCount(pending)
+                .expectComplete()
+                .verify(PATIENCE);
+    }
+
+    @Test
     void sourcesOfPutAllCanBlockOnWrites() {
         int last = 1_100; // beyond the first request, so that an answer thread asks for it
         assertAllComplete(key -> orders.putAll(Flux.range(0, last + 1).map(i -> {
