@@ -17,11 +17,12 @@ import java.util.function.Predicate;
  * Coordinates a graceful leave that hands over the data that only this node holds.
  *
  * <ol>
- *   <li>If the node holds such data and has no link yet, it waits for one, because it stops dialling once it has
+ *   <li>If the node holds such data and has no link yet, it waits for one, because it dials no seeds once it has
  *       announced the leave.
  *   <li>It announces the leave, so that other leaving nodes do not hand their data over to it.
  *   <li>It polls the remaining members for what they have applied, until together they cover everything that it held at
  *       the announcement.
+ *   <li>It waits for the pending first dials of members, which would otherwise miss its last messages.
  * </ol>
  *
  * <p>The handover is limited by a timeout. Writes made after the announcement are handed over in the same way by
@@ -148,7 +149,7 @@ final class LeaveCoordinator {
                 nextPoll = now.nanos() + POLL_NANOS;
                 stores.handOver(target, stays, out);
             }
-        } else if (!leaving || (announced && confirmed)) {
+        } else if ((!leaving || (announced && confirmed)) && (!seeking || now.nanos() - until >= 0)) {
             end(alone, out);
         }
     }

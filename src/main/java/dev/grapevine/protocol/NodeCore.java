@@ -462,6 +462,9 @@ public final class NodeCore {
         monitor.linkUp(peer, now);
         overlay.linkUp(up.peer(), up.dialled(), now, out);
         swim.linkUp(up.peer(), up.dialled() != null, now, fromSwim(now));
+        if (swim.status(peer) == MemberStatus.LEFT) {
+            overlay.departing(peer, out);
+        }
         notifyNeighbours(now);
         stores.greet(peer, now, out);
         stores.linkUp(peer, now, out);
@@ -578,6 +581,9 @@ public final class NodeCore {
         }
         health.memberChanged(changed.member(), changed.status(), now);
         overlay.memberChanged(changed.member(), changed.status(), now);
+        if (changed.status() == MemberStatus.LEFT) {
+            overlay.departing(origin, out);
+        }
         stores.memberChanged(origin, changed.status(), now);
         if (!changed.status().isPresent() || absence.voters() > 0) {
             reportAbsence(); // in the same step, so that the quorum never counts a smaller cluster

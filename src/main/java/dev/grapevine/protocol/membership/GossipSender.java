@@ -1,6 +1,7 @@
 package dev.grapevine.protocol.membership;
 
 import dev.grapevine.membership.Member;
+import dev.grapevine.membership.MemberStatus;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.protocol.frame.MemberRumor;
@@ -60,6 +61,10 @@ final class GossipSender {
     private final PeerSampler peers;
     private final RumorQueue queue;
     private final TreeSet<Origin> linked = new TreeSet<>();
+
+    /** The linked peers that have left. Gossip skips them. */
+    private final TreeSet<Origin> departing = new TreeSet<>();
+
     private final List<MemberRumor> urgent = new ArrayList<>();
     private final List<MemberRumor> eager = new ArrayList<>();
 
@@ -143,6 +148,21 @@ final class GossipSender {
             peers.remove(peer);
         } else {
             peers.put(peer, member.zone());
+        }
+        MemberRecord absent = member == null && linked.contains(peer) ? table.peek(peer) : null;
+        if (absent != null && absent.status == MemberStatus.LEFT) {
+            departing.add(peer);
+        } else {
+            departing.remove(peer);
+        }
+    }
+
+    /** Tells the peers that have left of a new member, which will not dial them but needs what they still send. */
+    void introduce(MemberRumor.Alive claim, Step step) {
+        for (Origin peer : departing) {
+            if (!peer.id().equals(claim.subject().id())) { // it would reject the news of its own successor
+                send(peer, new MembershipFrame.Gossip(List.of(claim)), step);
+            }
         }
     }
 

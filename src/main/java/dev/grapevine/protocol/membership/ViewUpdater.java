@@ -86,6 +86,7 @@ final class ViewUpdater {
         turnover++;
         prober.admit(member.origin());
         sender.refresh(member.origin());
+        sender.introduce(claim, step);
         unannounced.put(record.origin, step.now() + settings.probeTimeout().toNanos());
         if (record.hasMetadata()) {
             announce(record, step);

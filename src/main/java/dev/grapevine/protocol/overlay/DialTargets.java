@@ -93,7 +93,9 @@ final class DialTargets {
         }
     }
 
-    void clear() {
-        byAddress.clear();
+    /** Keeps only the addresses of present members, and none as a seed. */
+    void dropSeeds() {
+        byAddress.values().removeIf(target -> target.member == null);
+        byAddress.values().forEach(target -> target.listed(false, false, false, target.listedSince));
     }
 }

@@ -121,13 +121,14 @@ final class MemberChangeHandler {
 
     /**
      * Schedules a dial of an unlinked member. The younger side dials first, because a joiner learns of the members before
-     * gossip tells them of it. The smaller id breaks a tie.
+     * gossip tells them of it. The smaller id breaks a tie. Nobody dials a member that has left, so that one does not wait.
      */
     private void found(Member member, long now) {
         DialTarget target = targets.of(member, now);
         target.failures = 0;
         Origin other = member.origin();
-        boolean first = self.epoch() == other.epoch() ? self.compareTo(other) < 0 : self.epoch() > other.epoch();
+        boolean isYounger = self.epoch() == other.epoch() ? self.compareTo(other) < 0 : self.epoch() > other.epoch();
+        boolean first = isYounger || view.hasLeft();
         if (!target.dialling && (first || !target.seed)) {
             target.notBefore = now + (first ? 0 : backoff.deferred());
         }

@@ -18,6 +18,9 @@ final class OpenLink {
 
     long releasedAt;
 
+    /** Whether the peer has left the cluster and has yet to stop. */
+    boolean isDeparting;
+
     OpenLink(Member peer, long now) {
         this.peer = peer;
         this.since = now;

@@ -118,7 +118,7 @@ public final class OverlayCore {
      * @param out receives the effects
      */
     public void seeds(Input.Seeds seeds, Time now, Effects out) {
-        if (dialling) {
+        if (dialling && !view.hasLeft()) {
             seedsAwaited = false;
             nothingNamed = seeds.seeds().isEmpty();
             seedsIncomplete = seeds.incomplete();
@@ -148,7 +148,8 @@ public final class OverlayCore {
     }
 
     /**
-     * Stops dialling because the local member is leaving.
+     * Ends the search for peers because the local member is leaving. Members are still dialled, because it may write and
+     * publish until it stops.
      *
      * @param out receives the effects
      */
@@ -156,9 +157,9 @@ public final class OverlayCore {
         PeerSearch last = search();
         boolean pending = last.pending() || last.incomplete() || !links.isEmpty();
         abandoned = new PeerSearch(pending, last.incomplete(), last.cached(), last.standalone(), last.refusals());
-        dialling = false;
-        view.end();
-        targets.clear();
+        seedsAwaited = false;
+        view.depart();
+        targets.dropSeeds();
         joinTracker.left(out);
     }
 
@@ -218,6 +219,11 @@ public final class OverlayCore {
         step(now, out);
     }
 
+    /** Keeps the link to a peer that has left, if there is one, until that peer stops. */
+    public void departing(Origin peer, Effects out) {
+        view.departing(peer, out);
+    }
+
     /**
      * Handles an inbound overlay frame.
      *
@@ -233,7 +239,7 @@ public final class OverlayCore {
         }
         if (frame instanceof OverlayFrame.Release) {
             released(link, now.nanos(), out);
-        } else if (dialling) {
+        } else if (dialling && !view.hasLeft()) {
             view.receive(link, frame, now.nanos(), out);
         }
         step(now, out);
@@ -274,16 +280,17 @@ public final class OverlayCore {
 
     /**
      * Returns whether a first contact is still pending: a seed or, in a full mesh, a present member has neither
-     * answered nor failed.
+     * answered nor failed. After {@link #leave}, so do the members that are to replace neighbours.
      *
-     * @return false once all have been tried, and after {@link #leave}
+     * @return false once all have been tried
      */
     public boolean isSeeking() {
         return dialling && (seedsAwaited || targets.any(this::isUntried));
     }
 
     private boolean isUntried(DialTarget target) {
-        boolean wanted = target.seed || (target.member != null && !view.isActive());
+        boolean wanted =
+                target.seed || (target.member != null && (!view.isActive() || (view.hasLeft() && target.asked)));
         return wanted
                 && !target.self
                 && target.failures == 0
@@ -423,7 +430,11 @@ public final class OverlayCore {
         if (!dialling) {
             return;
         }
+        view.replaceNeighbours(now.nanos(), out);
         queue.dialDue(now.nanos(), out);
+        if (view.hasLeft()) {
+            return;
+        }
         boolean hasSeeds = seedsAwaited || nothingNamed || targets.any(target -> target.seed && !target.self);
         boolean seedFailed = nothingNamed || targets.any(target -> target.seed && target.failures > 0);
         boolean superseded = targets.any(target -> target.superseding);

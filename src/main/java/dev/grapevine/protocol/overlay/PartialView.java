@@ -51,6 +51,7 @@ final class PartialView {
     private final NeighbourTracker neighbours = new NeighbourTracker();
     private final List<Origin> gone = new ArrayList<>();
     private boolean active;
+    private boolean hasLeft;
     private long nextLost;
     private int returned;
     private long returnedSince;
@@ -79,12 +80,18 @@ final class PartialView {
         return active;
     }
 
+    boolean hasLeft() {
+        return hasLeft;
+    }
+
     /** Enters partial-view mode. */
     void enter(long now, Effects out) {
         active = true;
         nextLost = now + backoff.slow();
         links.all().forEach(link -> link.usedAt = now);
-        views.enter(now, viewEffects(now, out));
+        if (!hasLeft) {
+            views.enter(now, viewEffects(now, out));
+        }
     }
 
     /** Returns to the full mesh, in which every linked peer is a neighbour. */
@@ -94,8 +101,33 @@ final class PartialView {
         links.select(link -> true).forEach(link -> neighbours.up(link.origin(), out));
     }
 
+    /** Withdraws from the views because the local member is leaving. */
+    void depart() {
+        hasLeft = true;
+        end();
+    }
+
+    /**
+     * Keeps a member that has left linked with enough of those that remain. No view holds it any more, so it treats
+     * them as neighbours without asking.
+     */
+    void replaceNeighbours(long now, Effects out) {
+        if (!hasLeft || !active) {
+            return;
+        }
+        List<OpenLink> remaining = links.select(link -> present.contains(link.origin()));
+        remaining.forEach(link -> neighbours.up(link.origin(), out));
+        int wanted = Math.min(settings.views().activeView(), present.size());
+        for (int missing = wanted - remaining.size() - targets.asked(); missing > 0; missing--) {
+            Member member = present.random(random);
+            if (targets.isFree(member.address(), now)) {
+                reach(member, now);
+            }
+        }
+    }
+
     /** Stops seeking neighbours. Existing neighbours remain as long as their links are open. */
-    void end() {
+    private void end() {
         views.leave();
         for (DialTarget target : targets.all()) {
             target.candidate = null;
@@ -184,6 +216,9 @@ final class PartialView {
                 out.add(new Effect.Close(link.origin()));
             }
         }
+        if (hasLeft) {
+            return;
+        }
         views.tick(now, viewEffects(now, out));
         if (active) {
             seekLost(now);
@@ -209,8 +244,17 @@ final class PartialView {
         if (link != null) {
             link.usedAt = now;
         }
-        if (active) {
+        if (active && (link == null || !link.isDeparting)) {
             neighbours.down(peer, out);
+        }
+    }
+
+    /** Makes a peer that has left a neighbour outside the views, so that what it still publishes is forwarded. */
+    void departing(Origin peer, Effects out) {
+        OpenLink link = links.get(peer);
+        if (link != null && !link.released) {
+            link.isDeparting = true;
+            neighbours.up(peer, out);
         }
     }
 
@@ -227,12 +271,15 @@ final class PartialView {
         }
     }
 
-    /** Releases idle links, unless the node has no neighbours and they are its only links. */
+    /**
+     * Releases idle links, unless the node has no neighbours and they are its only links. A member that has left needs
+     * its links until it stops.
+     */
     private void releaseIdle(long now, Effects out) {
         if (views.size() == 0) {
             return;
         }
-        List<OpenLink> unused = links.select(link -> !views.needs(link.origin()));
+        List<OpenLink> unused = links.select(link -> !link.isDeparting && !views.needs(link.origin()));
         unused.sort((one, other) -> Long.signum(one.usedAt - other.usedAt));
         int surplus = links.select(link -> true).size() - settings.maxPeers();
         for (OpenLink link : unused) {

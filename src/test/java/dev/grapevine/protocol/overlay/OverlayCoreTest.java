@@ -99,14 +99,14 @@ class OverlayCoreTest extends OverlayScript {
     }
 
     @Test
-    void whoLeavesDialsNobody() {
+    void aMemberThatHasLeftDialsMembersImmediatelyButNoSeeds() {
         join(SEED);
         meet(smaller);
         core.leave(effects::add);
         taken();
-        assertThat(linkDown(smaller, LinkLoss.LOST)).isEmpty();
+        assertThat(linkDown(smaller, LinkLoss.LOST)).containsExactly(new Effect.Dial(smaller.address()));
         assertThat(failed(SEED, DialFailure.TIMEOUT)).isEmpty();
-        assertThat(changed(larger, MemberStatus.ALIVE)).isEmpty();
+        assertThat(changed(larger, MemberStatus.ALIVE)).containsExactly(new Effect.Dial(larger.address()));
         assertThat(run(60_000)).isEmpty();
     }
 
