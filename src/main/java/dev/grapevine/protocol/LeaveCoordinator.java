@@ -11,14 +11,15 @@ import dev.grapevine.protocol.stores.AntiEntropyCore;
 import java.time.Duration;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 
 /**
  * Coordinates a graceful leave that hands over the data that only this node holds.
  *
  * <ol>
- *   <li>If the node holds such data and has no link yet, it waits for one, because it dials no seeds once it has
- *       announced the leave.
+ *   <li>If the node holds such data and has no link, it waits for one: to a seed, which it does not dial once it has
+ *       announced the leave, or to a member from which it was partitioned.
  *   <li>It announces the leave, so that other leaving nodes do not hand their data over to it.
  *   <li>It polls the remaining members for what they have applied, until together they cover everything that it held at
  *       the announcement.
@@ -37,6 +38,9 @@ final class LeaveCoordinator {
     private final Predicate<Origin> stays;
     private final long limit;
     private final BooleanSupplier owesMessages;
+
+    /** Dials unreachable members, and returns whether any has not turned a dial down since the given time. */
+    private final LongPredicate reconnect;
 
     /** Announces the leave. */
     private final Runnable announcement;
@@ -62,6 +66,7 @@ final class LeaveCoordinator {
      * @param limit the timeout of a handover
      * @param owesMessages whether peers have yet to fetch what was published during the join, which delays the
      *     announcement
+     * @param reconnect dials unreachable members while there is no link
      * @param announcement announces the leave; {@link #confirmed} is called afterwards
      */
     LeaveCoordinator(
@@ -69,7 +74,9 @@ final class LeaveCoordinator {
             Predicate<Origin> stays,
             Duration limit,
             BooleanSupplier owesMessages,
+            LongPredicate reconnect,
             Runnable announcement) {
+        this.reconnect = reconnect;
         this.owesMessages = owesMessages;
         this.stores = stores;
         this.stays = stays;
@@ -139,7 +146,9 @@ final class LeaveCoordinator {
         long alone = stores.heldAlone(target, stays);
         boolean late = now.nanos() - until >= 0 || alone == givenUp;
         boolean waits = alone > 0 && !late;
-
+        if (waits && !linked && reconnect.test(until - limit)) {
+            return;
+        }
         if (leaving && !announced && !owesMessages.getAsBoolean() && !(waits && !linked && seeking)) {
             announced = true;
             announcement.run();

@@ -126,6 +126,7 @@ public final class NodeCore {
                 peer -> swim.present().containsKey(peer),
                 settings.antiEntropy().handOverTimeout(),
                 topics::owesEarlyMessages,
+                since -> overlay.reconnect(since, latest, out),
                 this::announceLeave);
         this.calls = new CallCore(
                 self, settings.dissemination().maxPayloadBytes(), new CallsClusterView(), random, this::reachOrEmit);

@@ -34,7 +34,12 @@ class LeaveCoordinatorTest {
     private final Set<Origin> staying = new TreeSet<>(Set.of(PEER, OTHER));
     private final List<Effect> effects = new ArrayList<>();
     private final LeaveCoordinator departure = new LeaveCoordinator(
-            stores, staying::contains, LIMIT, () -> false, () -> effects.add(new Effect.JoinChanged(null)));
+            stores,
+            staying::contains,
+            LIMIT,
+            () -> false,
+            since -> false,
+            () -> effects.add(new Effect.JoinChanged(null)));
     private Time now = new Time(0, 0);
 
     @Test

@@ -9,10 +9,12 @@ import dev.grapevine.replicated.ReplicatedMap;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -62,6 +64,39 @@ class DrainingMemberTest {
             assertThat(map(s, 3).get("k")).isEqualTo("v");
             reader.assertReceives(1);
         });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+    void reconnectsForTheHandoverAfterAPartitionHasHealed(boolean leavesFirst, boolean rejects) {
+        Seeds.run("DrainingMemberTest", 10, seed -> {
+            FlowScenario s =
+                    new FlowScenario(SimulatedCluster.builder().members(3).seed(seed));
+            if (leavesFirst) {
+                s.time(s.cluster.node(1).leave());
+            }
+            Partition partition = rejects
+                    ? s.cluster.faults().reject(Set.of(1), Set.of(0, 2))
+                    : s.cluster.partition(Set.of(1), Set.of(0, 2));
+            s.pass(90);
+            s.time(map(s, 1).put("k", "v"));
+            partition.heal();
+
+            s.time(s.cluster.node(1).stop());
+            s.pass(10);
+
+            assertThat(map(s, 0).get("k")).isEqualTo("v");
+        });
+    }
+
+    @Test
+    void doesNotWaitForAMemberWhoseProcessHasEnded() {
+        FlowScenario s = new FlowScenario(SimulatedCluster.builder().members(2).seed(1));
+        s.cluster.crash(0);
+        s.pass(30);
+        s.time(map(s, 1).put("k", "v"));
+
+        assertThat(s.time(s.cluster.node(1).stop())).isLessThan(Duration.ofSeconds(1));
     }
 
     @ParameterizedTest

@@ -131,6 +131,8 @@ final class DialOutcomeHandler {
         target.aliasHits = 0;
         target.superseding = cause == DialFailure.SUPERSEDED;
         target.failures++;
+        target.failedAt = now;
+        target.turnedDown = cause != DialFailure.TIMEOUT && cause != DialFailure.UNREACHABLE;
         target.notBefore = now + waitAfterFailure(target, cause);
         target.asked = false;
         Origin wanted = target.candidate;

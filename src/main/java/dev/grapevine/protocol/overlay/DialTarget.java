@@ -46,6 +46,10 @@ final class DialTarget {
     /** Whether the latest dial reached a member that does not accept links yet. */
     boolean starting;
 
+    /** Whether the latest dial was turned down, as opposed to accepted or unanswered. */
+    boolean turnedDown;
+
+    long failedAt;
     boolean dialling;
     int failures;
     long notBefore;
@@ -63,6 +67,7 @@ final class DialTarget {
         this.address = address;
         this.member = member;
         this.notBefore = now;
+        this.failedAt = now;
     }
 
     /** Records how the latest lookup lists the address. */
@@ -92,5 +97,6 @@ final class DialTarget {
         refusal = null;
         foreignSince = null;
         starting = false;
+        turnedDown = false;
     }
 }

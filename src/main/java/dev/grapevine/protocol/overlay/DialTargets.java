@@ -93,9 +93,8 @@ final class DialTargets {
         }
     }
 
-    /** Keeps only the addresses of present members, and none as a seed. */
+    /** Treats no address as a seed any more. */
     void dropSeeds() {
-        byAddress.values().removeIf(target -> target.member == null);
         byAddress.values().forEach(target -> target.listed(false, false, false, target.listedSince));
     }
 }

@@ -341,6 +341,25 @@ public final class OverlayCore {
         step(now, out);
     }
 
+    /**
+     * Dials the members of a full mesh that may be behind a partition, dead ones too, with a short backoff.
+     *
+     * @param since when the attempt began; a member that has turned a dial down since then is given up
+     * @return whether any may still answer
+     */
+    public boolean reconnect(long since, Time now, Effects out) {
+        List<DialTarget> hopeful = targets.select(target -> !view.isActive()
+                && (target.member != null || lost.isAt(target.address))
+                && !target.self
+                && (!target.turnedDown || target.failedAt - since < 0));
+        for (DialTarget target : hopeful) {
+            long soon = target.failedAt + GRACE_RETRY_NANOS;
+            target.notBefore = soon - target.notBefore < 0 ? soon : target.notBefore;
+        }
+        step(now, out);
+        return !hopeful.isEmpty();
+    }
+
     private boolean isUnreached(DialTarget target) {
         boolean wanted = target.seed || (!view.isActive() && (target.member != null || lost.isAt(target.address)));
         boolean alias = target.aliasHits > 0 && !links.isEmpty();
