@@ -76,6 +76,10 @@ class PartialViewSocketTest {
                 .findFirst()
                 .orElseThrow();
         distant.service().serve(request -> Mono.just("re: " + request.value())).block(PATIENCE);
+        // If the rumor misses the source, anti-entropy takes longer than a call waits for a responder.
+        Await.until(
+                "the source knows the responder",
+                () -> !source.service().responders().isEmpty());
         assertThat(source.service().request("before").block(PATIENCE)).isEqualTo("re: before");
 
         List<String> runs = new CopyOnWriteArrayList<>();
