@@ -39,7 +39,7 @@ final class LeaveCoordinator {
     private final long limit;
     private final BooleanSupplier owesMessages;
 
-    /** Dials unreachable members, and returns whether any has not turned a dial down since the given time. */
+    /** Dials unreachable members, and returns whether any has not rejected a dial since the given time. */
     private final LongPredicate reconnect;
 
     /** Announces the leave. */

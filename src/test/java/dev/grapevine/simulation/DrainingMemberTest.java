@@ -36,8 +36,13 @@ class DrainingMemberTest {
         return s.cluster.node(node).map("m", Codecs.utf8());
     }
 
-    private static Mono<Void> putAndPublish(FlowScenario s, int node, String key) {
-        return map(s, node).put(key, "v").then(s.topic(node).publish(SMALL));
+    private static void assertLastWriteAndMessageArrive(FlowScenario s, int from, int to, FlowScenario.Reader reader) {
+        s.time(map(s, from).put("k", "v").then(s.topic(from).publish(SMALL)));
+        s.cluster.stop(from);
+        s.pass(5);
+
+        assertThat(map(s, to).get("k")).isEqualTo("v");
+        reader.assertReceives(1);
     }
 
     @ParameterizedTest
@@ -57,12 +62,7 @@ class DrainingMemberTest {
                 s.pass(1);
             }
 
-            s.time(putAndPublish(s, 4, "k"));
-            s.cluster.stop(4);
-            s.pass(1);
-
-            assertThat(map(s, 3).get("k")).isEqualTo("v");
-            reader.assertReceives(1);
+            assertLastWriteAndMessageArrive(s, 4, 3, reader);
         });
     }
 
@@ -108,12 +108,7 @@ class DrainingMemberTest {
             s.time(s.cluster.node(11).leave());
             s.pass(seconds);
 
-            s.time(putAndPublish(s, 11, "k"));
-            s.cluster.stop(11);
-            s.pass(5);
-
-            assertThat(map(s, 0).get("k")).isEqualTo("v");
-            reader.assertReceives(1);
+            assertLastWriteAndMessageArrive(s, 11, 0, reader);
         });
     }
 

@@ -157,10 +157,10 @@ final class GossipSender {
         }
     }
 
-    /** Tells the peers that have left of a new member, which will not dial them but needs what they still send. */
+    /** Notifies the peers that have left of a new member, which will not dial them but needs what they still send. */
     void introduce(MemberRumor.Alive claim, Step step) {
         for (Origin peer : departing) {
-            if (!peer.id().equals(claim.subject().id())) { // it would reject the news of its own successor
+            if (!peer.id().equals(claim.subject().id())) { // it would reject a rumor about its own successor
                 send(peer, new MembershipFrame.Gossip(List.of(claim)), step);
             }
         }

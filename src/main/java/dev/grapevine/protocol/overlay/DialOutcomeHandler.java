@@ -132,7 +132,7 @@ final class DialOutcomeHandler {
         target.superseding = cause == DialFailure.SUPERSEDED;
         target.failures++;
         target.failedAt = now;
-        target.turnedDown = cause != DialFailure.TIMEOUT && cause != DialFailure.UNREACHABLE;
+        target.rejected = cause != DialFailure.TIMEOUT && cause != DialFailure.UNREACHABLE;
         target.notBefore = now + waitAfterFailure(target, cause);
         target.asked = false;
         Origin wanted = target.candidate;

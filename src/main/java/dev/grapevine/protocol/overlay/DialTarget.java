@@ -46,8 +46,8 @@ final class DialTarget {
     /** Whether the latest dial reached a member that does not accept links yet. */
     boolean starting;
 
-    /** Whether the latest dial was turned down, as opposed to accepted or unanswered. */
-    boolean turnedDown;
+    /** Whether the latest dial was rejected, as opposed to accepted or unanswered. */
+    boolean rejected;
 
     long failedAt;
     boolean dialling;
@@ -97,6 +97,6 @@ final class DialTarget {
         refusal = null;
         foreignSince = null;
         starting = false;
-        turnedDown = false;
+        rejected = false;
     }
 }

@@ -280,7 +280,7 @@ public final class OverlayCore {
 
     /**
      * Returns whether a first contact is still pending: a seed or, in a full mesh, a present member has neither
-     * answered nor failed. After {@link #leave}, so do the members that are to replace neighbours.
+     * answered nor failed. After {@link #leave}, this includes the members that are to replace neighbours.
      *
      * @return false once all have been tried
      */
@@ -344,20 +344,20 @@ public final class OverlayCore {
     /**
      * Dials the members of a full mesh that may be behind a partition, dead ones too, with a short backoff.
      *
-     * @param since when the attempt began; a member that has turned a dial down since then is given up
+     * @param since when the attempt began; a member that has rejected a dial since then is given up
      * @return whether any may still answer
      */
     public boolean reconnect(long since, Time now, Effects out) {
-        List<DialTarget> hopeful = targets.select(target -> !view.isActive()
+        List<DialTarget> candidates = targets.select(target -> !view.isActive()
                 && (target.member != null || lost.isAt(target.address))
                 && !target.self
-                && (!target.turnedDown || target.failedAt - since < 0));
-        for (DialTarget target : hopeful) {
+                && (!target.rejected || target.failedAt - since < 0));
+        for (DialTarget target : candidates) {
             long soon = target.failedAt + GRACE_RETRY_NANOS;
             target.notBefore = soon - target.notBefore < 0 ? soon : target.notBefore;
         }
         step(now, out);
-        return !hopeful.isEmpty();
+        return !candidates.isEmpty();
     }
 
     private boolean isUnreached(DialTarget target) {
