@@ -346,6 +346,17 @@
       <artifactId>r2dbc-h2</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- The drivers for PostgresServer. -->
+    <dependency>
+      <groupId>org.postgresql</groupId>
+      <artifactId>postgresql</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.postgresql</groupId>
+      <artifactId>r2dbc-postgresql</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- For suspending handlers, which Spring invokes: the library does not compile against Kotlin. -->
     <dependency>
       <groupId>org.jetbrains.kotlin</groupId>
