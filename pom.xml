@@ -943,6 +943,7 @@
               <include>dev.grapevine.micrometer</include>
               <include>dev.grapevine.observe</include>
               <include>dev.grapevine.queue</include>
+              <include>dev.grapevine.lease</include>
               <include>dev.grapevine.storage</include>
               <include>dev.grapevine.replicated</include>
               <include>dev.grapevine.request</include>

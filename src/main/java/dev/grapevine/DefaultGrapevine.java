@@ -2,6 +2,10 @@ package dev.grapevine;
 
 import dev.grapevine.codec.Codec;
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.lease.Leases;
+import dev.grapevine.replicated.Replicas;
+import dev.grapevine.runtime.lease.LeaseRuntime;
+import dev.grapevine.runtime.node.LeaseNodeAdapter;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.NodeHealth;
@@ -74,6 +78,7 @@ final class DefaultGrapevine implements Grapevine {
     private final BackupWriter backups;
     private final DataTypeFactory dataTypes;
     private final StoreDropper dropper;
+    private final LeaseRuntime leases;
     private final JoinLeaveCoordinator joinLeave;
     private final NodeShutdown shutdown;
     private final NodeBinder binder;
@@ -92,8 +97,9 @@ final class DefaultGrapevine implements Grapevine {
         this.backups = new BackupWriter(node);
         this.dataTypes = new DataTypeFactory(node);
         this.dropper = new StoreDropper(views.stores(), node.ingress());
-        this.joinLeave = new JoinLeaveCoordinator(node);
-        this.shutdown = new NodeShutdown(node, joinLeave);
+        this.leases = new LeaseRuntime(new LeaseNodeAdapter(node, dataTypes, this::ready));
+        this.joinLeave = new JoinLeaveCoordinator(node, leases);
+        this.shutdown = new NodeShutdown(node, joinLeave, leases);
         this.binder = new NodeBinder(node, shutdown);
     }
 
@@ -262,6 +268,15 @@ final class DefaultGrapevine implements Grapevine {
     public <T> WorkQueue<T> queue(String name, Codec<T> codec, QueueOptions<T> options) {
         HandleRegistry.checkName("queue", name);
         return calls.queue(name, codec, options, tracing);
+    }
+
+    @Override
+    public Leases leases(Replicas rule) {
+        if (rule.needsExpected() && config.expectedMembers() == 0) {
+            throw new IllegalStateException(
+                    "Cannot compute " + rule + ": expectedMembers (grapevine.expected-members) is not set");
+        }
+        return leases.leases(rule);
     }
 
     @Override

@@ -1,6 +1,8 @@
 package dev.grapevine;
 
 import dev.grapevine.codec.Codec;
+import dev.grapevine.lease.Leases;
+import dev.grapevine.replicated.Replicas;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.NodeHealth;
@@ -134,7 +136,8 @@ public interface Grapevine extends AutoCloseable {
      * holds. This method is idempotent.
      *
      * <p>Links stay open until {@link #stop()}, so in-flight HTTP requests can still publish, write and call. The node
-     * accepts no more requests or jobs from other members, and its running handlers continue.
+     * accepts no more requests or jobs from other members, and its running handlers continue. It resigns as a
+     * {@linkplain Leases#lead leader}, and starts no more scheduled runs.
      *
      * @return a {@code Mono} that completes when the other members have acknowledged the leave (it waits at most 1 s)
      *     and received the entries (it waits at most {@code AntiEntropySettings.handOverTimeout}, 10 s)
@@ -452,6 +455,19 @@ public interface Grapevine extends AutoCloseable {
      */
     default <T> WorkQueue<T> queue(String name, Codec<T> codec, QueueOptions<T> options) {
         throw new UnsupportedOperationException(getClass().getName() + " does not support work queues");
+    }
+
+    /**
+     * Opens the leases, for a leader, locks and run-once schedules. Use the same rule on all members.
+     *
+     * @param rule {@link Replicas#majority()}, under which a partition has at most one holder, or {@link Replicas#all()},
+     *     under which each side has one and a single member suffices
+     * @return the leases
+     * @throws IllegalArgumentException for any other rule
+     * @throws IllegalStateException for a majority, if {@code expectedMembers} is not set
+     */
+    default Leases leases(Replicas rule) {
+        throw new UnsupportedOperationException(getClass().getName() + " does not support leases");
     }
 
     /** {@return the counts of each queue that holds enqueued jobs or dead letters, open here or not, sorted by name} */

@@ -39,7 +39,7 @@ final class ArchitectureRules {
             List.of("clock"),
             List.of("crdt"),
             List.of("protocol"),
-            List.of("topic", "request", "queue", "replicated", "observe", "codec", "discovery", "tls", "storage"),
+            List.of("topic", "request", "queue", "lease", "replicated", "observe", "codec", "discovery", "tls", "storage"),
             List.of("wire"),
             List.of("transport"),
             List.of("runtime"),
@@ -58,7 +58,7 @@ final class ArchitectureRules {
                             List.of("support"),
                             List.of("ingress", "cluster"),
                             List.of("link"),
-                            List.of("topic", "store", "call", "storage"),
+                            List.of("topic", "store", "call", "lease", "storage"),
                             List.of("node")),
             "protocol.topics",
                     List.of(
@@ -263,6 +263,7 @@ final class ArchitectureRules {
                 .that()
                 .resideOutsideOfPackages(
                         within("transport.rsocket"),
+                        within("runtime.lease"),
                         within("simulation"),
                         within("cache"),
                         within("vertx"),
@@ -273,7 +274,7 @@ final class ArchitectureRules {
                 .callMethodWhere(start)
                 .allowEmptyShould(true)
                 .as(
-                        "pipelines start only where a node, a connection, a simulation, a cache, an adapter or an application starts");
+                        "pipelines start only where a node, a connection, a lease, a simulation, a cache, an adapter or an application starts");
     }
 
     private ArchRule only(String library, String... packages) {

@@ -51,7 +51,7 @@ final class Counterexamples {
                 "protocol.membership",
                 "fixture.protocol.overlay.Core core");
         breaks(
-                "pipelines start only where a node, a connection, a simulation, a cache, an adapter or an application starts",
+                "pipelines start only where a node, a connection, a lease, a simulation, a cache, an adapter or an application starts",
                 "runtime",
                 "reactor.core.Disposable started = reactor.core.publisher.Flux.empty().subscribe()");
         sourceByClass.put("fixture.runtime.store.View", "package fixture.runtime.store; public class View {}");

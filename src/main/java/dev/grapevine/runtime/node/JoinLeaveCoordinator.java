@@ -3,6 +3,7 @@ package dev.grapevine.runtime.node;
 import dev.grapevine.membership.Member;
 import dev.grapevine.observe.NodeState;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.runtime.lease.LeaseRuntime;
 import dev.grapevine.runtime.support.StoppedErrors;
 import java.util.List;
 import java.util.Map;
@@ -16,8 +17,10 @@ public final class JoinLeaveCoordinator {
     private final NodeComponents node;
     private final NodeStatus status;
     private final LocalMember self;
+    private final LeaseRuntime leases;
 
-    public JoinLeaveCoordinator(NodeComponents node) {
+    public JoinLeaveCoordinator(NodeComponents node, LeaseRuntime leases) {
+        this.leases = leases;
         this.node = node;
         this.status = node.status();
         this.self = node.self();
@@ -61,6 +64,7 @@ public final class JoinLeaveCoordinator {
     Mono<Void> leaveNow() {
         if (status.state() == NodeState.JOINED) {
             status.becomeLeft();
+            leases.resign();
             node.commands().accept(new Input.Leave()); // if the loop has ended, the Mono below has completed
         }
         return status.state() == NodeState.LEFT ? node.views().left() : Mono.empty();

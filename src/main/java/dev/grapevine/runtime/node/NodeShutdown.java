@@ -3,6 +3,7 @@ package dev.grapevine.runtime.node;
 import dev.grapevine.observe.NodeState;
 import dev.grapevine.runtime.SimulatedScheduler;
 import dev.grapevine.runtime.UserThreads;
+import dev.grapevine.runtime.lease.LeaseRuntime;
 import dev.grapevine.runtime.topic.SubscriberDrain;
 import dev.grapevine.runtime.topic.TopicViews;
 import java.time.Duration;
@@ -38,6 +39,7 @@ public final class NodeShutdown {
     private final NodeComponents node;
     private final NodeStatus status;
     private final JoinLeaveCoordinator joinLeave;
+    private final LeaseRuntime leases;
     private final Mono<Void> workDrained = Mono.defer(this::drainWork).cache();
     private final Mono<Void> stopped = Mono.defer(this::stopNow).cache();
     private final Mono<Void> closed = Mono.defer(this::closeNow).cache();
@@ -46,7 +48,8 @@ public final class NodeShutdown {
     /** Whether code on a user thread has subscribed to the stop, so that a topic handler may be waiting for it. */
     private volatile boolean isAwaitedByUser;
 
-    public NodeShutdown(NodeComponents node, JoinLeaveCoordinator joinLeave) {
+    public NodeShutdown(NodeComponents node, JoinLeaveCoordinator joinLeave, LeaseRuntime leases) {
+        this.leases = leases;
         this.node = node;
         this.status = node.status();
         this.joinLeave = joinLeave;
@@ -87,12 +90,14 @@ public final class NodeShutdown {
         Supplier<Duration> remaining =
                 () -> Collections.max(List.of(Duration.ZERO, timeout.minusNanos(nanos.getAsLong() - began)));
         Mono<Void> subscribers = Mono.defer(() -> drainSubscribers(bound.scheduler(), remaining));
-        return node.calls().drain(timeout).then(subscribers).doOnSuccess(none -> {
+        Mono<Void> leased = Mono.defer(() -> leases.drain(remaining.get())); // last, because handlers take leases
+        leases.resign();
+        return node.calls().drain(timeout).then(subscribers).then(leased).doOnSuccess(none -> {
             if (!timeout.isZero() && remaining.get().isZero()) {
                 log.warn(
-                        "{}: the drain ended at its timeout of {} ms. Running responders and workers are cancelled, and"
-                                + " their jobs may run again; check for a handler or subscriber that is slow or waits"
-                                + " for this stop",
+                        "{}: the drain ended at its timeout of {} ms. Running responders, workers and work under"
+                                + " leases are cancelled, and jobs may run again; check for a handler or subscriber that"
+                                + " is slow or waits for this stop",
                         node.log().node(),
                         timeout.toMillis());
             }
@@ -147,6 +152,7 @@ public final class NodeShutdown {
         BoundResources bound = status.requestStop();
         node.ingress().ending();
         if (bound == null) {
+            logged("end the leases", leases::stop);
             logged("end pending calls", node.ingress()::close);
             logged("end requests and jobs", node.calls()::close);
             logged("complete the streams", node.views()::complete);
@@ -161,6 +167,7 @@ public final class NodeShutdown {
         Mono<Void> drained =
                 awaited(bound.scheduler(), DRAIN_LIMIT, () -> bound.links().isDrained());
         Mono<Void> gone = workDrained // first, because handlers publish and write
+                .then(leases.close())
                 .then(node.calls().finish())
                 .then(awaited(
                         bound.scheduler(), FETCH_LIMIT, () -> bound.links().isFetched()))
@@ -191,6 +198,7 @@ public final class NodeShutdown {
         return Mono.fromRunnable(() -> {
                     node.handshake().setOpen(false);
                     status.becomeStopped();
+                    logged("end the leases", leases::stop);
                     logged("end pending calls", node.ingress()::close);
                     logged("end requests and jobs", node.calls()::close);
                     logged("complete the streams", node.views()::complete);

@@ -2,6 +2,8 @@ package dev.grapevine.spring.restart;
 
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codec;
+import dev.grapevine.lease.Leases;
+import dev.grapevine.replicated.Replicas;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.NodeHealth;
@@ -255,6 +257,11 @@ public final class RestartableGrapevine implements Grapevine {
     public <T> WorkQueue<T> queue(String name, Codec<T> codec, QueueOptions<T> options) {
         return new RestartableQueue<>(
                 new NodeScoped<>(() -> node, now -> now.queue(name, codec, options))::get, transactions);
+    }
+
+    @Override
+    public Leases leases(Replicas rule) {
+        return new RestartableLeases(new NodeScoped<>(() -> node, now -> now.leases(rule)));
     }
 
     @Override

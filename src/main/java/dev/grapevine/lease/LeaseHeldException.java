@@ -1,0 +1,16 @@
+package dev.grapevine.lease;
+
+/** Signals that a lease was still held at the end of the wait. The work did not start. */
+public final class LeaseHeldException extends LeaseException {
+
+    private static final long serialVersionUID = 1;
+
+    /**
+     * Creates the exception.
+     *
+     * @param message the detail message
+     */
+    public LeaseHeldException(String message) {
+        super(message, null);
+    }
+}

@@ -1,0 +1,123 @@
+package dev.grapevine.lease;
+
+import dev.grapevine.membership.Member;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import org.reactivestreams.Publisher;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/**
+ * Runs work on one member at a time.
+ *
+ * <pre>{@code
+ * Leases leases = grapevine.leases(Replicas.majority());
+ * leases.lead("importer", lease -> importer.run(lease.token())).subscribe();
+ * }</pre>
+ *
+ * <p>A lease belongs to a subscription, and is not reentrant. It is renewed while the work runs, and released when the
+ * work completes, fails or is cancelled. If it cannot be renewed, the work is cancelled before another member can hold
+ * it. No lease stops a process that is paused, or a request that is already in flight: a resource that must not be
+ * changed by a former holder has to check the {@linkplain Lease#token() fencing token}.
+ *
+ * <p>Work is subscribed to on a thread that it may block, and that cancellation interrupts. Names have 1 to 1,024
+ * characters. {@code lead}, {@code run} and {@code tryRun} share their names; {@code once} and {@code schedule} each
+ * have their own. See {@code docs/guide/leases.md} for the guarantees and their conditions.
+ *
+ * <p>Applications should not implement this interface: later releases may add methods to it.
+ */
+public interface Leases {
+
+    /**
+     * Competes for a name, and subscribes to the work in each term that this member wins. After losing a term, it
+     * competes again. It may be subscribed to before the node starts.
+     *
+     * @param name the name
+     * @param work called once per term
+     * @param <T> the type of the work's values
+     * @return the values of all terms. It terminates as the work does, and completes when the node leaves or stops
+     */
+    <T> Flux<T> lead(String name, Function<? super Lease, ? extends Publisher<? extends T>> work);
+
+    /**
+     * Waits for a lease, and runs the work while holding it. Members that wait take turns.
+     *
+     * @param name the name
+     * @param wait how long to wait for other holders; reaching the other members may take up to 5 s more
+     * @param work called at most once per subscription
+     * @param <T> the result type
+     * @return the work's result, after the release. It fails with {@link LeaseHeldException} or {@link
+     *     LeaseUnavailableException} if the work did not start, and with {@link LeaseLostException} if it was cancelled
+     */
+    <T> Mono<T> run(String name, Duration wait, Function<? super Lease, ? extends Mono<? extends T>> work);
+
+    /**
+     * Runs the work unless the lease is held.
+     *
+     * @param name the name
+     * @param work called at most once per subscription; its values are ignored
+     * @return true after the work has completed, or false if the lease is held. It fails with {@link
+     *     LeaseUnavailableException} if that is unknown, and with {@link LeaseLostException} if the work was cancelled
+     */
+    Mono<Boolean> tryRun(String name, Function<? super Lease, ? extends Publisher<?>> work);
+
+    /**
+     * Emits true to at most one caller in the cluster per name and duration. A call that fails or is cancelled does not
+     * use up the name.
+     *
+     * @param name the name, such as an idempotency key
+     * @param duration how long later callers get false, measured by the members' wall clocks; at least 1 ms
+     * @return whether this caller is the first. It fails with {@link LeaseUnavailableException} if that is unknown
+     */
+    Mono<Boolean> once(String name, Duration duration);
+
+    /**
+     * Runs a task on one of the members that subscribe, at most once per planned time. Runs do not overlap. If several
+     * planned times have passed, the latest is run and the others are reported as {@linkplain ScheduledRun#skipped()
+     * skipped}. It may be subscribed to before the node starts.
+     *
+     * @param name the name, which identifies the task across members and deploys
+     * @param schedule the planned times
+     * @param task called with the lease and the planned time; its values are ignored, and a failure is logged
+     * @return the ended runs that this member made or found interrupted. It completes when the node leaves or stops and
+     *     the current run has ended
+     */
+    Flux<ScheduledRun> schedule(
+            String name, Schedule schedule, BiFunction<? super Lease, ? super Instant, ? extends Publisher<?>> task);
+
+    /**
+     * Returns the latest run of a scheduled task on any member, from the local replica.
+     *
+     * @param name the task's name
+     * @return the run, or empty before the first
+     */
+    Optional<ScheduledRun> lastRun(String name);
+
+    /**
+     * Returns the member that holds a name, from the local replica. Use it to display or route, not to exclude.
+     *
+     * @param name a name of {@link #lead}, {@link #run} or {@link #tryRun}
+     * @return the holder, or empty if none of the present members is known to hold it
+     */
+    Optional<Member> holder(String name);
+
+    /**
+     * Streams {@link #holder}, which is sampled four times per second.
+     *
+     * @param name the name
+     * @return the current holder once the node is ready, followed by each change
+     */
+    Flux<Optional<Member>> holders(String name);
+
+    /**
+     * Returns leases with another lease time. A longer one outlasts longer pauses and outages, and a shorter one is taken
+     * over sooner after a crash. Members may use different times for a name.
+     *
+     * @param leaseTime from 1 s to 1 h; 10 s by default
+     * @return the modified copy
+     */
+    Leases withLeaseTime(Duration leaseTime);
+}

@@ -1,0 +1,177 @@
+package dev.grapevine.runtime.lease;
+
+import dev.grapevine.codec.Codecs;
+import dev.grapevine.lease.Lease;
+import dev.grapevine.lease.LeaseHeldException;
+import dev.grapevine.lease.LeaseLostException;
+import dev.grapevine.lease.LeaseUnavailableException;
+import dev.grapevine.lease.Leases;
+import dev.grapevine.lease.Schedule;
+import dev.grapevine.lease.ScheduledRun;
+import dev.grapevine.membership.Member;
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.replicated.MapOptions;
+import dev.grapevine.replicated.NotConfirmedException;
+import dev.grapevine.replicated.ReplicatedMap;
+import dev.grapevine.runtime.lease.LeaseName.Kind;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Publisher;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.util.retry.Retry;
+
+/** The {@link Leases} implementation: each operation is some work under {@link LeaseRuntime#hold}. */
+record DefaultLeases(LeaseRuntime runtime, LeaseNode node, LeaseOptions options) implements Leases {
+
+    private static final Logger log = LoggerFactory.getLogger(DefaultLeases.class);
+
+    private static final String MARKERS = "grapevine.once";
+    private static final Duration HOLDER_SAMPLING = Duration.ofMillis(250);
+
+    /** Tells the loss of a leader's own lease from that of a lease within its work. */
+    private static final class TermEndedException extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        TermEndedException() {
+            super("The term has ended", null, false, false);
+        }
+    }
+
+    LeaseRequest request(LeaseName id, @Nullable Duration wait) {
+        return new LeaseRequest(node, id, options, wait);
+    }
+
+    @Override
+    public <T> Flux<T> lead(String name, Function<? super Lease, ? extends Publisher<? extends T>> work) {
+        LeaseName id = new LeaseName(Kind.LOCK, name);
+        Objects.requireNonNull(work, "work");
+        Flux<T> terms = Flux.<T>defer(() -> runtime.hasResigned() ? Flux.empty() : term(request(id, null), work))
+                .retryWhen(Retry.indefinitely().filter(TermEndedException.class::isInstance));
+        return node.ready()
+                .thenMany(terms)
+                .onErrorComplete(error -> runtime.isClosed())
+                .takeUntilOther(runtime.resigned());
+    }
+
+    private <T> Flux<T> term(LeaseRequest request, Function<? super Lease, ? extends Publisher<? extends T>> work) {
+        return runtime.<T>hold(request, leased -> leased.<T>invoke(work)
+                        .doFirst(() -> log.info("{}: holds the {}", node.logName(), request)))
+                .onErrorMap(error -> error.equals(request.loss()), error -> {
+                    log.warn("{}: {}. Its work is cancelled", node.logName(), error.getMessage());
+                    return new TermEndedException();
+                });
+    }
+
+    @Override
+    public <T> Mono<T> run(String name, Duration wait, Function<? super Lease, ? extends Mono<? extends T>> work) {
+        LeaseName id = new LeaseName(Kind.LOCK, name);
+        Objects.requireNonNull(work, "work");
+        if (wait.isNegative()) {
+            throw new IllegalArgumentException("wait must not be negative, but was " + wait);
+        }
+        return Flux.defer(() -> runtime.<T>hold(request(id, wait), leased -> leased.invoke(work))).singleOrEmpty();
+    }
+
+    @Override
+    public Mono<Boolean> tryRun(String name, Function<? super Lease, ? extends Publisher<?>> work) {
+        Objects.requireNonNull(work, "work");
+        LeaseName id = new LeaseName(Kind.LOCK, name);
+        return Mono.defer(() -> {
+            LeaseRequest request = request(id, Duration.ZERO);
+            return runtime.hold(request, leased -> leased.invoke(work))
+                    .then(Mono.just(true))
+                    .onErrorReturn(error -> error instanceof LeaseHeldException && !request.wasGranted(), false);
+        });
+    }
+
+    @Override
+    public Mono<Boolean> once(String name, Duration duration) {
+        LeaseName id = new LeaseName(Kind.ONCE, name);
+        ReplicatedMap<String, Bytes> markers =
+                node.map(MARKERS, Codecs.bytes(), MapOptions.<Bytes>defaults().withTimeToLive(duration));
+        return Mono.defer(() -> isMarked(markers, id) ? Mono.just(false) : mark(markers, id));
+    }
+
+    private static boolean isMarked(ReplicatedMap<String, Bytes> markers, LeaseName id) {
+        return !markers.startingWith(id.prefix()).isEmpty();
+    }
+
+    /** A marker's key has the token, so that a caller that gives up removes only its own. */
+    private Mono<Boolean> mark(ReplicatedMap<String, Bytes> markers, LeaseName id) {
+        AtomicReference<@Nullable String> unreported = new AtomicReference<>();
+        Function<LeasedWork, Publisher<Boolean>> markIfAbsent = leased -> markers.caughtUp(
+                        options.rule(), LeaseOptions.CALL_TIMEOUT)
+                .then(Mono.defer(() -> {
+                    if (isMarked(markers, id)) {
+                        return Mono.just(false);
+                    }
+                    String key = id.prefix() + leased.lease().token();
+                    unreported.set(key);
+                    return markers.put(key, Bytes.EMPTY, options.rule(), LeaseOptions.CALL_TIMEOUT)
+                            .thenReturn(true);
+                }));
+        Runnable unmark = () -> {
+            String key = unreported.getAndSet(null);
+            if (key != null) {
+                markers.remove(key).onErrorComplete().subscribe();
+            }
+        };
+        return runtime.<Boolean>hold(request(id, options.leaseTime()), markIfAbsent)
+                .single()
+                .doOnNext(isFirst -> unreported.set(null))
+                .doOnError(error -> unmark.run())
+                .doOnCancel(unmark)
+                .onErrorMap(
+                        error -> error instanceof NotConfirmedException
+                                || error instanceof LeaseHeldException
+                                || error instanceof LeaseLostException,
+                        error -> new LeaseUnavailableException(
+                                "Cannot tell whether the " + id + " is new: " + error.getMessage(), error));
+    }
+
+    @Override
+    public Flux<ScheduledRun> schedule(
+            String name, Schedule schedule, BiFunction<? super Lease, ? super Instant, ? extends Publisher<?>> task) {
+        RunHistory history = new RunHistory(node, new LeaseName(Kind.TASK, name));
+        Objects.requireNonNull(schedule, "schedule");
+        Objects.requireNonNull(task, "task");
+        return node.ready()
+                .thenMany(Flux.defer(() -> new TaskRunner(this, history, schedule, task).runs()))
+                .onErrorComplete(error -> runtime.isClosed());
+    }
+
+    @Override
+    public Optional<ScheduledRun> lastRun(String name) {
+        return Optional.<ScheduledRun>ofNullable(new RunHistory(node, new LeaseName(Kind.TASK, name)).lastRun());
+    }
+
+    @Override
+    public Optional<Member> holder(String name) {
+        return runtime.holder(new LeaseName(Kind.LOCK, name));
+    }
+
+    @Override
+    public Flux<Optional<Member>> holders(String name) {
+        LeaseName id = new LeaseName(Kind.LOCK, name);
+        return runtime.ticks(HOLDER_SAMPLING).map(tick -> runtime.holder(id)).distinctUntilChanged();
+    }
+
+    @Override
+    public Leases withLeaseTime(Duration leaseTime) {
+        return new DefaultLeases(runtime, node, new LeaseOptions(options.rule(), leaseTime));
+    }
+
+    @Override
+    public String toString() {
+        return "Leases[" + options.rule() + ", " + options.leaseTime() + "]";
+    }
+}

@@ -1,0 +1,36 @@
+package dev.grapevine.runtime.lease;
+
+import dev.grapevine.codec.Codec;
+import dev.grapevine.membership.Member;
+import dev.grapevine.protocol.step.Time;
+import dev.grapevine.replicated.MapOptions;
+import dev.grapevine.replicated.ReplicatedMap;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Scheduler;
+
+/** What leases need of their node. */
+public interface LeaseNode {
+
+    <V> ReplicatedMap<String, V> map(String name, Codec<V> values, MapOptions<V> options);
+
+    /** Returns the local member of a bound node. */
+    Member self();
+
+    List<Member> members();
+
+    /** Completes when the node is ready, and fails if it stops first. */
+    Mono<Void> ready();
+
+    /** Returns the event loop, or null before the bind. */
+    @Nullable Scheduler eventLoop();
+
+    /** Returns the threads for user code, which may block. */
+    Scheduler threads();
+
+    Time now();
+
+    /** Returns the node's prefix for log messages. */
+    String logName();
+}

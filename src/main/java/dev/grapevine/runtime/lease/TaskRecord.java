@@ -1,0 +1,58 @@
+package dev.grapevine.runtime.lease;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.codec.Codec;
+import dev.grapevine.lease.ScheduledRun;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+
+/**
+ * The latest run of a task. This is stored data.
+ *
+ * @param next the following planned time under the writer's schedule, or the epoch if there is none
+ * @param member empty if the task has never run; {@code planned} is then the time at which it was first scheduled
+ * @param token the token of the lease under which the record was written
+ */
+record TaskRecord(Instant planned, Instant next, Instant started, String member, Status status, long skipped, long token)
+        implements ScheduledRun {
+
+    static final Codec<TaskRecord> CODEC = new Codec<>() {
+        @Override
+        public String name() {
+            return "grapevine:run";
+        }
+
+        @Override
+        @SuppressWarnings("EnumOrdinal")
+        public Bytes encode(TaskRecord run) {
+            byte[] member = run.member.getBytes(StandardCharsets.UTF_8);
+            return Bytes.wrap(ByteBuffer.allocate(5 * Long.BYTES + 1 + Short.BYTES + member.length)
+                    .putLong(run.planned.toEpochMilli())
+                    .putLong(run.next.toEpochMilli())
+                    .putLong(run.started.toEpochMilli())
+                    .putShort((short) member.length)
+                    .put(member)
+                    .put((byte) run.status.ordinal())
+                    .putLong(run.skipped)
+                    .putLong(run.token)
+                    .array());
+        }
+
+        @Override
+        public TaskRecord decode(Bytes bytes) {
+            ByteBuffer in = bytes.asByteBuffer();
+            Instant planned = Instant.ofEpochMilli(in.getLong());
+            Instant next = Instant.ofEpochMilli(in.getLong());
+            Instant started = Instant.ofEpochMilli(in.getLong());
+            byte[] member = new byte[in.getShort()];
+            in.get(member);
+            String name = new String(member, StandardCharsets.UTF_8);
+            return new TaskRecord(planned, next, started, name, Status.values()[in.get()], in.getLong(), in.getLong());
+        }
+    };
+
+    TaskRecord ended(Status outcome, long writerToken) {
+        return new TaskRecord(planned, next, started, member, outcome, skipped, writerToken);
+    }
+}
