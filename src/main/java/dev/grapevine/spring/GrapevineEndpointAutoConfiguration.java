@@ -1,5 +1,7 @@
 package dev.grapevine.spring;
 
+import dev.grapevine.spring.support.ScheduledTasks;
+import org.springframework.beans.factory.ObjectProvider;
 import dev.grapevine.Grapevine;
 import dev.grapevine.runtime.SystemEnvironment;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
@@ -51,7 +53,7 @@ public class GrapevineEndpointAutoConfiguration {
     @Bean
     @ConditionalOnBean({Grapevine.class, GrapevineEndpoint.class})
     @ConditionalOnAvailableEndpoint(exposure = EndpointExposure.WEB)
-    GrapevineEndpointWebExtension grapevineEndpointWebExtension(GrapevineEndpoint endpoint, Grapevine grapevine) {
-        return new GrapevineEndpointWebExtension(endpoint, grapevine, SystemEnvironment.wallClock());
+    GrapevineEndpointWebExtension grapevineEndpointWebExtension(GrapevineEndpoint endpoint, Grapevine grapevine, ObjectProvider<ScheduledTasks> tasks) {
+        return new GrapevineEndpointWebExtension(endpoint, grapevine, tasks.getIfAvailable(ScheduledTasks::new), SystemEnvironment.wallClock());
     }
 }

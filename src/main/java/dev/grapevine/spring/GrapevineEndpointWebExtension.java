@@ -1,5 +1,9 @@
 package dev.grapevine.spring;
 
+import dev.grapevine.lease.ScheduledRun;
+import dev.grapevine.spring.support.ScheduledTask;
+import dev.grapevine.spring.support.ScheduledTasks;
+import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.grapevine.Grapevine;
 import dev.grapevine.queue.QueueStats;
@@ -10,11 +14,25 @@ import java.util.List;
 import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 import org.springframework.boot.actuate.endpoint.web.annotation.EndpointWebExtension;
 
-/** Adds the queues to the endpoint's JSON. {@link GrapevineEndpoint.View} is a public record, and cannot grow. */
+/** Adds the queues and scheduled tasks to the endpoint's JSON. {@link GrapevineEndpoint.View} is a public record, and cannot grow. */
 @EndpointWebExtension(endpoint = GrapevineEndpoint.class)
 final class GrapevineEndpointWebExtension {
 
-    record Report(@JsonUnwrapped GrapevineEndpoint.View view, List<QueueView> queues) {}
+    record Report(@JsonUnwrapped GrapevineEndpoint.View view, List<QueueView> queues, List<TaskView> schedules) {}
+
+    record TaskView(String name, @Nullable RunView last, @Nullable Instant next) {
+
+        static TaskView of(ScheduledTask task) {
+            return new TaskView(task.name(), task.lastRun().map(RunView::of).orElse(null), task.nextRun().orElse(null));
+        }
+    }
+
+    record RunView(Instant planned, Instant started, String member, ScheduledRun.Status status, long skipped) {
+
+        static RunView of(ScheduledRun run) {
+            return new RunView(run.planned(), run.started(), run.member(), run.status(), run.skipped());
+        }
+    }
 
     record QueueView(
             String name, long waiting, long delayed, long retrying, long dead, long bytes, long oldestAgeSeconds) {
@@ -34,9 +52,11 @@ final class GrapevineEndpointWebExtension {
 
     private final GrapevineEndpoint endpoint;
     private final Grapevine grapevine;
+    private final ScheduledTasks tasks;
     private final InstantSource clock;
 
-    GrapevineEndpointWebExtension(GrapevineEndpoint endpoint, Grapevine grapevine, InstantSource clock) {
+    GrapevineEndpointWebExtension(GrapevineEndpoint endpoint, Grapevine grapevine, ScheduledTasks tasks, InstantSource clock) {
+        this.tasks = tasks;
         this.endpoint = endpoint;
         this.grapevine = grapevine;
         this.clock = clock;
@@ -49,6 +69,7 @@ final class GrapevineEndpointWebExtension {
                 endpoint.view(),
                 grapevine.queueStats().stream()
                         .map(stats -> QueueView.of(stats, now))
-                        .toList());
+                        .toList(),
+                tasks.list().stream().map(TaskView::of).toList());
     }
 }

@@ -36,6 +36,7 @@ final class UnknownPropertyDetector {
             "grapevine.streams.client.enabled",
             GrapevineTracingAutoConfiguration.ENABLED,
             "grapevine.workers.enabled",
+            "grapevine.leases.rule",
             NodeFactory.STATE_BUDGET,
             NodeFactory.MAX_PEERS,
             StorageConfigurer.BACKUP_PATH);

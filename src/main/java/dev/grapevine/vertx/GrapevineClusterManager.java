@@ -1,5 +1,6 @@
 package dev.grapevine.vertx;
 
+import dev.grapevine.replicated.Replicas;
 import dev.grapevine.Grapevine;
 import dev.grapevine.GrapevineBuilder;
 import io.vertx.core.Completable;
@@ -32,9 +33,9 @@ import reactor.core.publisher.Mono;
  * Future<Vertx> vertx = Vertx.builder().withClusterManager(manager).buildClustered();
  * }</pre>
  *
- * <p>Grapevine has no consensus. Cluster-wide locks, counters and high availability are therefore refused, and the
- * conditional writes of a map are atomic on one node only. A manager serves one {@code Vertx} instance, once. See
- * {@code docs/guide/vertx.md}.
+ * <p>Grapevine has no consensus. Atomic counters and high availability are therefore refused, locks must be {@linkplain
+ * #enableLocks enabled}, and the conditional writes of a map are atomic on one node only. A manager serves one {@code
+ * Vertx} instance, once. See {@code docs/guide/vertx.md}.
  */
 public final class GrapevineClusterManager implements ClusterManager {
 
@@ -47,6 +48,7 @@ public final class GrapevineClusterManager implements ClusterManager {
 
     private volatile @Nullable Vertx vertx;
     private volatile @Nullable String bindHost;
+    private volatile @Nullable LeaseLocks locks;
 
     /**
      * Creates a manager with a node of its own, which starts and stops with Vert.x.
@@ -76,6 +78,22 @@ public final class GrapevineClusterManager implements ClusterManager {
     /** {@return the node, for topics, queues and replicated state} */
     public Grapevine grapevine() {
         return grapevine;
+    }
+
+    /**
+     * Backs Vert.x's cluster-wide locks with {@linkplain Grapevine#leases leases}. Vert.x cannot cancel a holder whose
+     * lease is lost, so each lock also implements {@link dev.grapevine.lease.Lease}, for its token and validity.
+     *
+     * @param rule the rule, as for {@link Grapevine#leases}
+     * @return this manager
+     * @throws IllegalStateException if Vert.x already uses this manager
+     */
+    public synchronized GrapevineClusterManager enableLocks(Replicas rule) {
+        if (vertx != null) {
+            throw new IllegalStateException("Enable locks before the cluster manager is passed to Vert.x");
+        }
+        locks = new LeaseLocks(grapevine.leases(rule));
+        return this;
     }
 
     @Override
@@ -112,6 +130,10 @@ public final class GrapevineClusterManager implements ClusterManager {
 
     @Override
     public void leave(Completable<Void> promise) {
+        LeaseLocks enabled = locks;
+        if (enabled != null) {
+            enabled.close();
+        }
         Mono<Void> stop = ownsNode ? Mono.defer(grapevine::stop) : Mono.empty();
         complete(registry.leave().then(stop), promise);
     }
@@ -204,11 +226,16 @@ public final class GrapevineClusterManager implements ClusterManager {
                 + " twice. Turn off VertxOptions.setHAEnabled, or use getAsyncMap");
     }
 
-    /** Fails the promise with {@link UnsupportedOperationException}. */
+    /** Fails the promise with {@link UnsupportedOperationException} unless locks are {@linkplain #enableLocks enabled}. */
     @Override
     public void getLockWithTimeout(String name, long timeout, Completable<Lock> promise) {
-        promise.fail(new UnsupportedOperationException("Cannot acquire the cluster-wide lock '" + name
-                + "': Grapevine has no consensus. Use getLocalLock, or a lock in a database"));
+        LeaseLocks enabled = locks;
+        if (enabled == null) {
+            promise.fail(new UnsupportedOperationException("Cannot acquire the cluster-wide lock '" + name
+                    + "': no rule for partitions has been chosen. Call GrapevineClusterManager.enableLocks"));
+        } else {
+            complete(enabled.acquire(name, timeout), promise);
+        }
     }
 
     /** Fails the promise with {@link UnsupportedOperationException}. */

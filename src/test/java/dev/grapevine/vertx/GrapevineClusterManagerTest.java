@@ -8,6 +8,8 @@ import ch.qos.logback.classic.Logger;
 import dev.grapevine.Await;
 import dev.grapevine.Grapevine;
 import dev.grapevine.LogLines;
+import dev.grapevine.lease.Lease;
+import dev.grapevine.replicated.Replicas;
 import dev.grapevine.protocol.step.JoinState;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -142,6 +144,21 @@ class GrapevineClusterManagerTest {
                 .isInstanceOf(UnsupportedOperationException.class)
                 .hasMessageContaining("setHAEnabled");
         assertThat(manager.grapevine().currentState()).isEqualTo(JoinState.STOPPED);
+    }
+
+    @Test
+    void anEnabledLockHasARisingTokenAndIsReleasedWhenVertxCloses() {
+        Vertx first = start(cluster.newManager().enableLocks(Replicas.all()));
+        Vertx second = start(cluster.newManager().enableLocks(Replicas.all()));
+        Lease held = (Lease) await(first.sharedData().getLock("a"));
+
+        assertThatThrownBy(() -> await(second.sharedData().getLockWithTimeout("a", 0)))
+                .hasMessage("Timed out waiting to get lock a");
+        await(first.close());
+
+        assertThat(((Lease) await(second.sharedData().getLockWithTimeout("a", 0))).token())
+                .isGreaterThan(held.token());
+        assertThat(held.isValid()).isFalse();
     }
 
     @Test

@@ -1,5 +1,19 @@
 package dev.grapevine.spring.handler;
 
+import dev.grapevine.lease.Leases;
+import dev.grapevine.replicated.Replicas;
+import dev.grapevine.spring.support.Mocks;
+import dev.grapevine.spring.support.ScheduledTasks;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
+import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
+import java.util.Locale;
 import dev.grapevine.Grapevine;
 import dev.grapevine.spring.GrapevineAutoConfiguration;
 import dev.grapevine.spring.GrapevineJson;
@@ -17,16 +31,65 @@ import org.springframework.context.annotation.Conditional;
 import reactor.core.publisher.Mono;
 
 /**
- * Auto-configures the {@link GrapevineWorker}, {@link GrapevineResponder} and {@link GrapevineDeadJobListener} methods of
- * the context's beans.
+ * Auto-configures the {@link Leases}, and the {@link GrapevineWorker}, {@link GrapevineResponder}, {@link
+ * GrapevineDeadJobListener} and {@link GrapevineScheduled} methods of the context's beans.
  */
 @AutoConfiguration(after = {GrapevineAutoConfiguration.class, GrapevineJsonAutoConfiguration.class})
 @Conditional(OnEnabled.class)
 @ConditionalOnBean({Grapevine.class, GrapevineProperties.class})
 public class GrapevineHandlersAutoConfiguration {
 
+    private static final String LEASE_RULE = "grapevine.leases.rule";
+
     /** Creates the configuration; Spring calls this. */
     public GrapevineHandlersAutoConfiguration() {}
+
+    /** Lazy, so that an application without leases neither opens nor logs them. Null for a mocked node. */
+    @Bean
+    @Lazy
+    @ConditionalOnMissingBean
+    @Nullable Leases grapevineLeases(Grapevine grapevine, Environment environment) {
+        if (Mocks.isMock(grapevine)) {
+            return null;
+        }
+        String rule = environment.getProperty(LEASE_RULE, "").strip().toLowerCase(Locale.ROOT);
+        if (!rule.matches("majority|all|")) {
+            throw new InvalidConfigurationPropertyValueException(LEASE_RULE, rule, "It must be majority or all");
+        }
+        boolean isMajority = rule.isEmpty() ? hasExpectedMembers(grapevine) : rule.equals("majority");
+        Leases leases = grapevine.leases(isMajority ? Replicas.majority() : Replicas.all());
+        LoggerFactory.getLogger(GrapevineHandlersAutoConfiguration.class)
+                .info(isMajority
+                        ? "Leases and scheduled tasks need a majority of the instances, and pause without one"
+                        : "Leases and scheduled tasks need all present instances, and run on each side of a partition."
+                                + " With three or more instances, set grapevine.expected-members to need a majority");
+        return leases;
+    }
+
+    /** Asks the node, because a customizer may have set the number. */
+    private static boolean hasExpectedMembers(Grapevine grapevine) {
+        try {
+            return grapevine.currentQuorum().expected() > 0;
+        } catch (IllegalStateException notSet) {
+            return false;
+        }
+    }
+
+    @Bean
+    ScheduledTasks grapevineScheduledTasks() {
+        return new ScheduledTasks();
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(name = "io.micrometer.core.instrument.MeterRegistry")
+    @ConditionalOnProperty(name = "management.metrics.enable.grapevine", matchIfMissing = true)
+    static class Meters {
+
+        @Bean
+        ScheduleMeters grapevineScheduleMeters(ScheduledTasks tasks) {
+            return new ScheduleMeters(tasks);
+        }
+    }
 
     /** JSON support is required only if there is a handler. */
     @Bean
@@ -34,12 +97,14 @@ public class GrapevineHandlersAutoConfiguration {
             ConfigurableApplicationContext context,
             Grapevine grapevine,
             GrapevineProperties properties,
+            ScheduledTasks tasks,
             ObjectProvider<GrapevineJson> json,
             ObjectProvider<Waiter> waiter) {
         return new HandlerLifecycle(
                 context,
                 grapevine,
                 new HandlerScanner(context, grapevine, json.getIfAvailable()),
+                tasks,
                 waiter.getIfAvailable(() -> step -> step.blockOptional()),
                 properties.drainTimeout());
     }

@@ -1,5 +1,7 @@
 package dev.grapevine.spring.handler;
 
+import dev.grapevine.spring.support.ScheduledTask;
+import dev.grapevine.spring.support.ScheduledTasks;
 import dev.grapevine.Grapevine;
 import dev.grapevine.request.Serving;
 import dev.grapevine.spring.handler.HandlerScanner.Handler;
@@ -19,7 +21,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * Registers a context's workers and responders once the application is ready, and again after each restart.
+ * Registers a context's workers and responders, and starts its scheduled tasks, once the application is ready, and again after each restart.
  *
  * <p>They are drained by the node when it stops, which lets them work off the node's own backlog. Only a child context
  * drains them itself, because the node outlives it.
@@ -30,12 +32,14 @@ final class HandlerLifecycle
     private final ConfigurableApplicationContext context;
     private final Grapevine grapevine;
     private final HandlerScanner scanner;
+    private final ScheduledTasks tasks;
     private final Waiter waiter;
     private final Duration drainTimeout;
     private final List<Serving> registrations = new CopyOnWriteArrayList<>();
     private volatile List<Handler> handlers = List.of();
     private volatile List<DeadJobListener> listeners = List.of();
     private volatile List<Disposable> listening = List.of();
+    private volatile List<Disposable> scheduling = List.of();
     private volatile boolean awaitsRunners;
     private volatile boolean running;
 
@@ -43,11 +47,13 @@ final class HandlerLifecycle
             ConfigurableApplicationContext context,
             Grapevine grapevine,
             HandlerScanner scanner,
+            ScheduledTasks tasks,
             Waiter waiter,
             Duration drainTimeout) {
         this.context = context;
         this.grapevine = grapevine;
         this.scanner = scanner;
+        this.tasks = tasks;
         this.waiter = waiter;
         this.drainTimeout = drainTimeout;
         // Only a context that SpringApplication runs has this bean, runners and a ready event.
@@ -60,6 +66,7 @@ final class HandlerLifecycle
         HandlerScanner.Found found = scanner.scan();
         handlers = found.handlers();
         listeners = found.listeners();
+        found.tasks().forEach(tasks::add);
     }
 
     /** Subscribes the listeners for dead letters. Their streams complete when the node stops. */
@@ -86,7 +93,14 @@ final class HandlerLifecycle
     }
 
     private void register() {
-        if (!running || handlers.isEmpty() || Mocks.isMock(grapevine)) {
+        if (running && !Mocks.isMock(grapevine)) {
+            registerHandlers();
+            scheduling = tasks.list().stream().map(ScheduledTask::start).toList();
+        }
+    }
+
+    private void registerHandlers() {
+        if (handlers.isEmpty()) {
             return;
         }
         Flux<Serving> all = Flux.fromIterable(handlers).flatMap(handler -> handler.registration()
@@ -104,6 +118,7 @@ final class HandlerLifecycle
             Waiter.awaitAtMost(Mono.when(drained), drainTimeout);
             registrations.forEach(Serving::dispose);
             listening.forEach(Disposable::dispose);
+            scheduling.forEach(Disposable::dispose);
         }
         registrations.clear();
     }

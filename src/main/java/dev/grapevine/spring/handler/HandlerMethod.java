@@ -1,5 +1,9 @@
 package dev.grapevine.spring.handler;
 
+import dev.grapevine.lease.Lease;
+import java.time.Instant;
+import java.util.function.BiFunction;
+import java.util.Arrays;
 import dev.grapevine.queue.DeadJob;
 import dev.grapevine.queue.Job;
 import dev.grapevine.request.Request;
@@ -46,10 +50,10 @@ record HandlerMethod(Class<?> beanClass, Method method, Annotation annotation) {
         return ClassUtils.isPresent(className, HandlerMethod.class.getClassLoader());
     }
 
-    /** Finds the workers and responders of a class, including inherited ones. */
+    /** Finds the annotated methods of a class, including inherited ones. */
     static List<HandlerMethod> of(Class<?> beanClass) {
         Class<?> type = ClassUtils.getUserClass(beanClass);
-        return Stream.of(GrapevineWorker.class, GrapevineResponder.class, GrapevineDeadJobListener.class)
+        return Stream.of(GrapevineWorker.class, GrapevineResponder.class, GrapevineDeadJobListener.class, GrapevineScheduled.class)
                 .filter(kind -> AnnotationUtils.isCandidateClass(type, kind))
                 .flatMap(kind -> annotated(type, kind))
                 .toList();
@@ -161,13 +165,10 @@ record HandlerMethod(Class<?> beanClass, Method method, Annotation annotation) {
 
     /** Returns a function that calls the method with a {@code Job} or {@code Request}, through the bean's proxy. */
     Function<Object, Publisher<?>> on(Object bean) {
-        Method invocable = invocableOn(bean);
-        ReflectionUtils.makeAccessible(invocable);
         boolean takesEnvelope = takesEnvelope();
-        Function<Object, Publisher<?>> invoker =
-                isSuspending() ? suspending(invocable, bean) : argument -> invoke(invocable, bean, argument);
+        Function<Object[], Publisher<?>> invoker = invoker(bean);
         return call -> {
-            Publisher<?> result = invoker.apply(takesEnvelope ? call : value(call));
+            Publisher<?> result = invoker.apply(new Object[] {takesEnvelope ? call : value(call)});
             if (result instanceof Mono<?> single) {
                 return single.filter(value -> !Optional.empty().equals(value));
             }
@@ -176,9 +177,27 @@ record HandlerMethod(Class<?> beanClass, Method method, Annotation annotation) {
         };
     }
 
-    private Publisher<?> invoke(Method invocable, Object bean, Object argument) {
+    /** Returns a function that calls a scheduled method with those of the lease and the planned time that it takes. */
+    BiFunction<Lease, Instant, Publisher<?>> scheduledOn(Object bean) {
+        List<Class<?>> types = List.of(method.getParameterTypes())
+                .subList(0, method.getParameterCount() - (isSuspending() ? 1 : 0));
+        if (!List.of(Lease.class, Instant.class).containsAll(types)) {
+            throw invalid("its parameters can only be the Lease and the planned Instant", null);
+        }
+        Function<Object[], Publisher<?>> invoker = invoker(bean);
+        return (lease, planned) -> invoker.apply(
+                types.stream().map(type -> type == Lease.class ? lease : planned).toArray());
+    }
+
+    private Function<Object[], Publisher<?>> invoker(Object bean) {
+        Method invocable = invocableOn(bean);
+        ReflectionUtils.makeAccessible(invocable);
+        return isSuspending() ? suspending(invocable, bean) : arguments -> invoke(invocable, bean, arguments);
+    }
+
+    private Publisher<?> invoke(Method invocable, Object bean, Object[] arguments) {
         try {
-            return publisher(invocable.invoke(bean, argument));
+            return publisher(invocable.invoke(bean, arguments));
         } catch (InvocationTargetException thrown) {
             return Mono.error(thrown.getTargetException());
         } catch (IllegalAccessException denied) {
@@ -186,12 +205,12 @@ record HandlerMethod(Class<?> beanClass, Method method, Annotation annotation) {
         }
     }
 
-    private Function<Object, Publisher<?>> suspending(Method invocable, Object bean) {
+    private Function<Object[], Publisher<?>> suspending(Method invocable, Object bean) {
         if (!KotlinDetector.isKotlinReflectPresent() || !isPresent("kotlinx.coroutines.reactor.MonoKt")) {
             throw invalid("it is a suspending function. Add kotlin-reflect and kotlinx-coroutines-reactor", null);
         }
-        // The second argument stands for the continuation.
-        return argument -> CoroutinesUtils.invokeSuspendingFunction(invocable, bean, new Object[] {argument, null});
+        // The last argument stands for the continuation.
+        return arguments -> CoroutinesUtils.invokeSuspendingFunction(invocable, bean, Arrays.copyOf(arguments, arguments.length + 1));
     }
 
     private static Object value(Object call) {

@@ -1,5 +1,6 @@
 package dev.grapevine.spring.handler;
 
+import dev.grapevine.spring.support.ScheduledTask;
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.queue.WorkQueue;
@@ -34,7 +35,7 @@ final class HandlerScanner {
     record Handler(HandlerMethod method, String destination, Mono<Serving> registration) {}
 
     /** The annotated methods of a context. */
-    record Found(List<Handler> handlers, List<DeadJobListener> listeners) {}
+    record Found(List<Handler> handlers, List<DeadJobListener> listeners, List<ScheduledTask> tasks) {}
 
     private static final Logger LOG = LoggerFactory.getLogger(HandlerScanner.class);
 
@@ -54,11 +55,17 @@ final class HandlerScanner {
     /** Returns the methods. Lazy beans that have one are created. Workers that are turned off are only validated. */
     Found scan() {
         List<DeadJobListener> listeners = new ArrayList<>();
+        List<ScheduledTask> tasks = new ArrayList<>();
+        ScheduleScanner schedules = new ScheduleScanner(context);
         Map<String, Handler> handlers = new LinkedHashMap<>();
         for (String bean : context.getBeanNamesForType(Object.class)) {
             for (HandlerMethod method : methods(bean)) {
                 if (method.annotation() instanceof GrapevineDeadJobListener listener) {
                     listeners.add(listener(method, listener, context.getBean(bean)));
+                    continue;
+                }
+                if (method.annotation() instanceof GrapevineScheduled scheduled) {
+                    schedules.task(method, scheduled, context.getBean(bean)).ifPresent(tasks::add);
                     continue;
                 }
                 Handler handler = handler(method, context.getBean(bean));
@@ -74,7 +81,7 @@ final class HandlerScanner {
         if (!context.getEnvironment().getProperty(WORKERS_ENABLED, Boolean.class, true)) {
             handlers.values().removeIf(handler -> handler.method().isWorker());
         }
-        return new Found(List.copyOf(handlers.values()), listeners);
+        return new Found(List.copyOf(handlers.values()), listeners, tasks);
     }
 
     /** A scoped bean is called through its proxy, but only its target has the annotations. */

@@ -58,6 +58,7 @@ final class TestSettings {
         settings.put("grapevine.advertise", "");
         if (!test.makes(SEEDS)) { // a test that sets seeds wants to join the application's cluster
             settings.put(SEEDS, "");
+            settings.put("grapevine.leases.rule", "all"); // the expected members of production are absent
             settings.put(CLUSTER, LoopbackCluster.newName());
         }
         if (test.makes(STORAGE)

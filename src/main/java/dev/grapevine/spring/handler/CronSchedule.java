@@ -1,0 +1,50 @@
+package dev.grapevine.spring.handler;
+
+import dev.grapevine.lease.Schedule;
+import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
+import java.time.zone.ZoneOffsetTransition;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.springframework.scheduling.support.CronExpression;
+
+/**
+ * A cron expression in a time zone. As in Unix cron, a time of day is planned once even if a change of daylight saving
+ * time skips or repeats it, and an expression for every hour follows elapsed time.
+ */
+record CronSchedule(CronExpression cron, ZoneId zone, boolean isHourly) implements Schedule {
+
+    static CronSchedule of(String expression, ZoneId zone) {
+        CronExpression cron = CronExpression.parse(expression);
+        LocalDateTime first = cron.next(LocalDateTime.of(2000, 1, 1, 0, 0));
+        if (first == null) {
+            throw new IllegalArgumentException("the cron expression '" + expression + "' never matches");
+        }
+        boolean isHourly = IntStream.range(0, 24)
+                .mapToObj(first::withHour)
+                .allMatch(time -> time.equals(cron.next(time.minusNanos(1))));
+        return new CronSchedule(cron, zone, isHourly);
+    }
+
+    @Override
+    public Optional<Instant> next(Instant after) {
+        if (isHourly) {
+            return Optional.ofNullable(cron.next(after.atZone(zone))).map(ZonedDateTime::toInstant);
+        }
+        LocalDateTime time = cron.next(LocalDateTime.ofInstant(after, zone));
+        while (time != null && !instant(time).isAfter(after)) {
+            time = cron.next(time);
+        }
+        return Optional.ofNullable(time).map(this::instant);
+    }
+
+    /** A skipped time is planned at the end of the gap, and a repeated one at its first occurrence. */
+    private Instant instant(LocalDateTime time) {
+        ZoneOffsetTransition transition = zone.getRules().getTransition(time);
+        return transition != null && transition.isGap()
+                ? transition.getInstant()
+                : time.atZone(zone).toInstant();
+    }
+}

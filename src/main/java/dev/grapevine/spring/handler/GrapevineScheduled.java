@@ -1,0 +1,59 @@
+package dev.grapevine.spring.handler;
+
+import dev.grapevine.lease.Lease;
+import dev.grapevine.lease.Leases;
+import java.lang.annotation.Documented;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import java.time.Instant;
+
+/**
+ * Runs a bean method on one instance of the cluster, at most once per planned time.
+ *
+ * <pre>{@code
+ * @GrapevineScheduled(name = "report", cron = "0 0 4 * * *", zone = "Europe/Berlin")
+ * void report() { ... }
+ * }</pre>
+ *
+ * <p>The method may take the planned {@link Instant} and the {@link Lease}, and may block. The run ends when the method
+ * returns, or when the {@code Mono}, {@code Flux} or {@code CompletableFuture} that it returns completes. See {@link
+ * Leases#schedule} for late and failed runs.
+ *
+ * <p>Set either {@link #cron} or {@link #fixedRate}; the value {@code -} turns the task off. Property placeholders are
+ * resolved in all attributes.
+ */
+@Documented
+@Target(ElementType.METHOD)
+@Retention(RetentionPolicy.RUNTIME)
+public @interface GrapevineScheduled {
+
+    /**
+     * The name that identifies the task across instances and deploys, also if the method is renamed.
+     *
+     * @return a name that no other method has
+     */
+    String name();
+
+    /**
+     * The planned times, as for Spring's {@code @Scheduled}.
+     *
+     * @return six fields, starting with the second, or a macro such as {@code @daily}
+     */
+    String cron() default "";
+
+    /**
+     * The time zone of the cron expression. The default is not the JVM's, which may differ between instances.
+     *
+     * @return a zone id
+     */
+    String zone() default "UTC";
+
+    /**
+     * The period between planned times, which count from the Unix epoch.
+     *
+     * @return a duration such as {@code 30s} or {@code PT30S}
+     */
+    String fixedRate() default "";
+}

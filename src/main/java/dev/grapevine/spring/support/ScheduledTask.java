@@ -1,0 +1,69 @@
+package dev.grapevine.spring.support;
+
+import dev.grapevine.lease.Lease;
+import dev.grapevine.lease.Leases;
+import dev.grapevine.lease.Schedule;
+import dev.grapevine.lease.ScheduledRun;
+import dev.grapevine.lease.ScheduledRun.Status;
+import dev.grapevine.runtime.SystemEnvironment;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.Map;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BiFunction;
+import org.reactivestreams.Publisher;
+import org.slf4j.LoggerFactory;
+import reactor.core.Disposable;
+
+/** A scheduled method, and the counts of the runs that this instance has reported. */
+public final class ScheduledTask {
+
+    private final String name;
+    private final Schedule schedule;
+    private final Leases leases;
+    private final BiFunction<Lease, Instant, Publisher<?>> method;
+    private final Map<Status, Long> runs = new ConcurrentHashMap<>();
+    private final LongAdder skipped = new LongAdder();
+
+    public ScheduledTask(
+            String name, Schedule schedule, Leases leases, BiFunction<Lease, Instant, Publisher<?>> method) {
+        this.name = name;
+        this.schedule = schedule;
+        this.leases = leases;
+        this.method = method;
+    }
+
+    public Disposable start() {
+        return leases.schedule(name, schedule, method)
+                .subscribe(this::count, error -> LoggerFactory.getLogger(ScheduledTask.class)
+                        .error("The scheduled task '{}' no longer runs on this instance", name, error));
+    }
+
+    private void count(ScheduledRun run) {
+        skipped.add(run.skipped());
+        runs.merge(run.status(), 1L, Long::sum);
+    }
+
+    public String name() {
+        return name;
+    }
+
+    public long runs(Status status) {
+        return runs.getOrDefault(status, 0L);
+    }
+
+    public long skipped() {
+        return skipped.sum();
+    }
+
+    public Optional<ScheduledRun> lastRun() {
+        return leases.lastRun(name);
+    }
+
+    public Optional<Instant> nextRun() {
+        Instant now = SystemEnvironment.wallClock().instant();
+        return schedule.next(
+                lastRun().map(ScheduledRun::planned).filter(now::isBefore).orElse(now));
+    }
+}
