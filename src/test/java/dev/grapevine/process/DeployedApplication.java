@@ -47,6 +47,7 @@ import reactor.core.publisher.Mono;
 @Configuration(proxyBeanMethods = false)
 @EnableAutoConfiguration
 @Import({
+    CoordinationController.class,
     DeployedApplication.MailController.class,
     DeployedApplication.NoticeController.class,
     DeployedApplication.OrderController.class,

@@ -33,6 +33,7 @@ final class Deployment implements AutoCloseable {
             .version(HttpClient.Version.HTTP_1_1)
             .proxy(HttpClient.Builder.NO_PROXY)
             .build();
+    private final Map<String, String> applicationProperties = new HashMap<>();
     private final Path folder;
     private final Path effects;
     private final int expectedMembers;
@@ -42,6 +43,11 @@ final class Deployment implements AutoCloseable {
         this.expectedMembers = expectedMembers;
         this.folder = folder;
         this.effects = effects;
+    }
+
+    /** Sets a property of the application's own, for the instances that start from now on. */
+    void configure(String property, String value) {
+        applicationProperties.put(property, value);
     }
 
     /** The instances that receive traffic. */
@@ -100,6 +106,7 @@ final class Deployment implements AutoCloseable {
                 String.valueOf(expectedMembers),
                 "grapevine.storage.path",
                 directory.toString()));
+        properties.putAll(applicationProperties);
         properties.put(MemberProcess.MAIN, DeployedApplication.class.getName());
         properties.put(MemberProcess.HEAP, "192m");
         properties.put(DeployedApplication.EFFECTS, effects.toString());

@@ -3,13 +3,16 @@ package dev.grapevine.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.grapevine.Await;
 import dev.grapevine.Platform;
+import dev.grapevine.PostgresServer;
 import dev.grapevine.process.DeploymentLedger.Impact;
 import dev.grapevine.process.JobWorkload.Method;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -41,6 +44,10 @@ class DeploymentProcessTest {
     private JobWorkload jobs;
     private MajorityWorkload majorities;
     private PageWorkload pages;
+
+    /** Null without PostgreSQL, and in the scenario of {@code send}. */
+    private CoordinationWorkload coordination;
+
     private DeploymentLoad load;
     private DeploymentAuditor auditor;
 
@@ -56,7 +63,14 @@ class DeploymentProcessTest {
         majorities = new MajorityWorkload(ledger);
         pages = new PageWorkload(ledger, deployment);
         List<DeploymentWorkload> workloads =
-                List.of(jobs, majorities, new RequestWorkload(ledger), new WriteWorkload(ledger), pages);
+                new ArrayList<>(List.of(jobs, majorities, new RequestWorkload(ledger), new WriteWorkload(ledger), pages));
+        if (method == Method.ENQUEUE && PostgresServer.isAvailable()) {
+            coordination = new CoordinationWorkload(ledger, majorities::isAvailable);
+            deployment.configure(CoordinationController.DATABASE, coordination.database());
+            workloads.add(coordination);
+        } else if (method == Method.ENQUEUE) {
+            System.out.println("PostgreSQL is not installed: the leader and the schedule are not tested");
+        }
         auditor = new DeploymentAuditor(deployment, ledger, workloads);
         load = new DeploymentLoad(deployment, ledger, workloads);
         majorities.suspend();
@@ -72,11 +86,14 @@ class DeploymentProcessTest {
         } finally {
             pages.close();
             deployment.close();
+            if (coordination != null) {
+                coordination.close();
+            }
         }
     }
 
     @Test
-    void jobsWritesRequestsAndPagesSurviveDeploysAndFaults() throws Exception {
+    void jobsWritesRequestsPagesAndLeasesSurviveDeploysAndFaults() throws Exception {
         deploy(INSTANCES, Method.ENQUEUE);
         Path stale = deployment.serving().get(0).directory;
         call(deployment.serving().get(0), "/settings/colour/write?value=red");
@@ -151,20 +168,32 @@ class DeploymentProcessTest {
 
     /** The instance's directory is lost with it. */
     private void killAndReplace() throws Exception {
-        deployment.kill(deployment.serving().get(0));
+        deployment.kill(leader());
         deployment.start(1);
+    }
+
+    private DeployedInstance leader() {
+        if (coordination == null) {
+            return deployment.serving().get(0);
+        }
+        auditor.audit(coordination, System.currentTimeMillis());
+        return coordination.leader(deployment.serving(), 0).orElseThrow();
     }
 
     /** The others have to finish the paused instance's jobs before it returns. */
     private void pauseAndResume() throws Exception {
-        DeployedInstance paused = deployment.serving().get(0);
+        DeployedInstance paused = leader();
         deployment.pause(paused);
         Instant since = Instant.now();
         deployment.awaitStable();
         auditor.audit(jobs, since.toEpochMilli());
         assertThat(paused.process.endsWithin(Duration.between(Instant.now(), since.plus(PAUSE))))
                 .isFalse();
+        if (coordination != null) {
+            auditor.audit(coordination, since.toEpochMilli());
+        }
         deployment.resume(paused);
+        Await.until("the fence rejects the former leader", () -> coordination == null || coordination.wasFenced(paused));
     }
 
     private void fullRestart() throws Exception {

@@ -119,7 +119,7 @@ class ScheduledMethodsTest {
             a=b                          | a=b                       | all members
             """)
     void theRuleFollowsTheExpectedMembersUnlessItIsSet(String one, String other, String rule, CapturedOutput log) {
-        ConfigurableApplicationContext context = start(application().properties(one, other));
+        ConfigurableApplicationContext context = start(application().properties(one, other, "logging.level.dev.grapevine.spring.handler=info"));
         assertThat(log).doesNotContain("Leases and scheduled tasks");
 
         assertThat(context.getBean(Leases.class).tryRun("a", lease -> Mono.empty()).block(Await.PATIENCE))
