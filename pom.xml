@@ -238,6 +238,11 @@
       <version>${vertx.version}</version>
       <optional>true</optional>
     </dependency>
+    <dependency>
+      <groupId>io.r2dbc</groupId>
+      <artifactId>r2dbc-spi</artifactId>
+      <optional>true</optional>
+    </dependency>
     <!-- Optional: for the tests of applications. -->
     <dependency>
       <groupId>org.springframework</groupId>
@@ -738,6 +743,7 @@
                 <classpathDependencyExclude>org.springframework.integration:*</classpathDependencyExclude>
                 <classpathDependencyExclude>io.micrometer:*</classpathDependencyExclude>
                 <classpathDependencyExclude>io.vertx:*</classpathDependencyExclude>
+                <classpathDependencyExclude>io.r2dbc:*</classpathDependencyExclude>
                 <classpathDependencyExclude>tools.jackson.core:*</classpathDependencyExclude>
                 <classpathDependencyExclude>com.fasterxml.jackson.core:*</classpathDependencyExclude>
               </classpathDependencyExcludes>
@@ -859,6 +865,7 @@
                 <classpathDependencyExclude>io.micrometer:micrometer-tracing*</classpathDependencyExclude>
                 <classpathDependencyExclude>io.micrometer:context-propagation</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework:spring-tx</classpathDependencyExclude>
+                <classpathDependencyExclude>io.r2dbc:*</classpathDependencyExclude>
                 <classpathDependencyExclude>org.springframework:spring-context-support</classpathDependencyExclude>
                 <classpathDependencyExclude>com.github.ben-manes.caffeine:caffeine</classpathDependencyExclude>
                 <classpathDependencyExclude>io.micrometer:micrometer-core</classpathDependencyExclude>

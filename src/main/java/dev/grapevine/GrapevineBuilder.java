@@ -2,6 +2,7 @@ package dev.grapevine;
 
 import dev.grapevine.discovery.Seed;
 import dev.grapevine.discovery.SeedProvider;
+import dev.grapevine.discovery.SeedRegistry;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MemberId;
@@ -11,6 +12,7 @@ import dev.grapevine.protocol.NodeSettings;
 import dev.grapevine.protocol.frame.DisseminationFrame;
 import dev.grapevine.runtime.Environment;
 import dev.grapevine.runtime.SystemEnvironment;
+import dev.grapevine.runtime.link.LocalSeedRegistry;
 import dev.grapevine.runtime.node.NodeConfig;
 import dev.grapevine.storage.Disk;
 import dev.grapevine.storage.SyncPolicy;
@@ -58,12 +60,19 @@ public final class GrapevineBuilder {
     /** The default {@linkplain #drainTimeout drain timeout}: 20 s. */
     public static final Duration DEFAULT_DRAIN_TIMEOUT = Duration.ofSeconds(20);
 
+    /** The {@linkplain #seeds(String...) seed} for instances on one machine. */
+    public static final String LOCAL_SEED = "local:";
+
+    private static final Duration LOCAL_LOST_RETENTION = Duration.ofSeconds(10);
+
     private final String cluster;
     private @Nullable String name;
     private Address bind = new Address("0.0.0.0", DEFAULT_PORT);
     private @Nullable Address advertise;
     private List<String> seeds = List.of();
     private @Nullable SeedProvider seedProvider;
+    private @Nullable SeedRegistry seedRegistry;
+    private boolean local;
     private int expectedMembers;
     private String zone = "";
     private Map<String, String> metadata = Map.of();
@@ -144,6 +153,10 @@ public final class GrapevineBuilder {
      * Kubernetes headless service. Hosts are resolved every 10 s. The JDK caches DNS results for 30 s, so a new address
      * is discovered within 43 s, or within 13 s with {@code -Dsun.net.inetaddr.ttl=5}.
      *
+     * <p>For development, the single seed {@value #LOCAL_SEED} finds the instances of this cluster that the same user
+     * runs on this machine. The node then listens on a free loopback port, and ignores {@link #bind},
+     * {@link #advertise}, {@link #seedProvider} and {@link #seedRegistry}.
+     *
      * @param addresses at most {@value #MAX_SEEDS} addresses, each {@code host:port}, {@code host} for port
      *     {@value #DEFAULT_PORT}, or {@code srv:name} for DNS SRV records
      * @return this builder
@@ -163,11 +176,24 @@ public final class GrapevineBuilder {
             throw new IllegalArgumentException(
                     "seeds must have at most " + MAX_SEEDS + " addresses, but had " + addresses.size());
         }
-        this.seeds = addresses.stream()
-                .map(address -> Seed.parse(address, DEFAULT_PORT).toString())
-                .distinct()
-                .toList();
+        List<String> distinct = addresses.stream().map(String::trim).distinct().toList();
+        boolean isLocal = distinct.equals(List.of(LOCAL_SEED));
+        this.seeds = isLocal
+                ? List.of()
+                : distinct.stream().map(GrapevineBuilder::parseSeed).distinct().toList();
+        this.local = isLocal;
         return this;
+    }
+
+    private static String parseSeed(String text) {
+        if (text.equals(LOCAL_SEED)) {
+            throw new IllegalArgumentException("The seed '" + LOCAL_SEED + "' cannot be combined with other seeds");
+        }
+        if (text.matches("database:(\\D.*)?")) {
+            throw new IllegalArgumentException("The seed '" + text + "' requires Spring Boot. Call"
+                    + " seedRegistry(new JdbcSeedRegistry(dataSource)) instead");
+        }
+        return Seed.parse(text, DEFAULT_PORT).toString();
     }
 
     /**
@@ -178,6 +204,17 @@ public final class GrapevineBuilder {
      */
     public GrapevineBuilder seedProvider(SeedProvider provider) {
         this.seedProvider = provider;
+        return this;
+    }
+
+    /**
+     * Sets a registry in which this node records its address and finds additional seeds. The default is none.
+     *
+     * @param registry the registry, such as a {@link dev.grapevine.discovery.JdbcSeedRegistry}
+     * @return this builder
+     */
+    public GrapevineBuilder seedRegistry(SeedRegistry registry) {
+        this.seedRegistry = Objects.requireNonNull(registry, "registry");
         return this;
     }
 
@@ -489,17 +526,18 @@ public final class GrapevineBuilder {
         NodeConfig config = new NodeConfig(
                 cluster,
                 name,
-                bind,
-                advertise,
+                local ? new Address(LocalSeedRegistry.HOST, 0) : bind,
+                local ? null : advertise,
                 seeds,
-                seedProvider,
+                local ? null : seedProvider,
+                local ? new LocalSeedRegistry() : seedRegistry,
                 DEFAULT_PORT,
                 expectedMembers,
                 zone,
                 metadata,
                 id,
                 epoch,
-                settings.withAntiEntropy(maps -> maps.withLogBytes(Math.min(maps.logBytes(), stateBudget / 8))),
+                effectiveSettings(),
                 backlogBytes,
                 stateBudget,
                 drainTimeout,
@@ -511,5 +549,12 @@ public final class GrapevineBuilder {
                 ownEnvironment == null,
                 observer);
         return new DefaultGrapevine(config, tracing);
+    }
+
+    private NodeSettings effectiveSettings() {
+        NodeSettings budgeted =
+                settings.withAntiEntropy(maps -> maps.withLogBytes(Math.min(maps.logBytes(), stateBudget / 8)));
+        // The port of a killed local member is free for other applications, and the registry finds a paused one again.
+        return local ? budgeted.withOverlay(overlay -> overlay.withLostRetention(LOCAL_LOST_RETENTION)) : budgeted;
     }
 }

@@ -1,16 +1,21 @@
 package dev.grapevine.spring;
 
+import dev.grapevine.GrapevineBuilder;
 import dev.grapevine.discovery.Seed;
 import dev.grapevine.membership.Address;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Rejects addresses that would parse, but not as intended: a bare port would be read as a host name, and
  * {@code ::1:7946} as a longer IPv6 address.
  */
 final class AddressValidator {
+
+    private static final Logger log = LoggerFactory.getLogger(AddressValidator.class);
 
     private static final int ANY_PORT = 1;
     private static final Pattern PORT_ALONE = Pattern.compile(":?(\\d+)");
@@ -29,9 +34,14 @@ final class AddressValidator {
     static void checkSeeds(List<String> seeds) {
         for (String seed : seeds) {
             PropertyValidator.resolved("grapevine.seeds", seed);
+            if (seed.equals("local") || seed.equals("database")) {
+                log.warn("The seed '{}' is a host name. Did you mean \"{}:\", with the colon?", seed, seed);
+            }
             PropertyValidator.valid("grapevine.seeds", seed, () -> {
                 check(seed, "localhost");
-                Seed.parse(seed, ANY_PORT);
+                if (!seed.equals(GrapevineBuilder.LOCAL_SEED)) {
+                    Seed.parse(seed, ANY_PORT);
+                }
             });
         }
     }

@@ -66,10 +66,11 @@ public class GrapevineAutoConfiguration {
             GrapevineTlsProperties tls,
             ObjectProvider<SslBundles> bundles,
             ObjectProvider<GrapevineAdmission> rules,
-            ObjectProvider<ServiceSeeds.Registry> registry) {
+            ObjectProvider<ServiceSeeds.Registry> registry,
+            BeanFactory beans) {
         GrapevineObserver observer =
                 GrapevineObserver.composite(observers.orderedStream().toList());
-        NodeFactory factory = new NodeFactory(properties, environment, tls.toTls(bundles, rules), registry);
+        NodeFactory factory = new NodeFactory(properties, environment, tls.toTls(bundles, rules), registry, beans);
         GrapevineTracing traces = tracing.getIfAvailable(() -> GrapevineTracing.NONE);
         return new RestartableGrapevine(
                 () -> factory.build(

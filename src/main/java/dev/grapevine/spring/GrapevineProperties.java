@@ -27,9 +27,10 @@ import org.springframework.util.unit.DataSize;
  * @param name Display name of this instance. Defaults to its address.
  * @param bind Address to listen on, as host:port. Port 0 selects a free port.
  * @param advertise Address that peers connect to, as host or host:port. Derived from the bound address by default.
- * @param seeds Addresses through which to join the cluster: host, host:port, srv:name for a DNS SRV record, or
- *     service:name for a service discovered by Spring Cloud. Every address of a seed is tried, and names are resolved
- *     again while the node runs. The list may include this instance.
+ * @param seeds Addresses through which to join the cluster: host, host:port, srv:name for a DNS SRV record,
+ *     service:name for a service discovered by Spring Cloud, "database:" for a table in the application's database, or
+ *     only "local:" for instances on this machine. Every address of a seed is tried, and names are resolved again while
+ *     the node runs. The list may include this instance.
  * @param zone Failure domain of this instance, such as an availability zone.
  * @param metadata Metadata visible to other members: at most 64 entries and 4096 characters in total. The web server's
  *     port is added as http.port.

@@ -10,6 +10,7 @@ import dev.grapevine.tls.Tls;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
@@ -30,16 +31,19 @@ final class NodeFactory {
     private final Environment environment;
     private final @Nullable Tls tls;
     private final ObjectProvider<ServiceSeeds.Registry> registry;
+    private final BeanFactory beans;
 
     NodeFactory(
             GrapevineProperties properties,
             Environment environment,
             @Nullable Tls tls,
-            ObjectProvider<ServiceSeeds.Registry> registry) {
+            ObjectProvider<ServiceSeeds.Registry> registry,
+            BeanFactory beans) {
         this.properties = properties;
         this.environment = environment;
         this.tls = tls;
         this.registry = registry;
+        this.beans = beans;
     }
 
     Grapevine build(
@@ -108,8 +112,16 @@ final class NodeFactory {
                 .map(seed -> seed.substring(ServiceSeeds.PREFIX.length()))
                 .toList();
         List<String> hosts = seeds.stream()
-                .filter(seed -> !seed.startsWith(ServiceSeeds.PREFIX))
+                .filter(seed -> !seed.startsWith(ServiceSeeds.PREFIX) && !DatabaseSeeds.matches(seed))
                 .toList();
+        List<String> databases = seeds.stream().filter(DatabaseSeeds::matches).toList();
+        if (databases.size() > 1 || (seeds.size() > 1 && seeds.contains(GrapevineBuilder.LOCAL_SEED))) {
+            throw new InvalidConfigurationPropertyValueException(
+                    SEEDS, String.join(",", seeds), "List at most one 'database:' seed, and 'local:' only on its own.");
+        }
+        for (String seed : databases) {
+            PropertyValidator.valid(SEEDS, seed, () -> builder.seedRegistry(DatabaseSeeds.registry(seed, beans)));
+        }
         AddressValidator.checkSeeds(hosts);
         PropertyValidator.valid(SEEDS, seeds.size() + " seeds", () -> builder.seeds(hosts));
         @Nullable SeedProvider provider = services.isEmpty() ? own : new ServiceSeeds(registry(services), services, own);

@@ -60,6 +60,13 @@ final class UnknownPropertyDetector {
         check(environment, "grapevine.port", port -> "grapevine.bind=0.0.0.0:" + port);
         check(environment, "grapevine.storage.dir", path -> "grapevine.storage.path=" + path);
         check(environment, "grapevine.storage.directory", path -> "grapevine.storage.path=" + path);
+        for (String seed : List.of("local", "database")) {
+            String property = "grapevine.seeds." + seed;
+            if (environment.containsProperty(property)) {
+                throw new InvalidConfigurationPropertyValueException(
+                        property, "", "YAML reads this seed as a key. Write it in quotes: seeds: \"" + seed + ":\".");
+            }
+        }
         unread(environment)
                 .filter(property -> !isReadElsewhere(property.getName()))
                 .forEach(property ->

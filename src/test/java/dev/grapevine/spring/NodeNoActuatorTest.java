@@ -3,11 +3,17 @@ package dev.grapevine.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import dev.grapevine.Await;
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.observe.NodeState;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.Map;
+import javax.sql.DataSource;
+import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -15,6 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -30,11 +37,32 @@ class NodeNoActuatorTest {
             strings = {
                 "org.springframework.boot.actuate.endpoint.annotation.Endpoint",
                 "org.springframework.boot.health.contributor.Health",
+                "io.r2dbc.spi.ConnectionFactory",
                 "io.micrometer.core.instrument.MeterRegistry",
                 "tools.jackson.databind.json.JsonMapper"
             })
     void theClassesAreReallyAbsent(String name) {
         assertThatExceptionOfType(ClassNotFoundException.class).isThrownBy(() -> Class.forName(name));
+    }
+
+    @Test
+    void aDatabaseSeedNeedsOnlyJdbc() throws SQLException {
+        JdbcDataSource database = new JdbcDataSource();
+        database.setURL("jdbc:h2:mem:plain;DB_CLOSE_DELAY=-1");
+        try (Connection connection = database.getConnection();
+                Statement statement = connection.createStatement()) {
+            statement.execute("RUNSCRIPT FROM 'classpath:dev/grapevine/discovery/schema.sql'");
+        }
+
+        new ApplicationContextRunner()
+                .withUserConfiguration(App.class)
+                .withBean(DataSource.class, () -> database)
+                .withPropertyValues(
+                        "grapevine.cluster=plain",
+                        "grapevine.bind=127.0.0.1:0",
+                        "grapevine.seeds=database:",
+                        "grapevine.maps.ready-grace-period=0s")
+                .run(context -> context.getBean(Grapevine.class).ready().block(Await.PATIENCE));
     }
 
     @Test

@@ -70,6 +70,7 @@ public final class OverlayCore {
 
     private boolean seedsIncomplete;
     private boolean seedsCached;
+    private boolean seedsInconclusive;
     private boolean awaitsStarting;
 
     /** Frozen on leaving: giving up the search does not show that there is no cluster. */
@@ -120,7 +121,8 @@ public final class OverlayCore {
     public void seeds(Input.Seeds seeds, Time now, Effects out) {
         if (dialling && !view.hasLeft()) {
             seedsAwaited = false;
-            nothingNamed = seeds.seeds().isEmpty();
+            seedsInconclusive = seeds.inconclusive();
+            nothingNamed = seeds.seeds().isEmpty() && seeds.incomplete();
             seedsIncomplete = seeds.incomplete();
             seedsCached = seeds.cached();
             take(seeds, now, out);
@@ -136,8 +138,7 @@ public final class OverlayCore {
         }
         TreeSet<Address> fixed = new TreeSet<>(seeds.fixed());
         TreeSet<Address> outdated = new TreeSet<>(seeds.outdated());
-        deployment.seeds(
-                seeds.seeds(), seedsAwaited || nothingNamed || !seeds.seeds().isEmpty());
+        deployment.seeds(seeds.seeds(), expectsSeeds() || !seeds.seeds().isEmpty());
         anyDiscovered = !fixed.containsAll(seeds.seeds());
         named.forEach(seed -> targets.at(seed, now.nanos()));
         for (DialTarget target : targets.all()) {
@@ -145,6 +146,11 @@ public final class OverlayCore {
             target.listed(named.contains(address), fixed.contains(address), outdated.contains(address), now.nanos());
         }
         step(now, out);
+    }
+
+    /** Returns whether seeds are configured that may not have been found yet. */
+    private boolean expectsSeeds() {
+        return seedsAwaited || nothingNamed || seedsInconclusive;
     }
 
     /**
@@ -156,7 +162,8 @@ public final class OverlayCore {
     public void leave(Effects out) {
         PeerSearch last = search();
         boolean pending = last.pending() || last.incomplete() || !links.isEmpty();
-        abandoned = new PeerSearch(pending, last.incomplete(), last.cached(), last.standalone(), last.refusals());
+        abandoned = new PeerSearch(
+                pending, last.incomplete(), last.cached(), last.inconclusive(), last.standalone(), last.refusals());
         seedsAwaited = false;
         view.depart();
         targets.dropSeeds();
@@ -328,7 +335,8 @@ public final class OverlayCore {
                 && !seedsIncomplete
                 && !anyDiscovered
                 && !targets.any(target -> target.seed && !target.self);
-        return new PeerSearch(isSeeking() || loading, incomplete, seedsCached, standalone, refusals);
+        boolean pending = isSeeking() || loading || seedsInconclusive;
+        return new PeerSearch(pending, incomplete, seedsCached, seedsInconclusive, standalone, refusals);
     }
 
     /** Caps the backoff of unreached addresses, which could otherwise outlast the grace period. */
@@ -454,7 +462,7 @@ public final class OverlayCore {
         if (view.hasLeft()) {
             return;
         }
-        boolean hasSeeds = seedsAwaited || nothingNamed || targets.any(target -> target.seed && !target.self);
+        boolean hasSeeds = expectsSeeds() || targets.any(target -> target.seed && !target.self);
         boolean seedFailed = nothingNamed || targets.any(target -> target.seed && target.failures > 0);
         boolean superseded = targets.any(target -> target.superseding);
         joinTracker.update(present.size(), !lost.isEmpty(), superseded, hasSeeds, seedFailed, out);

@@ -73,13 +73,20 @@ public sealed interface Input {
      * @param outdated the seeds that are kept only because their latest lookup failed
      * @param incomplete whether a lookup failed or returned nothing
      * @param cached whether a name has had only one attempt, because a cache has answered all retries
+     * @param inconclusive whether a registry has yet to show which members are running
      */
-    record Seeds(List<Address> seeds, List<Address> fixed, List<Address> outdated, boolean incomplete, boolean cached)
+    record Seeds(
+            List<Address> seeds,
+            List<Address> fixed,
+            List<Address> outdated,
+            boolean incomplete,
+            boolean cached,
+            boolean inconclusive)
             implements OfLink {
 
         /** Creates a list of fixed addresses. */
         public Seeds(List<Address> seeds) {
-            this(seeds, seeds, List.of(), seeds.isEmpty(), false);
+            this(seeds, seeds, List.of(), seeds.isEmpty(), false, false);
         }
     }
 

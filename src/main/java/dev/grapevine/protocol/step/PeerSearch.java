@@ -8,11 +8,17 @@ import java.util.List;
  * @param pending whether a first look-up or dial has no result yet
  * @param incomplete whether a seed look-up has failed or found only this node, or an address has not been reached
  * @param cached whether a seed name has had only one attempt, because a cache has answered all retries
+ * @param inconclusive whether a registry has yet to show which members are running, which no timeout can replace
  * @param standalone whether there is nobody to look for: the node has no seeds, or lists only its own address
  * @param refusals a description of each address whose latest answer was to refuse this node
  */
 public record PeerSearch(
-        boolean pending, boolean incomplete, boolean cached, boolean standalone, List<String> refusals) {
+        boolean pending,
+        boolean incomplete,
+        boolean cached,
+        boolean inconclusive,
+        boolean standalone,
+        List<String> refusals) {
 
     /** Copies the list. */
     public PeerSearch {
@@ -21,6 +27,6 @@ public record PeerSearch(
 
     /** Creates the outcome for seeds that are addresses of other nodes. */
     public PeerSearch(boolean pending, boolean incomplete, List<String> refusals) {
-        this(pending, incomplete, false, false, refusals);
+        this(pending, incomplete, false, false, false, refusals);
     }
 }

@@ -251,8 +251,10 @@ final class InitialSyncTracker {
                 && !refused
                 && (search.incomplete() || sawRefusal) // a peer that was just accepted has yet to introduce its cluster
                 && (awaitsRetry || !hasPassed(settings.readyGracePeriod(), graceFrom, now));
+        if (refused || (reference == null && search.inconclusive())) {
+            timeoutFrom = now.nanos(); // once it is accepted or has its seeds, the node still needs time to sync
+        }
         if (refused) {
-            timeoutFrom = now.nanos(); // once accepted, the node still needs time to sync
             return new Filling(Stage.SEEKING, refusals, 0, 0);
         }
         return progress(inGracePeriod || (reference == null && search.pending()), knowsAllOf, now, ask);

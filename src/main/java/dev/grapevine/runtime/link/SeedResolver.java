@@ -2,6 +2,7 @@ package dev.grapevine.runtime.link;
 
 import dev.grapevine.discovery.Seed;
 import dev.grapevine.discovery.SeedProvider;
+import dev.grapevine.internal.LogSanitizer;
 import dev.grapevine.membership.Address;
 import dev.grapevine.protocol.step.Input;
 import dev.grapevine.transport.Transport;
@@ -22,7 +23,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * Periodically queries the seed provider, resolves each seed to all its addresses, and emits changes to the core for as
+ * Periodically queries the seed provider and registry, resolves each seed to all its addresses, and emits changes to the core for as
  * long as the node runs. A failed lookup is retried, and its last result stays in use meanwhile. Confined to the event
  * loop.
  */
@@ -62,6 +63,7 @@ public final class SeedResolver {
     private final Address self;
     private final List<Seed> configured;
     private final @Nullable SeedProvider provider;
+    private final @Nullable Registration registration;
     private final int defaultPort;
     private final Transport transport;
     private final RandomGenerator random;
@@ -85,6 +87,7 @@ public final class SeedResolver {
             Address self,
             List<String> configured,
             @Nullable SeedProvider provider,
+            @Nullable Registration registration,
             int defaultPort,
             Transport transport,
             RandomGenerator random,
@@ -94,6 +97,7 @@ public final class SeedResolver {
         this.configured =
                 configured.stream().map(text -> Seed.parse(text, defaultPort)).toList();
         this.provider = provider;
+        this.registration = registration;
         this.defaultPort = defaultPort;
         this.transport = transport;
         this.random = random;
@@ -103,13 +107,22 @@ public final class SeedResolver {
 
     /** Returns the seed addresses, emitted whenever they change. Never completes. */
     public Flux<Input.Seeds> changes() {
-        return Mono.defer(this::lookUp)
-                .repeatWhen(rounds -> rounds.concatMap(round -> Mono.delay(nextDelay(), transport.scheduler())))
+        // The first registration may take longer than the timeout of the initial sync.
+        Mono<Input.Seeds> unread = registration == null
+                ? Mono.empty()
+                : Mono.just(new Input.Seeds(List.of(), List.of(), List.of(), false, false, true))
+                        .publishOn(transport.scheduler());
+        return unread.concatWith(Mono.defer(this::lookUp)
+                        .repeatWhen(
+                                rounds -> rounds.concatMap(round -> Mono.delay(nextDelay(), transport.scheduler()))))
                 .concatMapIterable(this::ifChanged);
     }
 
     private Duration nextDelay() {
         Duration refresh = provider == null ? LOOKUP_REFRESH : provider.refresh();
+        if (registration != null && refresh.compareTo(LOOKUP_REFRESH) > 0) {
+            refresh = LOOKUP_REFRESH; // the entry would expire
+        }
         long nanos = (refresh.compareTo(MIN_REFRESH) < 0 ? MIN_REFRESH : refresh).toNanos();
         if (lastEmitted != null && needsRetry(lastEmitted)) {
             nanos = Math.min(nanos, FIRST_RETRY.toNanos() + retries++ * RETRY_INCREMENT.toNanos());
@@ -118,7 +131,7 @@ public final class SeedResolver {
     }
 
     private boolean needsRetry(Input.Seeds seeds) {
-        boolean failed = seeds.incomplete() || seeds.cached();
+        boolean failed = seeds.incomplete() || seeds.cached() || seeds.inconclusive();
         return switch (phase.get()) {
             case ALONE -> failed || !seeds.fixed().equals(seeds.seeds());
             case STARTING -> failed;
@@ -138,6 +151,7 @@ public final class SeedResolver {
     private Mono<Input.Seeds> lookUp() {
         Round round = new Round(new TreeMap<>(), new TreeMap<>(), new TreeSet<>(), new TreeSet<>());
         return queryProvider(round.errors())
+                .and(registration == null ? Mono.empty() : registration.renew())
                 .thenMany(Flux.defer(() -> Flux.fromIterable(parseSeeds(round.errors()))))
                 .concatMap(seed -> addresses(seed, round))
                 .then(Mono.fromSupplier(() -> end(round)));
@@ -151,7 +165,8 @@ public final class SeedResolver {
                 || (provider != null && provided.isEmpty());
         List<Address> all = merged(round.results(), round.errors());
         logErrors(round.errors());
-        boolean providerFailed = round.errors().containsKey(PROVIDER);
+        boolean providerFailed =
+                round.errors().containsKey(PROVIDER) || (registration != null && !registration.isAvailable());
         return new Input.Seeds(
                 all,
                 all.stream().filter(round.fixed()::contains).toList(),
@@ -159,7 +174,8 @@ public final class SeedResolver {
                         .filter(seed -> providerFailed || round.outdated().contains(seed))
                         .toList(),
                 incomplete,
-                names.endRound());
+                names.endRound(),
+                registration != null && registration.isInconclusive() && phase.get() != Phase.READY);
     }
 
     /** Queries the provider. If it fails, its last result stays in use. */
@@ -180,7 +196,9 @@ public final class SeedResolver {
 
     private List<Seed> parseSeeds(SortedMap<String, String> errors) {
         TreeMap<String, Seed> seeds = new TreeMap<>();
-        for (String text : Stream.concat(configured.stream().map(Seed::toString), provided.stream())
+        List<String> registered = registration == null ? List.of() : registration.addresses();
+        for (String text : Stream.of(configured.stream().map(Seed::toString).toList(), provided, registered)
+                .flatMap(List::stream)
                 .limit(MAX_ADDRESSES)
                 .toList()) {
             try {
@@ -202,7 +220,10 @@ public final class SeedResolver {
         }
         Address host = ((Seed.Host) seed).address();
         Mono<List<Address>> lookup = resolveHost(name, host, round);
-        return configured.contains(seed)
+        boolean isCertain = registration != null
+                && registration.isExact()
+                && registration.addresses().contains(name);
+        return isCertain || configured.contains(seed)
                 ? lookup.delayUntil(
                         found -> isFixed(host, found).filter(isFixed -> isFixed).doOnNext(isFixed -> round.fixed()
                                 .addAll(found)))
@@ -277,8 +298,8 @@ public final class SeedResolver {
                 log.warn(
                         "{}: seed resolution failed for {}: {}; continuing with the known addresses and retrying",
                         node,
-                        subject,
-                        cause);
+                        LogSanitizer.sanitize(subject),
+                        LogSanitizer.sanitize(cause));
             }
         });
         lastErrors.keySet().stream()

@@ -1,11 +1,15 @@
 package dev.grapevine.runtime.node;
 
+import dev.grapevine.discovery.SeedRegistry;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.Origin;
 import dev.grapevine.protocol.step.Input;
+import dev.grapevine.runtime.Environment;
+import dev.grapevine.runtime.UserThreads;
 import dev.grapevine.runtime.call.JobStore;
 import dev.grapevine.runtime.ingress.AdmissionController;
 import dev.grapevine.runtime.link.PeerLinks;
+import dev.grapevine.runtime.link.Registration;
 import dev.grapevine.runtime.link.SeedResolver;
 import dev.grapevine.runtime.support.StoppedErrors;
 import dev.grapevine.tls.TlsStatus;
@@ -13,8 +17,11 @@ import dev.grapevine.transport.Endpoint;
 import dev.grapevine.transport.Transport;
 import java.util.Objects;
 import java.util.concurrent.RejectedExecutionException;
+import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Scheduler;
+import reactor.core.scheduler.Schedulers;
 
 /** Binds the node's port and starts its {@link NodeLoop}. */
 public final class NodeBinder {
@@ -120,6 +127,7 @@ public final class NodeBinder {
                 self.member().address(),
                 config.seeds(),
                 config.seedProvider(),
+                register(transport),
                 config.defaultPort(),
                 transport,
                 config.environment().random(),
@@ -128,6 +136,22 @@ public final class NodeBinder {
                 .thenMany(Flux.defer(watch::changes))
                 .doOnNext(seeds -> node.log().seedsChanged(seeds.seeds()))
                 .cast(Input.class);
+    }
+
+    /** The registry gets a thread of its own, so that a database that hangs delays nothing else. */
+    private @Nullable Registration register(Transport transport) {
+        SeedRegistry registry = config.seedRegistry();
+        if (registry == null) {
+            return null;
+        }
+        Environment environment = config.environment();
+        Scheduler thread = config.ownsThreads()
+                ? new UserThreads("grapevine-" + config.cluster() + "-seeds", 1, environment.nanos())
+                : Schedulers.fromExecutor(environment.lifecycle()::schedule);
+        Registration registration = new Registration(
+                registry, config.cluster(), self.member().address(), node.log().node(), transport.scheduler(), thread);
+        status.registered(registration);
+        return registration;
     }
 
     private SeedResolver.Phase phase() {

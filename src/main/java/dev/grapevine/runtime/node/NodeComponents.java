@@ -110,6 +110,6 @@ public record NodeComponents(
     }
 
     boolean hasSeeds() {
-        return !config.seeds().isEmpty() || config.seedProvider() != null;
+        return !config.seeds().isEmpty() || config.seedProvider() != null || config.seedRegistry() != null;
     }
 }

@@ -1,6 +1,7 @@
 package dev.grapevine.runtime.node;
 
 import dev.grapevine.discovery.SeedProvider;
+import dev.grapevine.discovery.SeedRegistry;
 import dev.grapevine.membership.Address;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.observe.GrapevineObserver;
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param advertise the address that peers dial, or null to use the bound address; port 0 means the bound port
  * @param seeds the seeds in the format of {@code Seed.parse}
  * @param seedProvider supplies further seeds, or null
+ * @param seedRegistry records this member and lists the others, or null
  * @param defaultPort the port of a seed that names none
  * @param expectedMembers the expected size of the cluster, or 0 if it is unknown
  * @param zone the failure domain, or empty if it is unknown
@@ -42,6 +44,7 @@ public record NodeConfig(
         @Nullable Address advertise,
         List<String> seeds,
         @Nullable SeedProvider seedProvider,
+        @Nullable SeedRegistry seedRegistry,
         int defaultPort,
         int expectedMembers,
         String zone,

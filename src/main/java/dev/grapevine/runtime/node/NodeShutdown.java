@@ -195,6 +195,8 @@ public final class NodeShutdown {
         if (bound == null) {
             return Mono.error(new IllegalStateException("The node is not bound"));
         }
+        Mono<Void> released = logged("close the links", bound.endpoint().close())
+                .then(logged("close the storage", node.storage().close(bound.scheduler())));
         return Mono.fromRunnable(() -> {
                     node.handshake().setOpen(false);
                     status.becomeStopped();
@@ -207,8 +209,7 @@ public final class NodeShutdown {
                     logged("flush the log", node.log()::end);
                 })
                 .subscribeOn(bound.scheduler())
-                .then(logged("close the links", bound.endpoint().close()))
-                .then(logged("close the storage", node.storage().close(bound.scheduler())))
+                .then(Mono.when(logged("leave the seed registry", status.unregister()), released))
                 .then(logged("deliver the dead letters", deadLettersHandled(bound.scheduler())))
                 .then(releaseThreads(
                         logged("dispose the transport", bound.transport().dispose())));

@@ -1,6 +1,7 @@
 package dev.grapevine.runtime.node;
 
 import dev.grapevine.observe.NodeState;
+import dev.grapevine.runtime.link.Registration;
 import dev.grapevine.runtime.support.StoppedErrors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
@@ -20,6 +21,7 @@ public final class NodeStatus {
     private final Sinks.Empty<Void> joined = Sinks.empty();
     private final Sinks.Empty<Void> stopping = Sinks.empty();
     private @Nullable Mono<BoundResources> binding;
+    private volatile @Nullable Registration registration;
     private volatile boolean stopRequested;
     private volatile NodeState state = NodeState.NEW;
     private volatile @Nullable BoundResources bound;
@@ -36,6 +38,15 @@ public final class NodeStatus {
     /** Returns the bound resources, or null before the bind. */
     @Nullable BoundResources bound() {
         return bound;
+    }
+
+    void registered(Registration entry) {
+        registration = entry;
+    }
+
+    /** Removes the node from its seed registry, if it has one. */
+    Mono<Void> unregister() {
+        return Mono.defer(() -> Mono.justOrEmpty(registration)).flatMap(Registration::end);
     }
 
     boolean isStopRequested() {

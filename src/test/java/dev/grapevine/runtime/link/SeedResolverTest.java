@@ -50,6 +50,7 @@ class SeedResolverTest {
                         at("self", 1),
                         fixed,
                         provider,
+                        null,
                         7946,
                         new Names(),
                         new SplittableRandom(1),

@@ -54,6 +54,7 @@ final class NodeFixture {
                 null,
                 List.of(),
                 null,
+                null,
                 1,
                 3,
                 "",

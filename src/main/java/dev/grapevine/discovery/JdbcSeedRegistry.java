@@ -1,0 +1,121 @@
+package dev.grapevine.discovery;
+
+import dev.grapevine.membership.Address;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.SQLFeatureNotSupportedException;
+import java.sql.Timestamp;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import javax.sql.DataSource;
+import reactor.core.publisher.Mono;
+
+/**
+ * A {@link SeedRegistry} in a table that is reached through JDBC.
+ *
+ * <p>Create the table from the resource {@code dev/grapevine/discovery/schema.sql}, or from {@code schema-mysql.sql} or
+ * {@code schema-sqlserver.sql} beside it. Each statement borrows a connection and commits immediately.
+ */
+public final class JdbcSeedRegistry implements SeedRegistry {
+
+    /** Longer than the query timeout, which also ends the statement on the server. */
+    private static final int NETWORK_TIMEOUT_MILLIS = (SeedProvider.PATIENCE_SECONDS + 1) * 1000;
+
+    private final DataSource dataSource;
+    private final SeedTable table;
+
+    /**
+     * Creates a registry in the table {@code grapevine_seeds}.
+     *
+     * @param dataSource the application's database
+     */
+    public JdbcSeedRegistry(DataSource dataSource) {
+        this(dataSource, SeedTable.DEFAULT_NAME);
+    }
+
+    /**
+     * Creates a registry in the given table.
+     *
+     * @param dataSource the application's database
+     * @param table {@code table} or {@code schema.table}, without quotes
+     * @throws IllegalArgumentException if the table name is invalid
+     */
+    public JdbcSeedRegistry(DataSource dataSource, String table) {
+        this.dataSource = Objects.requireNonNull(dataSource, "dataSource");
+        this.table = new SeedTable(table, this::execute);
+    }
+
+    @Override
+    public Mono<Map<String, Duration>> register(String cluster, Address self) {
+        return table.register(cluster, self);
+    }
+
+    @Override
+    public Mono<Void> remove(String cluster, Address address) {
+        return table.remove(cluster, address);
+    }
+
+    /** Blocks. Not {@code fromCallable}, which would log each failure that arrives after the node's timeout. */
+    private Mono<List<SeedTable.Row>> execute(String sql, List<String> parameters) {
+        try (Connection connection = dataSource.getConnection()) {
+            boolean autoCommit = connection.getAutoCommit();
+            int networkTimeout = replaceNetworkTimeout(connection, NETWORK_TIMEOUT_MILLIS);
+            try {
+                connection.setAutoCommit(true);
+                return Mono.just(execute(connection, sql, parameters));
+            } finally {
+                if (!connection.isClosed()) { // a broken connection would replace the cause
+                    connection.setAutoCommit(autoCommit);
+                    replaceNetworkTimeout(connection, networkTimeout);
+                }
+            }
+        } catch (SQLException failure) {
+            return Mono.error(failure);
+        }
+    }
+
+    /** Returns the previous timeout. Without one, a server that vanishes in a failover would block all renewals. */
+    private static int replaceNetworkTimeout(Connection connection, int millis) throws SQLException {
+        try {
+            int previous = connection.getNetworkTimeout();
+            connection.setNetworkTimeout(Runnable::run, millis);
+            return previous;
+        } catch (SQLFeatureNotSupportedException unsupported) {
+            return 0;
+        }
+    }
+
+    private static List<SeedTable.Row> execute(Connection connection, String sql, List<String> parameters)
+            throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(sql)) {
+            for (int i = 0; i < parameters.size(); i++) {
+                statement.setString(i + 1, parameters.get(i));
+            }
+            int queryTimeout = statement.getQueryTimeout();
+            statement.setQueryTimeout(SeedProvider.PATIENCE_SECONDS);
+            statement.setMaxRows(SeedTable.MAX_ROWS);
+            try {
+                return statement.execute() ? read(statement.getResultSet()) : List.of();
+            } finally {
+                if (!connection.isClosed()) {
+                    statement.setQueryTimeout(queryTimeout); // H2 applies it to the whole connection
+                }
+            }
+        }
+    }
+
+    private static List<SeedTable.Row> read(ResultSet result) throws SQLException {
+        List<SeedTable.Row> rows = new ArrayList<>();
+        while (result.next()) {
+            String address = result.getString(1);
+            Timestamp lastSeen = result.getTimestamp(2);
+            rows.add(new SeedTable.Row(address, lastSeen == null ? null : lastSeen.toInstant()));
+        }
+        return rows;
+    }
+}

@@ -1,0 +1,51 @@
+package dev.grapevine.discovery;
+
+import dev.grapevine.membership.Address;
+import java.time.Duration;
+import java.util.Map;
+import reactor.core.publisher.Mono;
+
+/**
+ * A shared place, such as a database table, in which members record their addresses and find those of the others.
+ *
+ * <p>A node registers when it joins and then about every 10 s, and removes its entry when it stops. It ignores entries
+ * that are older than a minute, and removes them too. While a registration fails or takes longer than
+ * {@value SeedProvider#PATIENCE_SECONDS} s, a running node keeps its previous seeds, and a starting node becomes ready
+ * only by syncing from a ready peer.
+ *
+ * <p>Each node calls the registry and subscribes to its results on a dedicated thread, which may block.
+ *
+ * @see JdbcSeedRegistry
+ * @see R2dbcSeedRegistry
+ */
+public interface SeedRegistry {
+
+    /**
+     * Creates or renews a member's entry, and then reads the entries of its cluster. The entry must be visible to others
+     * before the read begins, so that of two members that register simultaneously, at least one finds the other.
+     *
+     * @param cluster the cluster name
+     * @param self the address that the member advertises
+     * @return the time since each entry was renewed, by its address as {@code host:port}; includes the member's own
+     */
+    Mono<Map<String, Duration>> register(String cluster, Address self);
+
+    /**
+     * Removes an entry, if it exists.
+     *
+     * @param cluster the cluster name
+     * @param address the address of the entry
+     * @return a {@code Mono} that completes when the entry is removed
+     */
+    Mono<Void> remove(String cluster, Address address);
+
+    /**
+     * Returns whether the entries are exactly the members that are running. A node that finds only its own entry is
+     * then ready immediately.
+     *
+     * @return {@code false} by default
+     */
+    default boolean isExact() {
+        return false;
+    }
+}

@@ -1,0 +1,199 @@
+package dev.grapevine.runtime.link;
+
+import dev.grapevine.discovery.SeedProvider;
+import dev.grapevine.discovery.SeedRegistry;
+import dev.grapevine.internal.LogSanitizer;
+import dev.grapevine.membership.Address;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Scheduler;
+
+/**
+ * A node's entry in a {@link SeedRegistry}, and what the node last read there. Confined to the event loop.
+ *
+ * <p>Expired entries are never dialled: their addresses may now belong to another deployment, or come from a copy of
+ * its database. But after an outage of the registry, the entries of running members have expired too. So the node
+ * neither removes them nor concludes that it is alone until their owners have had the time to renew them.
+ */
+public final class Registration {
+
+    private static final Logger log = LoggerFactory.getLogger(Registration.class);
+
+    private static final Duration MAX_AGE = Duration.ofMinutes(1);
+    private static final Duration TIMEOUT = Duration.ofSeconds(SeedProvider.PATIENCE_SECONDS);
+
+    /** Longer than the interval between two lookups of a running member. */
+    private static final long RENEWAL_NANOS = Duration.ofSeconds(15).toNanos();
+
+    private static final long WARNING_NANOS = Duration.ofMinutes(1).toNanos();
+    private static final int REMOVALS_PER_ROUND = 32;
+
+    private final SeedRegistry registry;
+    private final String cluster;
+    private final Address self;
+    private final String node;
+    private final Scheduler eventLoop;
+    private final Scheduler thread;
+
+    private List<String> addresses = List.of();
+    private List<String> malformed = List.of();
+    private boolean awaitsRenewals;
+    private boolean hasBegun;
+
+    /** Since when all registrations have succeeded; null if the latest has not. */
+    private @Nullable Long availableSince;
+
+    private @Nullable Long warnedAt;
+
+    /**
+     * Creates a registration that has not been written yet.
+     *
+     * @param node the prefix of log lines
+     * @param thread runs the calls of the registry, which may block; disposed by {@link #end()}
+     */
+    public Registration(
+            SeedRegistry registry, String cluster, Address self, String node, Scheduler eventLoop, Scheduler thread) {
+        this.registry = registry;
+        this.cluster = cluster;
+        this.self = self;
+        this.node = node;
+        this.eventLoop = eventLoop;
+        this.thread = thread;
+    }
+
+    /** Returns the addresses of the last successful read. */
+    List<String> addresses() {
+        return addresses;
+    }
+
+    boolean isExact() {
+        return registry.isExact();
+    }
+
+    boolean isAvailable() {
+        return availableSince != null;
+    }
+
+    /** Returns whether {@link #addresses()} may lack members that are running. */
+    boolean isInconclusive() {
+        return !isAvailable() || awaitsRenewals;
+    }
+
+    /** Renews the entry and reads the others. Always completes. */
+    Mono<Void> renew() {
+        hasBegun = true;
+        return call(() -> registry.register(cluster, self).single())
+                .map(this::accept)
+                .doOnError(error -> {
+                    availableSince = null;
+                    warn("the seed registry is unavailable; a starting node stays unready meanwhile", error);
+                })
+                .onErrorComplete()
+                .filter(expired -> !expired.isEmpty())
+                .flatMap(this::remove);
+    }
+
+    /** Returns the entries to remove. */
+    private List<Address> accept(Map<String, Duration> entries) {
+        long now = eventLoop.now(TimeUnit.NANOSECONDS);
+        if (availableSince == null) {
+            availableSince = now;
+            if (warnedAt != null) {
+                log.info("{}: the seed registry is available again", node);
+            }
+        }
+        List<String> current = new ArrayList<>();
+        List<String> invalid = new ArrayList<>();
+        List<Address> expired = new ArrayList<>();
+        new TreeMap<>(entries).forEach((text, age) -> {
+            Address address = parse(text);
+            if (address == null) {
+                invalid.add(text);
+            } else if (age.abs().compareTo(MAX_AGE) > 0) { // negative after the registry's clock was set back
+                expired.add(address);
+            } else {
+                current.add(text);
+            }
+        });
+        if (!malformed.containsAll(invalid)) {
+            log.warn(
+                    "{}: ignoring {} entries of the seed registry that are not host:port, such as '{}'",
+                    node,
+                    invalid.size(),
+                    LogSanitizer.sanitize(invalid.get(0)));
+        }
+        addresses = current;
+        malformed = invalid;
+        boolean isSettled = isExact() || now - availableSince >= RENEWAL_NANOS;
+        awaitsRenewals = !isSettled && !expired.isEmpty();
+        return isSettled ? expired : List.of();
+    }
+
+    private static @Nullable Address parse(String text) {
+        try {
+            Address address = Address.parse(text, 0);
+            return address.port() != 0
+                            && LogSanitizer.sanitize(address.toString()).equals(text)
+                    ? address
+                    : null;
+        } catch (IllegalArgumentException invalid) {
+            return null;
+        }
+    }
+
+    private Mono<Void> remove(List<Address> expired) {
+        return Flux.fromIterable(expired)
+                .take(REMOVALS_PER_ROUND)
+                .concatMap(address -> call(() -> registry.remove(cluster, address)))
+                .take(TIMEOUT, eventLoop) // the next renewal must not be late
+                .doOnError(error -> warn("failed to remove expired entries from the seed registry", error))
+                .onErrorComplete()
+                .then();
+    }
+
+    /** Removes the node's entry. Subscribe after the renewals have ended. Always completes. */
+    public Mono<Void> end() {
+        return Mono.defer(() -> hasBegun ? call(() -> registry.remove(cluster, self)) : Mono.empty())
+                .doOnError(error -> log.warn(
+                        "{}: failed to remove this member from the seed registry, where it expires in a minute: {}",
+                        node,
+                        describe(error)))
+                .onErrorComplete()
+                .doOnTerminate(() -> thread.schedule(thread::dispose)); // interrupts no call of the registry
+    }
+
+    /** Passes a failure as a value, because Reactor would log one that arrives after the timeout. */
+    private <T> Mono<T> call(Supplier<Mono<T>> operation) {
+        return Mono.defer(operation)
+                .materialize()
+                .subscribeOn(thread)
+                .timeout(TIMEOUT, eventLoop)
+                .publishOn(eventLoop)
+                .dematerialize();
+    }
+
+    private void warn(String problem, Throwable error) {
+        long now = eventLoop.now(TimeUnit.NANOSECONDS);
+        if (warnedAt == null || now - warnedAt >= WARNING_NANOS) {
+            warnedAt = now;
+            log.warn("{}: {}: {}", node, problem, describe(error));
+        }
+    }
+
+    private static String describe(Throwable error) {
+        return error instanceof TimeoutException
+                ? "no answer within " + TIMEOUT.toSeconds() + " s"
+                : LogSanitizer.sanitize(error.toString());
+    }
+}

@@ -1,0 +1,7 @@
+-- The table of grapevine.seeds=database: for PostgreSQL, H2 and Oracle.
+CREATE TABLE grapevine_seeds (
+    cluster_name VARCHAR(128) NOT NULL,
+    address      VARCHAR(263) NOT NULL,
+    last_seen    TIMESTAMP WITH TIME ZONE NOT NULL,
+    PRIMARY KEY (cluster_name, address)
+);

@@ -1,0 +1,50 @@
+package dev.grapevine.discovery;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import io.r2dbc.h2.H2ConnectionConfiguration;
+import io.r2dbc.h2.H2ConnectionFactory;
+import io.r2dbc.spi.ConnectionFactory;
+import java.io.IOException;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@NullMarked
+class H2SeedsTest extends DatabaseContract {
+
+    private static final String DATABASE = "mem:seeds;DB_CLOSE_DELAY=-1";
+
+    @Override
+    String jdbcUrl() {
+        return "jdbc:h2:" + DATABASE;
+    }
+
+    @Override
+    ConnectionFactory connectionFactory() {
+        return new H2ConnectionFactory(
+                H2ConnectionConfiguration.builder().url(DATABASE).build());
+    }
+
+    @Test
+    void aTableMayBeInAnotherSchema() throws IOException {
+        execute("CREATE SCHEMA ops");
+        execute(schema("schema.sql").replace("TABLE grapevine_seeds", "TABLE ops.peers"));
+
+        register(new JdbcSeedRegistry(dataSource(this::connect), "ops.peers"), A);
+
+        assertThat(register(new R2dbcSeedRegistry(connectionFactory(), "ops.peers"), B))
+                .containsOnlyKeys(A.toString(), B.toString());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "a b", "t;DROP TABLE orders", "t--", "\"t\"", "1t", "a.b.c", ".t", "t\n", "tä", "%s"})
+    void anInvalidTableNameIsRejectedBeforeAnyQuery(String table) {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> new JdbcSeedRegistry(dataSource(this::connect), table))
+                .withMessageContaining("'" + table + "'");
+        assertThatIllegalArgumentException().isThrownBy(() -> new R2dbcSeedRegistry(connectionFactory(), table));
+    }
+}
