@@ -106,6 +106,7 @@ final class ArchitectureRules {
                         only("org.springframework.test..", "spring.test"),
                         only("org.junit..", "test"),
                         only("io.vertx..", "vertx"),
+                        only("io.r2dbc..", "discovery", "spring"),
                         only("io.micrometer..", "micrometer", "spring"),
                         only("tools.jackson..", "codec", "spring"),
                         only("java.security.SecureRandom", "", "runtime", "transport", "spring"))

@@ -129,6 +129,7 @@ final class Counterexamples {
                 "org.springframework.test.context.ContextCustomizer customizer");
         breaks("org.junit.. only in test", "spring", "org.junit.jupiter.api.extension.Extension extension");
         breaks("io.vertx.. only in vertx", "spring", "io.vertx.core.Vertx vertx");
+        breaks("io.r2dbc.. only in discovery, spring", "runtime", "io.r2dbc.spi.Connection connection");
         breaks("io.micrometer.. only in micrometer, spring", "runtime", "io.micrometer.core.instrument.Meter meter");
         breaks("tools.jackson.. only in codec, spring", "runtime", "tools.jackson.databind.ObjectMapper mapper");
         breaks(

@@ -159,6 +159,19 @@ class SeedRegistryTest {
         assertThat(lines).hasSize(3).allMatch(line -> line.endsWith("no answer within 5 s"));
     }
 
+    @Test
+    void aRegistryThatFlapsLogsOneOutageAndOneRecoveryPerMinute() {
+        List<String> lines = LogLines.of(Registration.class.getName(), () -> {
+            start(State.UP);
+            for (State state : List.of(State.FAILING, State.UP, State.FAILING, State.UP)) {
+                connections.get(0).state = state;
+                pass(Duration.ofSeconds(14));
+            }
+        });
+
+        assertThat(lines).hasSize(2).last().asString().endsWith("available again");
+    }
+
     private List<Grapevine> startCluster() {
         List<Grapevine> nodes = List.of(start(State.UP), start(State.UP));
         nodes.forEach(node -> assertThat(isReadyWithin(node, MINUTE)).isTrue());

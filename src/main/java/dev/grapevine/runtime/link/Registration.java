@@ -50,6 +50,7 @@ public final class Registration {
     private List<String> malformed = List.of();
     private boolean awaitsRenewals;
     private boolean hasBegun;
+    private boolean isOutageLogged;
 
     /** Since when all registrations have succeeded; null if the latest has not. */
     private @Nullable Long availableSince;
@@ -97,7 +98,8 @@ public final class Registration {
                 .map(this::accept)
                 .doOnError(error -> {
                     availableSince = null;
-                    warn("the seed registry is unavailable; a starting node stays unready meanwhile", error);
+                    isOutageLogged |=
+                            warn("the seed registry is unavailable; a starting node stays unready meanwhile", error);
                 })
                 .onErrorComplete()
                 .filter(expired -> !expired.isEmpty())
@@ -109,7 +111,8 @@ public final class Registration {
         long now = eventLoop.now(TimeUnit.NANOSECONDS);
         if (availableSince == null) {
             availableSince = now;
-            if (warnedAt != null) {
+            if (isOutageLogged) {
+                isOutageLogged = false;
                 log.info("{}: the seed registry is available again", node);
             }
         }
@@ -183,12 +186,15 @@ public final class Registration {
                 .dematerialize();
     }
 
-    private void warn(String problem, Throwable error) {
+    /** Returns false if it is too early for another warning. */
+    private boolean warn(String problem, Throwable error) {
         long now = eventLoop.now(TimeUnit.NANOSECONDS);
-        if (warnedAt == null || now - warnedAt >= WARNING_NANOS) {
-            warnedAt = now;
-            log.warn("{}: {}: {}", node, problem, describe(error));
+        if (warnedAt != null && now - warnedAt < WARNING_NANOS) {
+            return false;
         }
+        warnedAt = now;
+        log.warn("{}: {}: {}", node, problem, describe(error));
+        return true;
     }
 
     private static String describe(Throwable error) {
