@@ -85,7 +85,7 @@ public final class PostgresServer implements AutoCloseable {
     }
 
     private static PostgresServer create() {
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getByAddress(new byte[] {127, 0, 0, 1}))) {
             Path directory = Files.createTempDirectory("grapevine-postgres");
             if (IS_ROOT) {
                 Files.setOwner(
