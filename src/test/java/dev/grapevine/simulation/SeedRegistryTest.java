@@ -2,6 +2,8 @@ package dev.grapevine.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
 import dev.grapevine.Grapevine;
 import dev.grapevine.LogLines;
 import dev.grapevine.codec.Codecs;
@@ -22,10 +24,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
@@ -33,6 +37,7 @@ import reactor.core.scheduler.Scheduler;
 @NullMarked
 class SeedRegistryTest {
 
+    private static final Logger LOG = (Logger) LoggerFactory.getLogger(Registration.class);
     private static final Duration SECOND = Duration.ofSeconds(1);
     private static final Duration MINUTE = Duration.ofMinutes(1);
 
@@ -46,6 +51,11 @@ class SeedRegistryTest {
         FAILING,
         HANGING,
         EMPTY
+    }
+
+    @AfterEach
+    void resetLogLevel() {
+        LOG.setLevel(null);
     }
 
     @Test
@@ -161,6 +171,7 @@ class SeedRegistryTest {
 
     @Test
     void aRegistryThatFlapsLogsOneOutageAndOneRecoveryPerMinute() {
+        LOG.setLevel(Level.INFO);
         List<String> lines = LogLines.of(Registration.class.getName(), () -> {
             start(State.UP);
             for (State state : List.of(State.FAILING, State.UP, State.FAILING, State.UP)) {
