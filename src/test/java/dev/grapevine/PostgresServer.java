@@ -42,7 +42,7 @@ public final class PostgresServer implements AutoCloseable {
 
     /** Starts a server. Without PostgreSQL, it skips the test, or fails it where {@code .ci/run} has installed one. */
     public static PostgresServer start() {
-        if (!isAvailable() && Boolean.parseBoolean(System.getenv("GRAPEVINE_POSTGRES_REQUIRED"))) {
+        if (!isAvailable() && Boolean.parseBoolean(System.getenv("REQUIRE_POSTGRES"))) {
             throw new AssertionError("PostgreSQL is required, but initdb and pg_ctl were not found");
         }
         assumeTrue(isAvailable(), "Needs PostgreSQL: initdb and pg_ctl on the PATH or in /usr/lib/postgresql");
