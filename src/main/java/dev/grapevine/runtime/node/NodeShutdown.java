@@ -167,8 +167,7 @@ public final class NodeShutdown {
         Mono<Void> drained =
                 awaited(bound.scheduler(), DRAIN_LIMIT, () -> bound.links().isDrained());
         Mono<Void> gone = workDrained // first, because handlers publish and write
-                .then(leases.close())
-                .then(node.calls().finish())
+                .then(leases.close().and(node.calls().finish()))
                 .then(awaited(
                         bound.scheduler(), FETCH_LIMIT, () -> bound.links().isFetched()))
                 .then(Mono.defer(joinLeave::leaveNow).subscribeOn(bound.scheduler()))
