@@ -2,7 +2,6 @@ package dev.grapevine;
 
 import dev.grapevine.codec.Codec;
 import dev.grapevine.lease.Leases;
-import dev.grapevine.replicated.Replicas;
 import dev.grapevine.membership.Member;
 import dev.grapevine.membership.MembershipEvent;
 import dev.grapevine.membership.NodeHealth;
@@ -19,6 +18,7 @@ import dev.grapevine.replicated.InitialSync;
 import dev.grapevine.replicated.KeyedCounters;
 import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.replicated.Presence;
+import dev.grapevine.replicated.Replicas;
 import dev.grapevine.replicated.ReplicatedCounter;
 import dev.grapevine.replicated.ReplicatedFlag;
 import dev.grapevine.replicated.ReplicatedMap;

@@ -1,9 +1,9 @@
 package dev.grapevine.spring;
 
-import dev.grapevine.spring.support.ScheduledTasks;
-import org.springframework.beans.factory.ObjectProvider;
 import dev.grapevine.Grapevine;
 import dev.grapevine.runtime.SystemEnvironment;
+import dev.grapevine.spring.support.ScheduledTasks;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
 import org.springframework.boot.actuate.autoconfigure.endpoint.expose.EndpointExposure;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -53,7 +53,9 @@ public class GrapevineEndpointAutoConfiguration {
     @Bean
     @ConditionalOnBean({Grapevine.class, GrapevineEndpoint.class})
     @ConditionalOnAvailableEndpoint(exposure = EndpointExposure.WEB)
-    GrapevineEndpointWebExtension grapevineEndpointWebExtension(GrapevineEndpoint endpoint, Grapevine grapevine, ObjectProvider<ScheduledTasks> tasks) {
-        return new GrapevineEndpointWebExtension(endpoint, grapevine, tasks.getIfAvailable(ScheduledTasks::new), SystemEnvironment.wallClock());
+    GrapevineEndpointWebExtension grapevineEndpointWebExtension(
+            GrapevineEndpoint endpoint, Grapevine grapevine, ObjectProvider<ScheduledTasks> tasks) {
+        return new GrapevineEndpointWebExtension(
+                endpoint, grapevine, tasks.getIfAvailable(ScheduledTasks::new), SystemEnvironment.wallClock());
     }
 }

@@ -1,16 +1,16 @@
 package dev.grapevine.spring;
 
-import dev.grapevine.lease.ScheduledRun;
-import dev.grapevine.spring.support.ScheduledTask;
-import dev.grapevine.spring.support.ScheduledTasks;
-import org.jspecify.annotations.Nullable;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import dev.grapevine.Grapevine;
+import dev.grapevine.lease.ScheduledRun;
 import dev.grapevine.queue.QueueStats;
+import dev.grapevine.spring.support.ScheduledTask;
+import dev.grapevine.spring.support.ScheduledTasks;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 import org.springframework.boot.actuate.endpoint.web.annotation.EndpointWebExtension;
 
@@ -20,10 +20,14 @@ final class GrapevineEndpointWebExtension {
 
     record Report(@JsonUnwrapped GrapevineEndpoint.View view, List<QueueView> queues, List<TaskView> schedules) {}
 
-    record TaskView(String name, @Nullable RunView last, @Nullable Instant next) {
+    record TaskView(
+            String name, @Nullable RunView last, @Nullable Instant next) {
 
         static TaskView of(ScheduledTask task) {
-            return new TaskView(task.name(), task.lastRun().map(RunView::of).orElse(null), task.nextRun().orElse(null));
+            return new TaskView(
+                    task.name(),
+                    task.lastRun().map(RunView::of).orElse(null),
+                    task.nextRun().orElse(null));
         }
     }
 
@@ -55,7 +59,8 @@ final class GrapevineEndpointWebExtension {
     private final ScheduledTasks tasks;
     private final InstantSource clock;
 
-    GrapevineEndpointWebExtension(GrapevineEndpoint endpoint, Grapevine grapevine, ScheduledTasks tasks, InstantSource clock) {
+    GrapevineEndpointWebExtension(
+            GrapevineEndpoint endpoint, Grapevine grapevine, ScheduledTasks tasks, InstantSource clock) {
         this.tasks = tasks;
         this.endpoint = endpoint;
         this.grapevine = grapevine;

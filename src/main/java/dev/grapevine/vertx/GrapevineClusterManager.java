@@ -1,8 +1,8 @@
 package dev.grapevine.vertx;
 
-import dev.grapevine.replicated.Replicas;
 import dev.grapevine.Grapevine;
 import dev.grapevine.GrapevineBuilder;
+import dev.grapevine.replicated.Replicas;
 import io.vertx.core.Completable;
 import io.vertx.core.Context;
 import io.vertx.core.Timer;

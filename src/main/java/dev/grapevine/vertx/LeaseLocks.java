@@ -63,7 +63,9 @@ final class LeaseLocks {
                             null,
                             error -> {
                                 if (acquired.tryEmitError(error).isFailure()) {
-                                    log.warn("{}. The code that holds this Vert.x lock is not stopped", error.getMessage());
+                                    log.warn(
+                                            "{}. The code that holds this Vert.x lock is not stopped",
+                                            error.getMessage());
                                 }
                             },
                             () -> acquired.tryEmitError(new IllegalStateException("Vert.x has left the cluster")));

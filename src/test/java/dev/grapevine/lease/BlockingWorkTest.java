@@ -80,11 +80,14 @@ class BlockingWorkTest {
                 .drainTimeout(Duration.ZERO)
                 .build()) {
             node.start().block(Await.PATIENCE);
-            Mono<Boolean> run = node.leases(Replicas.all()).tryRun("a", lease -> Mono.fromCallable(() -> {
-                node.stop().subscribe();
-                new CountDownLatch(1).await();
-                return "never";
-            }));
+            Mono<Boolean> run = node.leases(Replicas.all())
+                    .tryRun(
+                            "a",
+                            lease -> Mono.fromCallable(() -> {
+                                node.stop().subscribe();
+                                new CountDownLatch(1).await();
+                                return "never";
+                            }));
 
             StepVerifier.create(run).expectError(LeaseLostException.class).verify(Await.PATIENCE);
         }

@@ -233,7 +233,9 @@ class LeasesTest {
                 at(2).tryRun("a", lease -> Mono.empty()),
                 at(2).run("free", ofSeconds(1), lease -> Mono.empty()),
                 at(2).once("new", ofMinutes(5)))) {
-            assertThat(failure(call)).isInstanceOf(LeaseUnavailableException.class).hasMessageContaining("required: 2");
+            assertThat(failure(call))
+                    .isInstanceOf(LeaseUnavailableException.class)
+                    .hasMessageContaining("required: 2");
         }
         assertThat(await(at(0).once("new", ofMinutes(5)))).isTrue();
     }
@@ -286,7 +288,8 @@ class LeasesTest {
     void workThatFailsOrIsCancelledReleasesItsLease() {
         RuntimeException failure = new IllegalStateException("broken");
 
-        assertThat(failure(at(0).lead("a", lease -> Mono.error(failure)).then())).isSameAs(failure);
+        assertThat(failure(at(0).lead("a", lease -> Mono.error(failure)).then()))
+                .isSameAs(failure);
         assertThat(failure(at(1).tryRun("a", lease -> {
                     throw new NoClassDefFoundError("missing");
                 })))
@@ -294,8 +297,7 @@ class LeasesTest {
         await(at(2).run("a", Duration.ZERO, lease -> Mono.never()).takeUntilOther(after(ofSeconds(1))));
         cluster.advance(ofMillis(100));
 
-        assertThat(await(at(0).tryRun("a", lease -> Mono.empty())))
-                .isTrue();
+        assertThat(await(at(0).tryRun("a", lease -> Mono.empty()))).isTrue();
     }
 
     @Test
@@ -313,13 +315,15 @@ class LeasesTest {
     void aMemberThatHasLeftStillServesItsCallsInFlight() {
         await(cluster.node(0).leave());
 
-        assertThat(await(at(0).<String>run("a", SOON, lease -> after(ofSeconds(15)).thenReturn("done"))))
+        assertThat(await(at(0).<String>run(
+                                "a", SOON, lease -> after(ofSeconds(15)).thenReturn("done"))))
                 .isEqualTo("done");
     }
 
     @Test
     void aStopWaitsForWorkUntilTheDrainTimeoutAndThenReleasesItsLease() {
-        Mono<Long> brief = at(0).run("brief", SOON, lease -> after(ofSeconds(15))).cache();
+        Mono<Long> brief =
+                at(0).run("brief", SOON, lease -> after(ofSeconds(15))).cache();
         Mono<Object> endless = at(0).run("a", SOON, lease -> Mono.never()).cache();
         Mono.when(brief, endless.onErrorComplete()).subscribe();
         cluster.advance(ofSeconds(1));
@@ -335,8 +339,9 @@ class LeasesTest {
 
     @Test
     void onceIsTrueForOneCallerUntilItsDurationEnds() {
-        List<Boolean> results = await(
-                Flux.range(0, 30).flatMap(i -> at(i % 3).once("a", ofMinutes(1))).collectList());
+        List<Boolean> results = await(Flux.range(0, 30)
+                .flatMap(i -> at(i % 3).once("a", ofMinutes(1)))
+                .collectList());
         cluster.advance(ofSeconds(55));
         results.add(await(at(1).once("a", ofMinutes(1))));
         cluster.advance(ofSeconds(6));
@@ -380,8 +385,7 @@ class LeasesTest {
             assertThat(claims(cluster.node(member))).singleElement().asString().startsWith("floor/");
             assertThat(cluster.node(member).storeStats()).isEmpty();
         }
-        assertThat(nextToken(2))
-                .isGreaterThan(token);
+        assertThat(nextToken(2)).isGreaterThan(token);
     }
 
     private static Set<String> claims(Grapevine node) {
@@ -413,15 +417,15 @@ class LeasesTest {
         List.of(0, 1, 2).forEach(cluster::replace);
         cluster.awaitMembership(SOON);
 
-        assertThat(nextToken(0))
-                .isGreaterThan(before);
+        assertThat(nextToken(0)).isGreaterThan(before);
     }
 
     @Test
     void aRequestBeyondTheLimitIsRefused() {
         electFirstMember();
         List<Disposable> waiting = IntStream.range(1, 16_384)
-                .mapToObj(i -> at(1).run("a", ofMinutes(5), lease -> Mono.empty()).subscribe())
+                .mapToObj(
+                        i -> at(1).run("a", ofMinutes(5), lease -> Mono.empty()).subscribe())
                 .toList();
 
         assertThat(failure(at(1).tryRun("b", lease -> Mono.empty())))

@@ -127,7 +127,10 @@ class ScheduleTest {
         }
 
         assertThat(periods())
-                .isEqualTo(IntStream.range(0, planned.size()).asLongStream().boxed().toList());
+                .isEqualTo(IntStream.range(0, planned.size())
+                        .asLongStream()
+                        .boxed()
+                        .toList());
         assertThat(reported).hasSameSizeAs(planned).allMatch(run -> run.status() == Status.SUCCEEDED);
     }
 
@@ -160,9 +163,7 @@ class ScheduleTest {
         cluster.heal();
         awaitRuns(2);
 
-        long accounted = reported.stream()
-                .mapToLong(run -> 1 + run.skipped())
-                .sum();
+        long accounted = reported.stream().mapToLong(run -> 1 + run.skipped()).sum();
         assertThat(accounted).isEqualTo(periods().get(2));
     }
 

@@ -23,7 +23,9 @@ import reactor.core.publisher.Mono;
 @RestController
 @ConditionalOnProperty(CoordinationController.DATABASE)
 record CoordinationController(
-        Leases leases, EffectLog.Writer effects, @Value("${" + DATABASE + "}") String database) {
+        Leases leases,
+        EffectLog.Writer effects,
+        @Value("${" + DATABASE + "}") String database) {
 
     /** The property with the JDBC URL. */
     static final String DATABASE = "deployment.database";

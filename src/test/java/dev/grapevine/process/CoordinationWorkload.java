@@ -96,7 +96,8 @@ final class CoordinationWorkload implements DeploymentWorkload, AutoCloseable {
         List<Operation> calls = ledger.operations(kind());
         for (int from = 0; from + CALLS_PER_NAME <= calls.size(); from += CALLS_PER_NAME) {
             List<Operation> same = calls.subList(from, from + CALLS_PER_NAME);
-            long firsts = same.stream().filter(call -> call.response().equals("true")).count();
+            long firsts =
+                    same.stream().filter(call -> call.response().equals("true")).count();
             if (firsts > 1 || (firsts == 0 && same.stream().allMatch(Operation::isAccepted))) {
                 violations.add(ledger.describe(same.get(0), "has a name with " + firsts + " first callers"));
             }
@@ -110,7 +111,8 @@ final class CoordinationWorkload implements DeploymentWorkload, AutoCloseable {
         for (long second = ran.length == 0 ? 0 : ran[0]; ran.length > 0 && second <= ran[ran.length - 1]; second++) {
             int runs = ledger.effects.of(RAN, String.valueOf(second)).size();
             long millis = second * 1_000;
-            boolean isMissing = runs == 0 && ledger.effects.of(SKIPPED, String.valueOf(second)).isEmpty();
+            boolean isMissing = runs == 0
+                    && ledger.effects.of(SKIPPED, String.valueOf(second)).isEmpty();
             if (runs > 1
                     || (isMissing
                             && !(ledger.overlaps(Impact.FAULT, millis, millis + 2_000)
@@ -123,7 +125,8 @@ final class CoordinationWorkload implements DeploymentWorkload, AutoCloseable {
     private long[] seconds(String event) {
         ledger.effects.refresh();
         return LongStream.rangeClosed(firstSecond, Instant.now().getEpochSecond())
-                .filter(second -> !ledger.effects.of(event, String.valueOf(second)).isEmpty())
+                .filter(second ->
+                        !ledger.effects.of(event, String.valueOf(second)).isEmpty())
                 .toArray();
     }
 
@@ -161,7 +164,8 @@ final class CoordinationWorkload implements DeploymentWorkload, AutoCloseable {
                 ResultSet rows = statement.executeQuery("SELECT token, instance, written FROM entries ORDER BY id")) {
             List<Entry> entries = new ArrayList<>();
             while (rows.next()) {
-                entries.add(new Entry(rows.getLong(1), rows.getString(2), rows.getTimestamp(3).getTime()));
+                entries.add(new Entry(
+                        rows.getLong(1), rows.getString(2), rows.getTimestamp(3).getTime()));
             }
             return entries;
         } catch (SQLException e) {

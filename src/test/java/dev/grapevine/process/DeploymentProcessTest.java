@@ -62,8 +62,8 @@ class DeploymentProcessTest {
         jobs = new JobWorkload(ledger, method);
         majorities = new MajorityWorkload(ledger);
         pages = new PageWorkload(ledger, deployment);
-        List<DeploymentWorkload> workloads =
-                new ArrayList<>(List.of(jobs, majorities, new RequestWorkload(ledger), new WriteWorkload(ledger), pages));
+        List<DeploymentWorkload> workloads = new ArrayList<>(
+                List.of(jobs, majorities, new RequestWorkload(ledger), new WriteWorkload(ledger), pages));
         if (method == Method.ENQUEUE && PostgresServer.isAvailable()) {
             coordination = new CoordinationWorkload(ledger, majorities::isAvailable);
             deployment.configure(CoordinationController.DATABASE, coordination.database());
@@ -193,7 +193,8 @@ class DeploymentProcessTest {
             auditor.audit(coordination, since.toEpochMilli());
         }
         deployment.resume(paused);
-        Await.until("the fence rejects the former leader", () -> coordination == null || coordination.wasFenced(paused));
+        Await.until(
+                "the fence rejects the former leader", () -> coordination == null || coordination.wasFenced(paused));
     }
 
     private void fullRestart() throws Exception {

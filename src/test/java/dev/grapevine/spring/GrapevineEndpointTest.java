@@ -83,7 +83,8 @@ class GrapevineEndpointTest {
         grapevine.queues.add(new FixedStats("labels", 0, 1, 0, 0, 90, Optional.empty()));
         grapevine.queues.add(new FixedStats("mails", 1, 2, 3, 4, 500, Optional.of(now.minusSeconds(42))));
 
-        assertThat(new GrapevineEndpointWebExtension(new GrapevineEndpoint(grapevine), grapevine, new ScheduledTasks(), () -> now)
+        assertThat(new GrapevineEndpointWebExtension(
+                                new GrapevineEndpoint(grapevine), grapevine, new ScheduledTasks(), () -> now)
                         .view()
                         .queues())
                 .containsExactly(

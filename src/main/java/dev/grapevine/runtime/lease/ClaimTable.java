@@ -107,8 +107,8 @@ final class ClaimTable {
 
     /** Catches up with the other members, and emits the time at which the read began. */
     Mono<Long> read(Replicas rule) {
-        return Mono.defer(() ->
-                claims.caughtUp(rule, LeaseOptions.CALL_TIMEOUT).thenReturn(node.now().nanos()));
+        return Mono.defer(() -> claims.caughtUp(rule, LeaseOptions.CALL_TIMEOUT)
+                .thenReturn(node.now().nanos()));
     }
 
     /** Removes the entries that are no longer needed, after confirming the highest of their tokens as the floor. */
@@ -119,10 +119,10 @@ final class ClaimTable {
         observed.keySet().removeIf(key -> !all.containsKey(key) && !claims.containsKey(key));
         List<Entry> unused = all.entrySet().stream()
                 .map(entry -> observe(entry.getKey(), entry.getValue()))
-                .filter(entry -> entry.claim().state() == State.RELEASED
-                                && entry.key().endsWith(owner)
-                        ? now - entry.seenAt() >= OWN_RETENTION
-                        : entry.remaining(now) <= -FOREIGN_RETENTION)
+                .filter(entry ->
+                        entry.claim().state() == State.RELEASED && entry.key().endsWith(owner)
+                                ? now - entry.seenAt() >= OWN_RETENTION
+                                : entry.remaining(now) <= -FOREIGN_RETENTION)
                 .toList();
         if (unused.stream().allMatch(entry -> entry.key().startsWith(FLOOR)) && unused.size() < 2) {
             return Mono.empty();

@@ -1,5 +1,6 @@
 package dev.grapevine.runtime.lease;
 
+import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.lease.Lease;
 import dev.grapevine.lease.LeaseHeldException;
@@ -9,7 +10,6 @@ import dev.grapevine.lease.Leases;
 import dev.grapevine.lease.Schedule;
 import dev.grapevine.lease.ScheduledRun;
 import dev.grapevine.membership.Member;
-import dev.grapevine.bytes.Bytes;
 import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.replicated.NotConfirmedException;
 import dev.grapevine.replicated.ReplicatedMap;
@@ -78,7 +78,8 @@ record DefaultLeases(LeaseRuntime runtime, LeaseNode node, LeaseOptions options)
         if (wait.isNegative()) {
             throw new IllegalArgumentException("wait must not be negative, but was " + wait);
         }
-        return Flux.defer(() -> runtime.<T>hold(request(id, wait), leased -> leased.invoke(work))).singleOrEmpty();
+        return Flux.defer(() -> runtime.<T>hold(request(id, wait), leased -> leased.invoke(work)))
+                .singleOrEmpty();
     }
 
     @Override
@@ -108,17 +109,17 @@ record DefaultLeases(LeaseRuntime runtime, LeaseNode node, LeaseOptions options)
     /** A marker's key has the token, so that a caller that gives up removes only its own. */
     private Mono<Boolean> mark(ReplicatedMap<String, Bytes> markers, LeaseName id) {
         AtomicReference<@Nullable String> unreported = new AtomicReference<>();
-        Function<LeasedWork, Publisher<Boolean>> markIfAbsent = leased -> markers.caughtUp(
-                        options.rule(), LeaseOptions.CALL_TIMEOUT)
-                .then(Mono.defer(() -> {
-                    if (isMarked(markers, id)) {
-                        return Mono.just(false);
-                    }
-                    String key = id.prefix() + leased.lease().token();
-                    unreported.set(key);
-                    return markers.put(key, Bytes.EMPTY, options.rule(), LeaseOptions.CALL_TIMEOUT)
-                            .thenReturn(true);
-                }));
+        Function<LeasedWork, Publisher<Boolean>> markIfAbsent =
+                leased -> markers.caughtUp(options.rule(), LeaseOptions.CALL_TIMEOUT)
+                        .then(Mono.defer(() -> {
+                            if (isMarked(markers, id)) {
+                                return Mono.just(false);
+                            }
+                            String key = id.prefix() + leased.lease().token();
+                            unreported.set(key);
+                            return markers.put(key, Bytes.EMPTY, options.rule(), LeaseOptions.CALL_TIMEOUT)
+                                    .thenReturn(true);
+                        }));
         Runnable unmark = () -> {
             String key = unreported.getAndSet(null);
             if (key != null) {

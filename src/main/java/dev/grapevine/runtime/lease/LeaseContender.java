@@ -202,8 +202,8 @@ final class LeaseContender {
         long token = Math.max(highest + 1, MILLISECONDS.toMicros(now.wallMillis()));
         List<LeaseRequest> asking = List.copyOf(overdue);
         Claim claim = table.claim(State.CLAIMED, token, ticket, options);
-        Mono<Long> claimed = table.put(key, claim, options.rule(), LeaseOptions.CALL_TIMEOUT)
-                .then(table.read(options.rule()));
+        Mono<Long> claimed =
+                table.put(key, claim, options.rule(), LeaseOptions.CALL_TIMEOUT).then(table.read(options.rule()));
         call(claimed, readAt -> decide(token, now, readAt, asking));
     }
 
@@ -320,10 +320,11 @@ final class LeaseContender {
         Mono<Void> withdrawn = own == null || own.state() == State.RELEASED
                 ? Mono.empty()
                 : table.put(key, table.claim(State.RELEASED, heldToken, 0, options));
-        Consumer<@Nullable Object> retry = result -> timer.update(runtime.after(queue.isEmpty() ? 0 : RETRY_NANOS, () -> {
-            isBusy = false;
-            advance();
-        }));
+        Consumer<@Nullable Object> retry =
+                result -> timer.update(runtime.after(queue.isEmpty() ? 0 : RETRY_NANOS, () -> {
+                    isBusy = false;
+                    advance();
+                }));
         runtime.call(withdrawn, retry, retry);
     }
 

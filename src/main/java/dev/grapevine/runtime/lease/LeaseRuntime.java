@@ -121,7 +121,8 @@ public final class LeaseRuntime {
                 request.refuse(unavailable(request, STOPPING));
             } else if (!request.timer.isDisposed()) {
                 contenders
-                        .computeIfAbsent(request.id.prefix(), prefix -> new LeaseContender(this, node, table(), request))
+                        .computeIfAbsent(
+                                request.id.prefix(), prefix -> new LeaseContender(this, node, table(), request))
                         .add(request);
             }
         };
@@ -181,7 +182,8 @@ public final class LeaseRuntime {
     }
 
     private @Nullable Entry holderEntry(String prefix) {
-        Entry blocker = table().rivals(prefix, ClaimTable.key(prefix, node.self().origin()))
+        Entry blocker = table().rivals(
+                        prefix, ClaimTable.key(prefix, node.self().origin()))
                 .blocker(node.now().nanos());
         return blocker != null && blocker.isHeld() ? blocker : null;
     }

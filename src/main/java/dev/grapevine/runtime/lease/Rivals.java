@@ -33,8 +33,7 @@ record Rivals(List<Entry> entries) {
     @Nullable Entry blocker(long now) {
         return entries.stream()
                 .filter(entry -> entry.blocks(now))
-                .max(Comparator.comparing(Entry::isHeld)
-                        .thenComparingLong(entry -> entry.claim.token()))
+                .max(Comparator.comparing(Entry::isHeld).thenComparingLong(entry -> entry.claim.token()))
                 .orElse(null);
     }
 

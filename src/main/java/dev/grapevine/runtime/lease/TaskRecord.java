@@ -14,7 +14,8 @@ import java.time.Instant;
  * @param member empty if the task has never run; {@code planned} is then the time at which it was first scheduled
  * @param token the token of the lease under which the record was written
  */
-record TaskRecord(Instant planned, Instant next, Instant started, String member, Status status, long skipped, long token)
+record TaskRecord(
+        Instant planned, Instant next, Instant started, String member, Status status, long skipped, long token)
         implements ScheduledRun {
 
     static final Codec<TaskRecord> CODEC = new Codec<>() {

@@ -78,8 +78,8 @@ final class TaskRunner {
             return pause(Collections.min(List.of(untilDue, MAX_PAUSE)));
         }
         // Until the running task has ended, or in time for the next planned time.
-        Flux<ScheduledRun> retry = pause(
-                next == null || isDue ? RETRY : Collections.min(List.of(Duration.between(now, next), RETRY)));
+        Flux<ScheduledRun> retry =
+                pause(next == null || isDue ? RETRY : Collections.min(List.of(Duration.between(now, next), RETRY)));
         if (runtime.isHeld(id)) {
             return retry;
         }
@@ -113,7 +113,8 @@ final class TaskRunner {
                     id,
                     LogSanitizer.sanitize(last.member()),
                     last.planned());
-            return Flux.<ScheduledRun>just(interrupted).concatWith(finish(interrupted).then(Mono.empty()));
+            return Flux.<ScheduledRun>just(interrupted)
+                    .concatWith(finish(interrupted).then(Mono.empty()));
         }
         RunPlan.Due due = runtime.hasResigned() ? null : plan.due(last, now());
         return due == null
@@ -129,7 +130,8 @@ final class TaskRunner {
                 history.withdraw(run).onErrorComplete().subscribe();
             }
         };
-        Mono<Status> outcome = leased.invoke(lease -> isDecided.compareAndSet(false, true) ? invoke(run, lease) : Mono.never())
+        Mono<Status> outcome = leased.invoke(
+                        lease -> isDecided.compareAndSet(false, true) ? invoke(run, lease) : Mono.never())
                 .then(Mono.just(Status.SUCCEEDED))
                 .onErrorResume(error -> {
                     log.error("{}: the {} failed in its run for {}", node.logName(), id, run.planned(), error);
@@ -139,7 +141,8 @@ final class TaskRunner {
                 .publishOn(node.threads())
                 .then(outcome)
                 .map(status -> run.ended(status, run.token()))
-                .<ScheduledRun>flatMap(result -> finish(result).onErrorComplete().thenReturn(result))
+                .<ScheduledRun>flatMap(
+                        result -> finish(result).onErrorComplete().thenReturn(result))
                 .doOnError(error -> withdraw.run())
                 .doOnCancel(withdraw);
     }

@@ -1,33 +1,33 @@
 package dev.grapevine.spring.handler;
 
+import dev.grapevine.Grapevine;
 import dev.grapevine.lease.Leases;
 import dev.grapevine.replicated.Replicas;
-import dev.grapevine.spring.support.Mocks;
-import dev.grapevine.spring.support.ScheduledTasks;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
-import org.springframework.context.annotation.Configuration;
-import org.springframework.context.annotation.Lazy;
-import org.springframework.core.env.Environment;
-import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
-import java.util.Locale;
-import dev.grapevine.Grapevine;
 import dev.grapevine.spring.GrapevineAutoConfiguration;
 import dev.grapevine.spring.GrapevineJson;
 import dev.grapevine.spring.GrapevineJsonAutoConfiguration;
 import dev.grapevine.spring.GrapevineLifecycle;
 import dev.grapevine.spring.GrapevineProperties;
+import dev.grapevine.spring.support.Mocks;
 import dev.grapevine.spring.support.OnEnabled;
+import dev.grapevine.spring.support.ScheduledTasks;
 import dev.grapevine.spring.support.Waiter;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
 import reactor.core.publisher.Mono;
 
 /**
@@ -59,10 +59,11 @@ public class GrapevineHandlersAutoConfiguration {
         boolean isMajority = rule.isEmpty() ? hasExpectedMembers(grapevine) : rule.equals("majority");
         Leases leases = grapevine.leases(isMajority ? Replicas.majority() : Replicas.all());
         LoggerFactory.getLogger(GrapevineHandlersAutoConfiguration.class)
-                .info(isMajority
-                        ? "Leases and scheduled tasks need a majority of the instances, and pause without one"
-                        : "Leases and scheduled tasks need all present instances, and run on each side of a partition."
-                                + " With three or more instances, set grapevine.expected-members to need a majority");
+                .info(
+                        isMajority
+                                ? "Leases and scheduled tasks need a majority of the instances, and pause without one"
+                                : "Leases and scheduled tasks need all present instances, and run on each side of a partition."
+                                        + " With three or more instances, set grapevine.expected-members to need a majority");
         return leases;
     }
 

@@ -24,7 +24,8 @@ final class HandlerHints implements BeanRegistrationAotProcessor {
     private static void register(HandlerMethod handler, ReflectionHints hints) {
         hints.registerMethod(handler.method(), ExecutableMode.INVOKE);
         if (!(handler.annotation() instanceof GrapevineScheduled)) {
-        new BindingReflectionHintsRegistrar().registerReflectionHints(hints, handler.valueType(), handler.replyType());
+            new BindingReflectionHintsRegistrar()
+                    .registerReflectionHints(hints, handler.valueType(), handler.replyType());
         }
     }
 }

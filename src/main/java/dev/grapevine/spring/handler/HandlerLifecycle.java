@@ -1,11 +1,11 @@
 package dev.grapevine.spring.handler;
 
-import dev.grapevine.spring.support.ScheduledTask;
-import dev.grapevine.spring.support.ScheduledTasks;
 import dev.grapevine.Grapevine;
 import dev.grapevine.request.Serving;
 import dev.grapevine.spring.handler.HandlerScanner.Handler;
 import dev.grapevine.spring.support.Mocks;
+import dev.grapevine.spring.support.ScheduledTask;
+import dev.grapevine.spring.support.ScheduledTasks;
 import dev.grapevine.spring.support.Waiter;
 import java.time.Duration;
 import java.util.List;

@@ -1,9 +1,6 @@
 package dev.grapevine.spring.handler;
 
 import dev.grapevine.lease.Lease;
-import java.time.Instant;
-import java.util.function.BiFunction;
-import java.util.Arrays;
 import dev.grapevine.queue.DeadJob;
 import dev.grapevine.queue.Job;
 import dev.grapevine.request.Request;
@@ -13,9 +10,12 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Type;
 import java.lang.reflect.WildcardType;
+import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Future;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -53,7 +53,11 @@ record HandlerMethod(Class<?> beanClass, Method method, Annotation annotation) {
     /** Finds the annotated methods of a class, including inherited ones. */
     static List<HandlerMethod> of(Class<?> beanClass) {
         Class<?> type = ClassUtils.getUserClass(beanClass);
-        return Stream.of(GrapevineWorker.class, GrapevineResponder.class, GrapevineDeadJobListener.class, GrapevineScheduled.class)
+        return Stream.of(
+                        GrapevineWorker.class,
+                        GrapevineResponder.class,
+                        GrapevineDeadJobListener.class,
+                        GrapevineScheduled.class)
                 .filter(kind -> AnnotationUtils.isCandidateClass(type, kind))
                 .flatMap(kind -> annotated(type, kind))
                 .toList();
@@ -179,14 +183,15 @@ record HandlerMethod(Class<?> beanClass, Method method, Annotation annotation) {
 
     /** Returns a function that calls a scheduled method with those of the lease and the planned time that it takes. */
     BiFunction<Lease, Instant, Publisher<?>> scheduledOn(Object bean) {
-        List<Class<?>> types = List.of(method.getParameterTypes())
-                .subList(0, method.getParameterCount() - (isSuspending() ? 1 : 0));
+        List<Class<?>> types =
+                List.of(method.getParameterTypes()).subList(0, method.getParameterCount() - (isSuspending() ? 1 : 0));
         if (!List.of(Lease.class, Instant.class).containsAll(types)) {
             throw invalid("its parameters can only be the Lease and the planned Instant", null);
         }
         Function<Object[], Publisher<?>> invoker = invoker(bean);
-        return (lease, planned) -> invoker.apply(
-                types.stream().map(type -> type == Lease.class ? lease : planned).toArray());
+        return (lease, planned) -> invoker.apply(types.stream()
+                .map(type -> type == Lease.class ? lease : planned)
+                .toArray());
     }
 
     private Function<Object[], Publisher<?>> invoker(Object bean) {
@@ -210,7 +215,8 @@ record HandlerMethod(Class<?> beanClass, Method method, Annotation annotation) {
             throw invalid("it is a suspending function. Add kotlin-reflect and kotlinx-coroutines-reactor", null);
         }
         // The last argument stands for the continuation.
-        return arguments -> CoroutinesUtils.invokeSuspendingFunction(invocable, bean, Arrays.copyOf(arguments, arguments.length + 1));
+        return arguments -> CoroutinesUtils.invokeSuspendingFunction(
+                invocable, bean, Arrays.copyOf(arguments, arguments.length + 1));
     }
 
     private static Object value(Object call) {

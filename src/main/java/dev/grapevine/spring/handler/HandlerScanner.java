@@ -1,12 +1,12 @@
 package dev.grapevine.spring.handler;
 
-import dev.grapevine.spring.support.ScheduledTask;
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.queue.WorkQueue;
 import dev.grapevine.request.RequestService;
 import dev.grapevine.request.Serving;
 import dev.grapevine.spring.GrapevineJson;
+import dev.grapevine.spring.support.ScheduledTask;
 import java.lang.reflect.Type;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -40,13 +40,12 @@ final class ScheduleScanner {
                 throw new IllegalArgumentException(
                         "the name '" + name + "' is already used by " + other + ". Use one method per name");
             }
-            return schedule(annotation)
-                    .flatMap(schedule -> Optional.ofNullable(
-                                    context.getBeanProvider(Leases.class).getIfAvailable())
-                            .map(leases -> {
-                                leases.lastRun(name); // validates the name
-                                return new ScheduledTask(name, schedule, leases, invoker);
-                            }));
+            return schedule(annotation).flatMap(schedule -> Optional.ofNullable(
+                            context.getBeanProvider(Leases.class).getIfAvailable())
+                    .map(leases -> {
+                        leases.lastRun(name); // validates the name
+                        return new ScheduledTask(name, schedule, leases, invoker);
+                    }));
         } catch (IllegalArgumentException | DateTimeException | ArithmeticException wrong) {
             throw method.invalid(String.valueOf(wrong.getMessage()), wrong);
         }

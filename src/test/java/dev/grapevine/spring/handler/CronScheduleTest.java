@@ -31,8 +31,9 @@ class CronScheduleTest {
                 .limit(3);
 
         assertThat(times)
-                .containsExactlyElementsOf(
-                        Stream.of(expected.split(" ")).map(CronScheduleTest::utc).toList());
+                .containsExactlyElementsOf(Stream.of(expected.split(" "))
+                        .map(CronScheduleTest::utc)
+                        .toList());
     }
 
     private static Instant utc(String time) {

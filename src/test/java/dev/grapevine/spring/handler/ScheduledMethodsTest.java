@@ -47,7 +47,8 @@ class ScheduledMethodsTest {
     void twoInstancesRunEachPlannedTimeOnceAndTheSecondTakesOver() {
         ConfigurableApplicationContext first = start(application(Tasks.class));
         ConfigurableApplicationContext second = start(application(Tasks.class)
-                .properties("grapevine.seeds=" + first.getBean(Grapevine.class).self().address()));
+                .properties("grapevine.seeds="
+                        + first.getBean(Grapevine.class).self().address()));
         Tasks old = first.getBean(Tasks.class);
         Tasks renewed = second.getBean(Tasks.class);
         int before = old.reactive.size();
@@ -81,8 +82,9 @@ class ScheduledMethodsTest {
                         "server.address=127.0.0.1", "server.port=0", "management.endpoints.web.exposure.include=*"));
         MeterRegistry meters = context.getBean(MeterRegistry.class);
 
-        Await.until("a failed and a successful run", () -> runs(meters, "failing", "failed") > 0
-                && runs(meters, "blocking", "succeeded") > 0);
+        Await.until(
+                "a failed and a successful run",
+                () -> runs(meters, "failing", "failed") > 0 && runs(meters, "blocking", "succeeded") > 0);
 
         double last = time(meters, "last", "blocking");
         assertThat(time(meters, "next", "blocking")).isGreaterThan(last).isLessThan(last + 60_000);
@@ -109,7 +111,10 @@ class ScheduledMethodsTest {
     }
 
     private static double time(MeterRegistry meters, String which, String task) {
-        return meters.get("grapevine.schedule." + which).tag("task", task).timeGauge().value(TimeUnit.MILLISECONDS);
+        return meters.get("grapevine.schedule." + which)
+                .tag("task", task)
+                .timeGauge()
+                .value(TimeUnit.MILLISECONDS);
     }
 
     @ParameterizedTest
@@ -119,10 +124,13 @@ class ScheduledMethodsTest {
             a=b                          | a=b                       | all members
             """)
     void theRuleFollowsTheExpectedMembersUnlessItIsSet(String one, String other, String rule, CapturedOutput log) {
-        ConfigurableApplicationContext context = start(application().properties(one, other, "logging.level.dev.grapevine.spring.handler=info"));
+        ConfigurableApplicationContext context =
+                start(application().properties(one, other, "logging.level.dev.grapevine.spring.handler=info"));
         assertThat(log).doesNotContain("Leases and scheduled tasks");
 
-        assertThat(context.getBean(Leases.class).tryRun("a", lease -> Mono.empty()).block(Await.PATIENCE))
+        assertThat(context.getBean(Leases.class)
+                        .tryRun("a", lease -> Mono.empty())
+                        .block(Await.PATIENCE))
                 .isTrue();
         assertThat(log)
                 .contains("Leases and scheduled tasks need " + rule.replace("members", "present"))
