@@ -22,6 +22,7 @@ record Claim(State state, long token, long version, long ticket, long expiry) {
         HELD
     }
 
+    @SuppressWarnings("EnumOrdinal") // the order is part of the format
     static final Codec<Claim> CODEC = new Codec<>() {
         @Override
         public String name() {
@@ -29,7 +30,6 @@ record Claim(State state, long token, long version, long ticket, long expiry) {
         }
 
         @Override
-        @SuppressWarnings("EnumOrdinal")
         public Bytes encode(Claim claim) {
             return Bytes.wrap(ByteBuffer.allocate(1 + 4 * Long.BYTES)
                     .put((byte) claim.state.ordinal())

@@ -18,6 +18,7 @@ record TaskRecord(
         Instant planned, Instant next, Instant started, String member, Status status, long skipped, long token)
         implements ScheduledRun {
 
+    @SuppressWarnings("EnumOrdinal") // the order is part of the format
     static final Codec<TaskRecord> CODEC = new Codec<>() {
         @Override
         public String name() {
@@ -25,7 +26,6 @@ record TaskRecord(
         }
 
         @Override
-        @SuppressWarnings("EnumOrdinal")
         public Bytes encode(TaskRecord run) {
             byte[] member = run.member.getBytes(StandardCharsets.UTF_8);
             return Bytes.wrap(ByteBuffer.allocate(5 * Long.BYTES + 1 + Short.BYTES + member.length)
