@@ -97,7 +97,7 @@ final class Counterexamples {
                 "clock",
                 "crdt",
                 "protocol",
-                "topic, request, queue, replicated, observe, codec, discovery, tls, storage",
+                "topic, request, queue, lease, replicated, observe, codec, discovery, tls, storage",
                 "wire",
                 "transport",
                 "runtime",

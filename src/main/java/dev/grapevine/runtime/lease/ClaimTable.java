@@ -119,10 +119,7 @@ final class ClaimTable {
         observed.keySet().removeIf(key -> !all.containsKey(key) && !claims.containsKey(key));
         List<Entry> unused = all.entrySet().stream()
                 .map(entry -> observe(entry.getKey(), entry.getValue()))
-                .filter(entry ->
-                        entry.claim().state() == State.RELEASED && entry.key().endsWith(owner)
-                                ? now - entry.seenAt() >= OWN_RETENTION
-                                : entry.remaining(now) <= -FOREIGN_RETENTION)
+                .filter(entry -> isUnused(entry, owner, now))
                 .toList();
         if (unused.stream().allMatch(entry -> entry.key().startsWith(FLOOR)) && unused.size() < 2) {
             return Mono.empty();
@@ -137,6 +134,12 @@ final class ClaimTable {
         return put(FLOOR + floor, new Claim(State.RELEASED, floor, 0, 0, 0), rule, LeaseOptions.CALL_TIMEOUT)
                 .thenMany(removals)
                 .then(claims.removeAll(lowerFloors));
+    }
+
+    private static boolean isUnused(Entry entry, String ownSuffix, long now) {
+        boolean isOwnRelease =
+                entry.claim().state() == State.RELEASED && entry.key().endsWith(ownSuffix);
+        return isOwnRelease ? now - entry.seenAt() >= OWN_RETENTION : entry.remaining(now) <= -FOREIGN_RETENTION;
     }
 
     private Mono<Claim> removeIfUnchanged(Entry entry) {

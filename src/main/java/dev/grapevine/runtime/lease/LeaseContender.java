@@ -36,8 +36,8 @@ final class LeaseContender {
     /** How long a request may take, after its wait, to learn whether the lease is held. */
     private static final long DECISION_NANOS = SECONDS.toNanos(5);
 
-    /** How long each earlier ticket gets to claim a free lease. It doubles with each collision, for slow networks. */
-    private static final long TURN_NANOS = MILLISECONDS.toNanos(250);
+    /** How long the first two tickets each get to claim a free lease. It doubles with collisions, for slow networks. */
+    private static final long TURN_NANOS = MILLISECONDS.toNanos(200);
 
     private static final long RETRY_NANOS = MILLISECONDS.toNanos(200);
 
@@ -189,7 +189,7 @@ final class LeaseContender {
             freeSince = now;
         }
         List<Entry> earlier = rivals.waitingBefore(ticket, key);
-        long delay = (earlier.size() * TURN_NANOS << Math.min(collisions, 3)) - (now - freeSince);
+        long delay = ((Math.min(earlier.size(), 2) * TURN_NANOS) << Math.min(collisions, 3)) - (now - freeSince);
         if (delay <= 0) {
             earlier.forEach(table::passOver);
         }
@@ -278,7 +278,7 @@ final class LeaseContender {
                 });
     }
 
-    /** Confirmed, so that a later {@code tryRun} on any member finds the lease free. */
+    /** Confirmed, so that a later {@code tryRun} on any member finds the lease free. A loss is reported without that wait. */
     private void release(LeaseRequest request) {
         holder = null;
         isBusy = true;
@@ -290,7 +290,11 @@ final class LeaseContender {
             request.markReleased();
             advance();
         };
-        runtime.call(table.put(key, claim, options.rule(), RELEASE_TIMEOUT), released, released);
+        boolean isLost = request.loss() != null;
+        runtime.call(
+                isLost ? table.put(key, claim) : table.put(key, claim, options.rule(), RELEASE_TIMEOUT),
+                released,
+                released);
     }
 
     private void write(State state) {

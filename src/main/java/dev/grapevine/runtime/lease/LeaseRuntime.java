@@ -66,7 +66,7 @@ public final class LeaseRuntime {
                     .filter(contenders::containsKey)
                     .subscribe(prefix -> onEventLoop(() -> withContender(prefix, LeaseContender::advance)));
             ticks(SWEEP_INTERVAL)
-                    .concatMap(tick -> opened.sweep(rule).onErrorComplete(), 0)
+                    .concatMap(tick -> Mono.defer(() -> opened.sweep(rule)).onErrorComplete(), 0)
                     .subscribe();
         }
         return new DefaultLeases(this, node, options);
@@ -80,10 +80,10 @@ public final class LeaseRuntime {
     Flux<Long> ticks(Duration interval) {
         return node.ready()
                 .thenMany(Flux.defer(() -> Flux.interval(Duration.ZERO, interval, eventLoop())))
-                .onErrorComplete()
                 .takeUntilOther(stopped.asMono())
                 .onBackpressureLatest()
-                .publishOn(node.threads(), 1);
+                .publishOn(node.threads(), 1)
+                .onErrorComplete(error -> isClosed);
     }
 
     /** Completes on a user thread after a delay, or as soon as the node leaves or stops. */
@@ -119,7 +119,9 @@ public final class LeaseRuntime {
         Runnable add = () -> {
             if (isClosed) {
                 request.refuse(unavailable(request, STOPPING));
-            } else if (!request.timer.isDisposed()) {
+            } else if (request.timer.isDisposed()) {
+                requests.remove(request); // its cancellation has overtaken it
+            } else {
                 contenders
                         .computeIfAbsent(
                                 request.id.prefix(), prefix -> new LeaseContender(this, node, table(), request))
@@ -138,7 +140,7 @@ public final class LeaseRuntime {
     private Mono<Void> release(LeasedWork leased) {
         LeaseRequest request = leased.lease();
         Runnable remove = () -> {
-            request.timer.dispose(); // also rejects a request whose cancellation overtook it
+            request.timer.dispose();
             request.invalidate();
             LeaseContender contender = contenders.get(request.id.prefix());
             if (contender == null) {

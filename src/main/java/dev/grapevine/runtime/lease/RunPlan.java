@@ -3,6 +3,7 @@ package dev.grapevine.runtime.lease;
 import dev.grapevine.lease.Schedule;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,7 +56,7 @@ record RunPlan(Schedule schedule, Instant since) {
 
     @Nullable Instant after(Instant time) {
         Instant next = schedule.next(time).orElse(null);
-        if (next != null && (!next.isAfter(time) || next.getNano() % 1_000_000 != 0)) {
+        if (next != null && (!next.isAfter(time) || !next.equals(next.truncatedTo(ChronoUnit.MILLIS)))) {
             throw new IllegalStateException(
                     "A schedule must return a later time in whole milliseconds, but returned " + next + " for " + time);
         }
