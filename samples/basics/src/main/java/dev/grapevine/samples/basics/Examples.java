@@ -14,11 +14,13 @@ public final class Examples {
             case "Maps" -> Maps.main(args);
             case "Requests" -> Requests.main(args);
             case "Jobs" -> Jobs.main(args);
+            case "Leader" -> Leader.main(args);
             case "Storage" -> Storage.main(args);
             case "VertxEventBus" -> VertxEventBus.main(args);
             default -> {
-                System.err.println("There is no example '" + name
-                        + "'. Choose Gossip, Membership, Topics, Maps, Requests, Jobs, Storage or VertxEventBus.");
+                System.err.println(
+                        "There is no example '" + name
+                                + "'. Choose Gossip, Membership, Topics, Maps, Requests, Jobs, Leader, Storage or VertxEventBus.");
                 System.exit(2);
             }
         }

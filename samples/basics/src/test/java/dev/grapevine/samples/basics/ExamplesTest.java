@@ -107,6 +107,20 @@ class ExamplesTest {
     }
 
     @Test
+    void leaderHandsOverToAnotherMemberWithAHigherToken() throws Exception {
+        List<String> lines = outputOf("Leader");
+
+        assertThat(lines).hasSize(3);
+        assertThat(lines.get(0)).matches("(alice|bob|carol) leads with token \\d+");
+        String first = lines.get(0).substring(0, lines.get(0).indexOf(' '));
+        assertThat(lines.get(1)).isEqualTo(first + " has stopped");
+        assertThat(lines.get(2))
+                .matches("(alice|bob|carol) takes over with token \\d+")
+                .doesNotStartWith(first);
+        assertThat(tokenIn(lines.get(2))).isGreaterThan(tokenIn(lines.get(0)));
+    }
+
+    @Test
     void storageFindsTheStateOfThePreviousRun() throws Exception {
         assertThat(outputOf("Storage"))
                 .containsExactly(
@@ -131,7 +145,20 @@ class ExamplesTest {
         assertThat(result.exitCode()).isEqualTo(2);
         assertThat(result.errors())
                 .contains("'Topic'")
-                .contains("Gossip", "Membership", "Topics", "Maps", "Requests", "Jobs", "Storage", "VertxEventBus");
+                .contains(
+                        "Gossip",
+                        "Membership",
+                        "Topics",
+                        "Maps",
+                        "Requests",
+                        "Jobs",
+                        "Leader",
+                        "Storage",
+                        "VertxEventBus");
+    }
+
+    private static long tokenIn(String line) {
+        return Long.parseLong(line.substring(line.lastIndexOf(' ') + 1));
     }
 
     private record Result(int exitCode, String output, String errors) {}
