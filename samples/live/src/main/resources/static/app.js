@@ -47,7 +47,20 @@ function show() {
   if (victim?.pid) byId('kill').textContent = `kill -9 ${victim.pid}`;
   const self = present.find(member => member.id === members.self);
   if (self?.pid) byId('kill-sender').textContent = `kill -9 ${self.pid}`;
+  showLeader();
   mesh.draw();
+}
+
+function showLeader() {
+  const {leader} = members;
+  // With an instance already missing, the rest may not be a majority.
+  const whole = members.cut.length === 0 && members.all().length >= 3 && members.all().every(member => !member.gone);
+  const hint = whole ? ' Isolate it, and another takes over.' : '';
+  let text = '';
+  if (leader) text = leader.id ? `${leader.name} leads.${hint}` : 'No leader is known on this side.';
+  const line = byId('leader');
+  line.dataset.known = Boolean(leader?.id);
+  if (line.textContent !== text) line.textContent = text; // a screen reader announces every assignment
 }
 
 const WORDS = {live: 'live', lost: 'reconnecting', connecting: 'connecting'};
@@ -71,6 +84,7 @@ connect('/api/events', {
     show();
   }),
   member: json(change => members.member(change)),
+  leader: json(leader => members.lead(leader)),
   load: json(load => {
     members.load(load);
     mesh.load(load.member);

@@ -24,6 +24,7 @@ export class Members {
   /** Clears the list after a reconnect; the new stream replays the current members. */
   reset(self) {
     this.self = self;
+    this.leader = undefined;
     for (const member of this.members.values()) member.card.remove();
     this.members.clear();
     this.early.clear();
@@ -40,6 +41,17 @@ export class Members {
     this.cut = names;
     for (const member of this.members.values()) this.show(member);
     this.changed();
+  }
+
+  /** Sets the leader that this instance knows. Its id is empty if there is none. */
+  lead(leader) {
+    this.leader = leader;
+    for (const member of this.members.values()) this.show(member);
+    this.changed();
+  }
+
+  leads(member) {
+    return member.id === this.leader?.id;
   }
 
   /** Returns whether the member is declared dead only because it or this instance is isolated. */
@@ -113,6 +125,7 @@ export class Members {
     const card = member.card;
     const own = member.id === this.self;
     card.className = `card ${member.status}${member.gone ? ' gone' : ''}${this.outOfReach(member) ? ' unreachable' : ''}${own ? ' self' : ''}`;
+    card.classList.toggle('leader', this.leads(member));
     card.dataset.name = member.name;
     card.dataset.status = member.status;
     const name = card.querySelector('.name');

@@ -62,8 +62,17 @@ export class Mesh {
     const load = svg('text', {class: 'load', y: 4});
     load.textContent = this.loadOf(member);
     group.append(svg('circle', {class: 'halo', r: RADIUS}), svg('circle', {class: 'body', r: RADIUS}), load, name);
+    if (this.members.leads(member)) group.append(this.leaderBadge());
     group.dataset.member = member.id;
     return group;
+  }
+
+  leaderBadge() {
+    const badge = svg('g', {class: 'leads', transform: `translate(0 ${RADIUS - 5})`});
+    const label = svg('text', {y: 3.5});
+    label.textContent = 'leader';
+    badge.append(svg('rect', {x: -25, y: -8, width: 50, height: 16, rx: 8}), label);
+    return badge;
   }
 
   loadOf(member) {

@@ -49,6 +49,7 @@ class LiveController {
     record LinkRequest(boolean cut) {}
 
     private final Members members;
+    private final Leader leader;
     private final Chat chat;
     private final Flags flags;
     private final Jobs jobs;
@@ -58,6 +59,7 @@ class LiveController {
 
     LiveController(
             Members members,
+            Leader leader,
             Chat chat,
             Flags flags,
             Jobs jobs,
@@ -65,6 +67,7 @@ class LiveController {
             Replica replica,
             PartitionSwitch partition) {
         this.members = members;
+        this.leader = leader;
         this.chat = chat;
         this.flags = flags;
         this.jobs = jobs;
@@ -78,6 +81,7 @@ class LiveController {
     Flux<ServerSentEvent<?>> events(ServerWebExchange exchange) {
         Flux<ServerSentEvent<?>> state = Flux.merge(
                 named("member", members.changes()),
+                named("leader", leader.changes()),
                 named("load", load.readings()),
                 flags.changes().named("flag").events(exchange));
         return chat.lines()

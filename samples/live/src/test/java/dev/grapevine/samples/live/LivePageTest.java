@@ -10,6 +10,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -300,6 +301,43 @@ class LivePageTest {
         assertThat(List.of(isOn("beta-search"), isOn("dark-launch"), isOn("new-checkout")))
                 .containsExactly(true, false, true);
         shoot("all-restarted", "light");
+    }
+
+    @Test
+    @Order(12)
+    void theLeaderIsMarkedAndMovesWhenItIsIsolated() throws IOException {
+        String first = awaitLeaderOtherThan("");
+        List<LiveInstance> instances = List.of(cluster.instance(0), cluster.instance(1), cluster.instance(2));
+        browser.get(urlOf(instances.stream().filter(each -> each.name().equals(first))));
+        awaitLeaderOtherThan("");
+        await("its button", () -> texts("#copies .copy-name").size() == 3);
+        shoot("leader", "light");
+
+        cutButton(first).click();
+        await("no leader on its side", () -> texts("#leader, .card.leader, .mesh .leads")
+                .equals(List.of("No leader is known on this side.")));
+        shoot("leader-isolated", "dark");
+
+        browser.get(urlOf(instances.stream().filter(each -> !each.name().equals(first))));
+        awaitLeaderOtherThan(first);
+        shoot("leader-moved", "dark");
+    }
+
+    private static String urlOf(Stream<LiveInstance> instances) {
+        return instances.findFirst().orElseThrow().url();
+    }
+
+    /** Waits until one member is marked in both the list and the mesh, and returns its name. */
+    private static String awaitLeaderOtherThan(String former) {
+        AtomicReference<List<String>> marked = new AtomicReference<>();
+        await("a leader other than '" + former + "'", () -> {
+            List<String> names = texts(".card.leader .name");
+            marked.set(names);
+            return names.size() == 1
+                    && !names.contains(former)
+                    && texts(".node:has(.leads) > text:not(.load)").equals(names);
+        });
+        return marked.get().get(0);
     }
 
     /** The unfinished jobs according to each instance that is running and not isolated. */
