@@ -177,6 +177,14 @@ groups:
           summary: 'A job in queue {{ $labels.queue }} of {{ or $labels.application $labels.job }} has been due for {{ $value | humanizeDuration }}'
           remedy: Start or unblock a worker, or raise the concurrency. The jobs are stored meanwhile.
 
+      - alert: GrapevineScheduleOverdue
+        expr: time() - min by (cluster, namespace, job, application, task) (grapevine_schedule_next_seconds) > 900
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The scheduled task {{ $labels.task }} of {{ or $labels.application $labels.job }} has been due for {{ $value | humanizeDuration }}'
+          remedy: A run hangs, or too few instances are up for a majority. Their logs say which.
+
       - alert: GrapevineJobsFailing
         # Relative to the successes, because a busy queue always has a few jobs in their backoff.
         expr: |

@@ -65,8 +65,8 @@ public interface Leases {
     Mono<Boolean> tryRun(String name, Function<? super Lease, ? extends Publisher<?>> work);
 
     /**
-     * Emits true to at most one caller in the cluster per name and duration. A call that fails or is cancelled does not
-     * use up the name.
+     * Emits true to at most one caller in the cluster per name and duration. It emits false only if another caller
+     * was given true: a call that fails or is cancelled does not use up the name.
      *
      * @param name the name, such as an idempotency key
      * @param duration how long later callers get false, measured by the members' wall clocks; at least 1 ms

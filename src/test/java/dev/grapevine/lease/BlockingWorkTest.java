@@ -14,6 +14,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -45,22 +47,23 @@ class BlockingWorkTest {
         assertThat(unsynchronized).hasSize(count).isSorted().doesNotHaveDuplicates();
     }
 
-    @Test
-    void cancelledBlockingWorkIsInterruptedAndKeepsItsLeaseUntilItReturns() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void cancelledBlockingWorkIsInterruptedAndKeepsItsLeasesUntilItReturns(boolean isNested) {
         CountDownLatch started = new CountDownLatch(1);
         CountDownLatch interrupted = new CountDownLatch(1);
         Semaphore cleanup = new Semaphore(0);
-        Disposable call = at(0).tryRun("a", lease -> {
-                    started.countDown();
-                    try {
-                        new CountDownLatch(1).await();
-                    } catch (InterruptedException expected) {
-                        interrupted.countDown();
-                    }
-                    cleanup.acquireUninterruptibly();
-                    return Mono.empty();
-                })
-                .subscribe();
+        Mono<Boolean> inner = at(0).tryRun(isNested ? "b" : "a", lease -> {
+            started.countDown();
+            try {
+                new CountDownLatch(1).await();
+            } catch (InterruptedException expected) {
+                interrupted.countDown();
+            }
+            cleanup.acquireUninterruptibly();
+            return Mono.empty();
+        });
+        Disposable call = (isNested ? at(0).tryRun("a", lease -> inner) : inner).subscribe();
         assertThat(Await.opened(started)).isTrue();
 
         call.dispose();

@@ -357,12 +357,34 @@ class LeasesTest {
             String name = "n" + millis;
             if (await(at(0).once(name, ofMinutes(5)).takeUntilOther(after(ofMillis(millis)))) == null) {
                 cancelled++;
-                cluster.advance(ofMillis(100));
-                assertThat(await(at(1).once(name, ofMinutes(5)))).as(name).isTrue();
+                assertThat(await(at(millis % 2).once(name, ofMinutes(5))))
+                        .as(name)
+                        .isTrue();
             }
         }
 
         assertThat(cancelled).isBetween(5, 39);
+    }
+
+    @Test
+    void onceIsNeverFalseIfItsOnlyEarlierCallerCrashedWithoutAnAnswer() {
+        List<Object> outcomes = new ArrayList<>();
+        for (int millis = 1; millis < 30; millis += 2) {
+            String name = "n" + millis;
+            Disposable call = at(0).once(name, ofMinutes(5)).subscribe();
+            cluster.advance(ofMillis(millis));
+            cluster.crash(0);
+            if (!call.isDisposed()) {
+                outcomes.add(await(at(1).once(name, ofMinutes(5))
+                        .cast(Object.class)
+                        .onErrorResume(error -> Mono.just(error.getClass()))));
+            }
+            cluster.awaitMembership(SOON);
+            cluster.replace(0);
+            await(cluster.node(0).ready());
+        }
+
+        assertThat(outcomes).containsOnly(true, LeaseUnavailableException.class);
     }
 
     @Test

@@ -115,6 +115,29 @@ class ScheduleTest {
     }
 
     @Test
+    void aMemberWhoseRunFailedLetsTheOthersGoFirst() {
+        cluster.faults().clock(1, Duration.ofMillis(500));
+        task = () -> runner == 1 ? Mono.error(new IllegalStateException("broken")) : Mono.empty();
+        start();
+
+        awaitRuns(5);
+
+        assertThat(periods()).containsExactly(0L, 1L, 2L, 3L, 4L, 5L);
+        assertThat(reported).extracting(ScheduledRun::status).containsOnlyOnce(Status.FAILED);
+    }
+
+    @Test
+    void aRunThatHangsIsReportedWhileItRuns() {
+        task = Mono::never;
+        start();
+
+        List<String> lines =
+                LogLines.of("dev.grapevine.runtime.lease.TaskRunner", () -> cluster.advance(ofMinutes(10)));
+
+        assertThat(lines).hasSize(3).allMatch(line -> line.contains("'task' has been running since"));
+    }
+
+    @Test
     void aRollingDeployFinishesTheCurrentRunAndMissesNone() {
         task = lasting(ofSeconds(7));
         start();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.spring.event.SharedEvent;
+import dev.grapevine.spring.handler.GrapevineScheduled;
 import dev.grapevine.tls.Certificates;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -46,6 +47,9 @@ class ScrapeTest {
         SharedEvent<PriceChanged> priceChanged() {
             return new SharedEvent<>("price-changed", new ParameterizedTypeReference<PriceChanged>() {});
         }
+
+        @GrapevineScheduled(name = "report", cron = "@yearly")
+        void report() {}
     }
 
     @BeforeAll

@@ -56,9 +56,11 @@ final class LeaseChecker {
         return () -> terms.remove(term);
     }
 
-    void wasFirst(String name) {
-        if (!firsts.add(name)) {
+    void answered(String name, boolean isFirst) {
+        if (isFirst && !firsts.add(name)) {
             violations.accept("two callers were the first for " + name);
+        } else if (!isFirst && !firsts.contains(name)) {
+            violations.accept("a caller was not the first for " + name + ", although no other was");
         }
     }
 

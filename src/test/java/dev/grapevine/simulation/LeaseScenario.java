@@ -132,7 +132,9 @@ final class LeaseScenario {
                 leases.run("lock", DEADLINE, lease -> work(member, node, lease, body))
                         .takeUntilOther(delay(200));
             default ->
-                leases.once(name, Duration.ofHours(1)).filter(first -> first).doOnNext(first -> checker.wasFirst(name));
+                leases.once(name, Duration.ofHours(1))
+                        .doOnNext(isFirst -> checker.answered(name, isFirst))
+                        .takeUntilOther(delay(random.nextBoolean() ? 200 : 20_000));
         };
     }
 

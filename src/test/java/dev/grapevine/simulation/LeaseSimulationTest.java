@@ -29,40 +29,41 @@ class LeaseSimulationTest {
     }
 
     @Test
-    void theCheckerFindsTwoHoldersUnderAllInAPartition() {
+    void theCheckerFailsForAllInAPartition() {
         assertThatThrownBy(() -> {
                     for (long seed = 1; seed <= 20; seed++) {
                         new LeaseScenario(seed, Replicas.all(), true).run();
                     }
                 })
                 .isInstanceOf(SimulationFailure.class)
-                .hasMessageContaining("two valid leases");
+                .hasMessageFindingMatch("two valid leases|the token has not risen|two callers|follows that");
     }
 
     @Test
-    void theCheckerFindsAFallingTokenAndWorkThatWasNotCancelled() {
-        checker.began(new FixedLease("a", 2, false), () -> true);
+    void theCheckerFindsTwoHoldersAFallingTokenAndWorkThatWasNotCancelled() {
+        checker.began(new FixedLease("a", 2, true), () -> true);
         checker.began(new FixedLease("a", 1, true), () -> true);
 
         assertThat(violations)
                 .satisfiesExactly(
-                        first -> assertThat(first).startsWith("the token has not risen"),
-                        second -> assertThat(second).contains("was not cancelled"));
+                        first -> assertThat(first).startsWith("two valid leases"),
+                        second -> assertThat(second).startsWith("the token has not risen"),
+                        third -> assertThat(third).contains("was not cancelled"));
     }
 
     @Test
-    void theCheckerFindsRepeatedAndSkippedRunsAndASecondFirstCaller() {
+    void theCheckerFindsRepeatedAndSkippedRunsAndWrongAnswersOfOnce() {
         checker.ran(Instant.ofEpochSecond(1));
         checker.ran(Instant.ofEpochSecond(3));
         checker.ran(Instant.ofEpochSecond(3));
         checker.checkSkips(Duration.ofSeconds(1));
-        checker.wasFirst("a");
-        checker.wasFirst("a");
+        List.of(false, true, true).forEach(isFirst -> checker.answered("a", isFirst));
 
         assertThat(violations)
                 .containsExactly(
                         "the run for 1970-01-01T00:00:03Z follows that for 1970-01-01T00:00:03Z",
                         "the run for 1970-01-01T00:00:02Z was skipped without a report",
+                        "a caller was not the first for a, although no other was",
                         "two callers were the first for a");
     }
 }

@@ -126,6 +126,24 @@ class SeedRegistryTest {
         assertSyncs(late);
     }
 
+    @Test
+    void aNodeStaysUnreadyWhileAnInstanceThatItCannotReachRenewsItsEntry() {
+        List<Grapevine> node = new ArrayList<>();
+
+        List<String> lines = LogLines.of(Registration.class.getName(), () -> {
+            for (int round = 0; round < 18; round++) {
+                renewedAt.put("node-9:7946", now());
+                if (node.isEmpty()) {
+                    node.add(start(State.UP));
+                }
+                assertThat(isReadyWithin(node.get(0), Duration.ofSeconds(10))).isFalse();
+            }
+        });
+
+        assertThat(lines).hasSize(3).allMatch(line -> line.contains("not reachable") && line.contains("node-9:7946"));
+        assertThat(isReadyWithin(node.get(0), Duration.ofSeconds(20))).isTrue();
+    }
+
     @ParameterizedTest
     @ValueSource(longs = {61, -120})
     void anExpiredEntryIsNotDialledAndIsRemovedOnceItsOwnerCouldHaveRenewedIt(long ageSeconds) {

@@ -4,21 +4,17 @@ import dev.grapevine.bytes.Bytes;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.lease.Lease;
 import dev.grapevine.lease.LeaseHeldException;
-import dev.grapevine.lease.LeaseLostException;
-import dev.grapevine.lease.LeaseUnavailableException;
 import dev.grapevine.lease.Leases;
 import dev.grapevine.lease.Schedule;
 import dev.grapevine.lease.ScheduledRun;
 import dev.grapevine.membership.Member;
 import dev.grapevine.replicated.MapOptions;
-import dev.grapevine.replicated.NotConfirmedException;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.runtime.lease.LeaseName.Kind;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +31,7 @@ record DefaultLeases(LeaseRuntime runtime, LeaseNode node, LeaseOptions options)
     private static final Logger log = LoggerFactory.getLogger(DefaultLeases.class);
 
     private static final String MARKERS = "grapevine.once";
+    private static final Duration MAX_ONCE_DURATION = Duration.ofDays(36_525);
     private static final Duration HOLDER_SAMPLING = Duration.ofMillis(250);
 
     /** Tells the loss of a leader's own lease from that of a lease within its work. */
@@ -97,46 +94,13 @@ record DefaultLeases(LeaseRuntime runtime, LeaseNode node, LeaseOptions options)
     @Override
     public Mono<Boolean> once(String name, Duration duration) {
         LeaseName id = new LeaseName(Kind.ONCE, name);
+        if (duration.compareTo(Duration.ofMillis(1)) < 0 || duration.compareTo(MAX_ONCE_DURATION) > 0) {
+            throw new IllegalArgumentException(
+                    "duration must be at least 1 ms and at most 100 years, but was " + duration);
+        }
         ReplicatedMap<String, Bytes> markers =
                 node.map(MARKERS, Codecs.bytes(), MapOptions.<Bytes>defaults().withTimeToLive(duration));
-        return Mono.defer(() -> isMarked(markers, id) ? Mono.just(false) : mark(markers, id));
-    }
-
-    private static boolean isMarked(ReplicatedMap<String, Bytes> markers, LeaseName id) {
-        return !markers.startingWith(id.prefix()).isEmpty();
-    }
-
-    /** A marker's key has the token, so that a caller that gives up removes only its own. */
-    private Mono<Boolean> mark(ReplicatedMap<String, Bytes> markers, LeaseName id) {
-        AtomicReference<@Nullable String> unreported = new AtomicReference<>();
-        Function<LeasedWork, Publisher<Boolean>> markIfAbsent =
-                leased -> markers.caughtUp(options.rule(), LeaseOptions.CALL_TIMEOUT)
-                        .then(Mono.defer(() -> {
-                            if (isMarked(markers, id)) {
-                                return Mono.just(false);
-                            }
-                            String key = id.prefix() + leased.lease().token();
-                            unreported.set(key);
-                            return markers.put(key, Bytes.EMPTY, options.rule(), LeaseOptions.CALL_TIMEOUT)
-                                    .thenReturn(true);
-                        }));
-        Runnable unmark = () -> {
-            String key = unreported.getAndSet(null);
-            if (key != null) {
-                markers.remove(key).onErrorComplete().subscribe();
-            }
-        };
-        return runtime.<Boolean>hold(request(id, options.leaseTime()), markIfAbsent)
-                .single()
-                .doOnNext(isFirst -> unreported.set(null))
-                .doOnError(error -> unmark.run())
-                .doOnCancel(unmark)
-                .onErrorMap(
-                        error -> error instanceof NotConfirmedException
-                                || error instanceof LeaseHeldException
-                                || error instanceof LeaseLostException,
-                        error -> new LeaseUnavailableException(
-                                "Cannot tell whether the " + id + " is new: " + error.getMessage(), error));
+        return Mono.defer(() -> new OnceCall(this, markers, id).result());
     }
 
     @Override

@@ -34,7 +34,7 @@ final class LeaseContender {
     private static final Logger log = LoggerFactory.getLogger(LeaseContender.class);
 
     /** How long a request may take, after its wait, to learn whether the lease is held. */
-    private static final long DECISION_NANOS = SECONDS.toNanos(5);
+    static final long DECISION_NANOS = SECONDS.toNanos(5);
 
     /** How long the first two tickets each get to claim a free lease. It doubles with collisions, for slow networks. */
     private static final long TURN_NANOS = MILLISECONDS.toNanos(200);
@@ -317,7 +317,11 @@ final class LeaseContender {
         failure = error;
         ticket = 0;
         if (isFirst && queue.stream().anyMatch(request -> request.wait == null) && !runtime.isClosed()) {
-            log.warn("{}: cannot compete for the {}, and keeps trying: {}", node.logName(), id, error.getMessage());
+            log.warn(
+                    "{}: cannot compete for the {}, and keeps trying: {}",
+                    node.logName(),
+                    id,
+                    Failures.describe(error, options.rule()));
         }
         refuse(List.copyOf(overdue), unavailable());
         Claim own = table.get(key);
@@ -353,7 +357,7 @@ final class LeaseContender {
 
     private LeaseUnavailableException unavailable() {
         String reason = failure != null
-                ? failure.getMessage()
+                ? Failures.describe(failure, options.rule())
                 : "an attempt to acquire or release it has not ended in time. Its member may be slow or have crashed";
         return new LeaseUnavailableException("Cannot tell whether the " + id + " is free: " + reason, failure);
     }

@@ -86,10 +86,10 @@ public final class LeaseRuntime {
                 .onErrorComplete(error -> isClosed);
     }
 
-    /** Completes on a user thread after a delay, or as soon as the node leaves or stops. */
-    Mono<Void> pause(Duration delay) {
+    /** Completes on a user thread after a delay, or as soon as the node has stopped. */
+    Mono<Void> delay(Duration delay) {
         return Mono.defer(() -> Mono.delay(delay, eventLoop()))
-                .takeUntilOther(resigned.asMono())
+                .takeUntilOther(stopped.asMono())
                 .publishOn(node.threads())
                 .onErrorComplete(RejectedExecutionException.class)
                 .then();
@@ -97,15 +97,15 @@ public final class LeaseRuntime {
 
     /** Runs a body under the lease of a new request, and terminates after its release. */
     <T> Flux<T> hold(LeaseRequest request, Function<LeasedWork, Publisher<T>> body) {
-        return Flux.usingWhen(
-                Mono.fromSupplier(() -> new LeasedWork(request)),
+        return Flux.deferContextual(context -> Flux.usingWhen(
+                Mono.fromSupplier(() -> new LeasedWork(request, context)),
                 leased -> Mono.fromRunnable(() -> submit(request)).thenMany(leased.guard(body.apply(leased))),
                 this::release,
                 (leased, error) -> release(leased),
                 leased -> {
                     leased.cancel();
                     return release(leased);
-                });
+                }));
     }
 
     private void submit(LeaseRequest request) {
@@ -152,7 +152,10 @@ public final class LeaseRuntime {
         return leased.returned()
                 .then(Mono.defer(() -> onEventLoop(remove) ? request.released() : Mono.empty()))
                 .takeUntilOther(stopped.asMono())
-                .doOnTerminate(() -> requests.remove(request));
+                .doOnTerminate(() -> {
+                    requests.remove(request);
+                    leased.released();
+                });
     }
 
     private void withContender(String prefix, Consumer<LeaseContender> action) {

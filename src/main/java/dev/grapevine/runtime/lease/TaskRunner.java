@@ -34,6 +34,8 @@ final class TaskRunner {
     private static final Duration MAX_PAUSE = Duration.ofSeconds(10);
 
     private static final Duration RETRY = Duration.ofMillis(500);
+    private static final Duration HEAD_START = Duration.ofSeconds(2);
+    private static final Duration LONG_RUN = Duration.ofMinutes(1);
     private static final Duration SKEW_TO_REPORT = Duration.ofMinutes(1);
 
     private final DefaultLeases leases;
@@ -45,6 +47,7 @@ final class TaskRunner {
     private final RunPlan plan;
     private final BiFunction<? super Lease, ? super Instant, ? extends Publisher<?>> task;
 
+    private volatile boolean hasFailed;
     private volatile boolean isFailing;
     private volatile boolean isAhead;
 
@@ -70,7 +73,7 @@ final class TaskRunner {
     private Flux<ScheduledRun> step() {
         TaskRecord last = history.latest();
         Instant now = now();
-        Instant next = plan.next(last);
+        Instant next = yielding(plan.next(last));
         boolean isDue = next != null && !next.isAfter(now);
         if (runtime.hasResigned() || (last != null && last.status() != Status.RUNNING && !isDue)) {
             warnIfAhead(last, now);
@@ -94,8 +97,19 @@ final class TaskRunner {
                 });
     }
 
+    /** After a failure the other members get a head start, or a broken one whose clock is ahead would take every run. */
+    private @Nullable Instant yielding(@Nullable Instant next) {
+        Instant following = next == null || !hasFailed || node.members().size() < 2 ? null : plan.after(next);
+        return next == null || following == null
+                ? next
+                : next.plus(Collections.min(
+                        List.of(Duration.between(next, following).dividedBy(2), HEAD_START)));
+    }
+
     private Flux<ScheduledRun> pause(Duration delay) {
-        return runtime.pause(delay.isNegative() ? Duration.ZERO : delay).thenMany(Flux.empty());
+        return runtime.delay(delay.isNegative() ? Duration.ZERO : delay)
+                .takeUntilOther(runtime.resigned())
+                .thenMany(Flux.empty());
     }
 
     /** Does one thing per lease: records the first start, reports an interrupted run, or runs the task. */
@@ -139,12 +153,31 @@ final class TaskRunner {
                 });
         return history.confirm(run, rule)
                 .publishOn(node.threads())
-                .then(outcome)
+                .then(outcome.takeUntilOther(warnWhileRunning(run)))
+                .doOnNext(status -> hasFailed = status == Status.FAILED)
                 .map(status -> run.ended(status, run.token()))
                 .<ScheduledRun>flatMap(
                         result -> finish(result).onErrorComplete().thenReturn(result))
                 .doOnError(error -> withdraw.run())
                 .doOnCancel(withdraw);
+    }
+
+    /** Skipped times are reported by the next run, so one that hangs would otherwise go unnoticed. Never terminates. */
+    private Mono<Void> warnWhileRunning(TaskRecord run) {
+        Duration first = Collections.max(List.of(Duration.between(run.started(), run.next()), LONG_RUN));
+        if (first.toDays() > 31) {
+            return Mono.never(); // its multiples would overflow the timer
+        }
+        return Flux.range(0, 10)
+                .concatMap(doublings ->
+                        runtime.delay(first.multipliedBy(1L << doublings)).thenReturn(doublings))
+                .takeWhile(doublings -> !runtime.isClosed())
+                .doOnNext(doublings -> log.warn(
+                        "{}: the {} has been running since {}, and holds up its later runs on all members",
+                        node.logName(),
+                        id,
+                        run.started()))
+                .then(Mono.never());
     }
 
     private Publisher<?> invoke(TaskRecord run, Lease lease) {
@@ -174,7 +207,7 @@ final class TaskRunner {
             log.warn("{}: {}. Its run is cancelled", node.logName(), error.getMessage());
         } else if (!(error instanceof LeaseHeldException) && !isFailing && !runtime.hasResigned()) {
             isFailing = true;
-            log.warn("{}: cannot run the {}, and keeps trying: {}", node.logName(), id, error.getMessage());
+            log.warn("{}: cannot run the {}, and keeps trying: {}", node.logName(), id, Failures.describe(error, rule));
         }
     }
 

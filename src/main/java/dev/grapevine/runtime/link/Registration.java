@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -25,6 +26,7 @@ import reactor.core.scheduler.Scheduler;
  * <p>Expired entries are never dialled: their addresses may now belong to another deployment, or come from a copy of
  * its database. But after an outage of the registry, the entries of running members have expired too. So the node
  * neither removes them nor concludes that it is alone until their owners have had the time to renew them.
+ * Nor is it alone while an entry is being renewed by a member that it cannot reach.
  */
 public final class Registration {
 
@@ -45,9 +47,11 @@ public final class Registration {
     private final String node;
     private final Scheduler eventLoop;
     private final Scheduler thread;
+    private final Predicate<Address> isMember;
 
     private List<String> addresses = List.of();
     private List<String> malformed = List.of();
+    private List<Address> unreached = List.of();
     private boolean awaitsRenewals;
     private boolean hasBegun;
     private boolean isOutageLogged;
@@ -64,7 +68,14 @@ public final class Registration {
      * @param thread runs the calls of the registry, which may block; disposed by {@link #end()}
      */
     public Registration(
-            SeedRegistry registry, String cluster, Address self, String node, Scheduler eventLoop, Scheduler thread) {
+            SeedRegistry registry,
+            String cluster,
+            Address self,
+            String node,
+            Scheduler eventLoop,
+            Scheduler thread,
+            Predicate<Address> isMember) {
+        this.isMember = isMember;
         this.registry = registry;
         this.cluster = cluster;
         this.self = self;
@@ -86,9 +97,16 @@ public final class Registration {
         return availableSince != null;
     }
 
-    /** Returns whether {@link #addresses()} may lack members that are running. */
+    /** Returns whether members may be running that a starting node has not met, and logs those that are known to. */
     boolean isInconclusive() {
-        return !isAvailable() || awaitsRenewals;
+        if (!unreached.isEmpty()
+                && availableSince != null
+                && eventLoop.now(TimeUnit.NANOSECONDS) - availableSince >= RENEWAL_NANOS) {
+            warn(
+                    "instances are registered and running, but not reachable; a starting node stays unready meanwhile",
+                    unreached.toString());
+        }
+        return !isAvailable() || awaitsRenewals || !unreached.isEmpty();
     }
 
     /** Renews the entry and reads the others. Always completes. */
@@ -98,8 +116,9 @@ public final class Registration {
                 .map(this::accept)
                 .doOnError(error -> {
                     availableSince = null;
-                    isOutageLogged |=
-                            warn("the seed registry is unavailable; a starting node stays unready meanwhile", error);
+                    isOutageLogged |= warn(
+                            "the seed registry is unavailable; a starting node stays unready meanwhile",
+                            describe(error));
                 })
                 .onErrorComplete()
                 .filter(expired -> !expired.isEmpty())
@@ -119,6 +138,7 @@ public final class Registration {
         List<String> current = new ArrayList<>();
         List<String> invalid = new ArrayList<>();
         List<Address> expired = new ArrayList<>();
+        List<Address> renewed = new ArrayList<>();
         new TreeMap<>(entries).forEach((text, age) -> {
             Address address = parse(text);
             if (address == null) {
@@ -127,6 +147,9 @@ public final class Registration {
                 expired.add(address);
             } else {
                 current.add(text);
+                if (!isExact() && age.abs().toNanos() < RENEWAL_NANOS && !address.equals(self)) {
+                    renewed.add(address);
+                }
             }
         });
         if (!malformed.containsAll(invalid)) {
@@ -138,6 +161,7 @@ public final class Registration {
         }
         addresses = current;
         malformed = invalid;
+        unreached = renewed.stream().filter(isMember.negate()).toList();
         boolean isSettled = isExact() || now - availableSince >= RENEWAL_NANOS;
         awaitsRenewals = !isSettled && !expired.isEmpty();
         return isSettled ? expired : List.of();
@@ -160,7 +184,7 @@ public final class Registration {
                 .take(REMOVALS_PER_ROUND)
                 .concatMap(address -> call(() -> registry.remove(cluster, address)))
                 .take(TIMEOUT, eventLoop) // the next renewal must not be late
-                .doOnError(error -> warn("failed to remove expired entries from the seed registry", error))
+                .doOnError(error -> warn("failed to remove expired entries from the seed registry", describe(error)))
                 .onErrorComplete()
                 .then();
     }
@@ -187,13 +211,13 @@ public final class Registration {
     }
 
     /** Returns false if it is too early for another warning. */
-    private boolean warn(String problem, Throwable error) {
+    private boolean warn(String problem, String detail) {
         long now = eventLoop.now(TimeUnit.NANOSECONDS);
         if (warnedAt != null && now - warnedAt < WARNING_NANOS) {
             return false;
         }
         warnedAt = now;
-        log.warn("{}: {}: {}", node, problem, describe(error));
+        log.warn("{}: {}: {}", node, problem, detail);
         return true;
     }
 

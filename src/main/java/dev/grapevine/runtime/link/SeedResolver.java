@@ -175,7 +175,7 @@ public final class SeedResolver {
                         .toList(),
                 incomplete,
                 names.endRound(),
-                registration != null && registration.isInconclusive() && phase.get() != Phase.READY);
+                registration != null && phase.get() != Phase.READY && registration.isInconclusive());
     }
 
     /** Queries the provider. If it fails, its last result stays in use. */

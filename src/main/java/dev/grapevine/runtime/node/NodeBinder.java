@@ -149,7 +149,14 @@ public final class NodeBinder {
                 ? new UserThreads("grapevine-" + config.cluster() + "-seeds", 1, environment.nanos())
                 : Schedulers.fromExecutor(environment.lifecycle()::schedule);
         Registration registration = new Registration(
-                registry, config.cluster(), self.member().address(), node.log().node(), transport.scheduler(), thread);
+                registry,
+                config.cluster(),
+                self.member().address(),
+                node.log().node(),
+                transport.scheduler(),
+                thread,
+                address -> node.views().members().members().stream()
+                        .anyMatch(member -> member.address().equals(address)));
         status.registered(registration);
         return registration;
     }

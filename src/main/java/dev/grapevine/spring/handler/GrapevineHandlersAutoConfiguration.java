@@ -1,6 +1,7 @@
 package dev.grapevine.spring.handler;
 
 import dev.grapevine.Grapevine;
+import dev.grapevine.GrapevineBuilder;
 import dev.grapevine.lease.Leases;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.spring.GrapevineAutoConfiguration;
@@ -48,7 +49,7 @@ public class GrapevineHandlersAutoConfiguration {
     @Bean
     @Lazy
     @ConditionalOnMissingBean
-    @Nullable Leases grapevineLeases(Grapevine grapevine, Environment environment) {
+    @Nullable Leases grapevineLeases(Grapevine grapevine, GrapevineProperties properties, Environment environment) {
         if (Mocks.isMock(grapevine)) {
             return null;
         }
@@ -56,7 +57,8 @@ public class GrapevineHandlersAutoConfiguration {
         if (!rule.matches("majority|all|")) {
             throw new InvalidConfigurationPropertyValueException(LEASE_RULE, rule, "It must be majority or all");
         }
-        boolean isMajority = rule.isEmpty() ? hasExpectedMembers(grapevine) : rule.equals("majority");
+        boolean isLocal = properties.seeds().contains(GrapevineBuilder.LOCAL_SEED); // without production's instances
+        boolean isMajority = rule.isEmpty() ? !isLocal && hasExpectedMembers(grapevine) : rule.equals("majority");
         Leases leases = grapevine.leases(isMajority ? Replicas.majority() : Replicas.all());
         LoggerFactory.getLogger(GrapevineHandlersAutoConfiguration.class)
                 .info(

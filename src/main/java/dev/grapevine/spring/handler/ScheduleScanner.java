@@ -54,16 +54,20 @@ final class ScheduleScanner {
     private Optional<Schedule> schedule(GrapevineScheduled annotation) {
         String cron = resolve(annotation.cron());
         String rate = resolve(annotation.fixedRate());
-        if (cron.isEmpty() == rate.isEmpty()) {
-            throw new IllegalArgumentException("set either cron or fixedRate");
-        }
-        if (Scheduled.CRON_DISABLED.equals(cron + rate)) {
+        if (isSet(cron) == isSet(rate)) {
+            if (isSet(cron) || (cron + rate).isEmpty()) {
+                throw new IllegalArgumentException("set either cron or fixedRate");
+            }
             return Optional.empty();
         }
         return Optional.of(
-                cron.isEmpty()
+                isSet(rate)
                         ? Schedule.fixedRate(DurationStyle.detectAndParse(rate))
                         : CronSchedule.of(cron, ZoneId.of(resolve(annotation.zone()))));
+    }
+
+    private static boolean isSet(String attribute) {
+        return !attribute.isEmpty() && !attribute.equals(Scheduled.CRON_DISABLED);
     }
 
     private String resolve(String text) {

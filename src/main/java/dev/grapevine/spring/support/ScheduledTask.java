@@ -8,10 +8,12 @@ import dev.grapevine.lease.ScheduledRun.Status;
 import dev.grapevine.runtime.SystemEnvironment;
 import java.time.Instant;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import org.slf4j.LoggerFactory;
 import reactor.core.Disposable;
@@ -25,6 +27,7 @@ public final class ScheduledTask {
     private final BiFunction<Lease, Instant, Publisher<?>> method;
     private final Map<Status, Long> runs = new ConcurrentHashMap<>();
     private final LongAdder skipped = new LongAdder();
+    private volatile @Nullable Instant startedAt;
 
     public ScheduledTask(
             String name, Schedule schedule, Leases leases, BiFunction<Lease, Instant, Publisher<?>> method) {
@@ -35,6 +38,7 @@ public final class ScheduledTask {
     }
 
     public Disposable start() {
+        startedAt = SystemEnvironment.wallClock().instant();
         return leases.schedule(name, schedule, method)
                 .subscribe(this::count, error -> LoggerFactory.getLogger(ScheduledTask.class)
                         .error("The scheduled task '{}' no longer runs on this instance", name, error));
@@ -61,9 +65,10 @@ public final class ScheduledTask {
         return leases.lastRun(name);
     }
 
+    /** Returns the first planned time that has not been run, which is in the past while the task is held up. */
     public Optional<Instant> nextRun() {
-        Instant now = SystemEnvironment.wallClock().instant();
+        Instant from = Objects.requireNonNullElseGet(startedAt, SystemEnvironment.wallClock()::instant);
         return schedule.next(
-                lastRun().map(ScheduledRun::planned).filter(now::isBefore).orElse(now));
+                lastRun().map(ScheduledRun::planned).filter(from::isBefore).orElse(from));
     }
 }

@@ -121,6 +121,7 @@ class ScheduledMethodsTest {
     @CsvSource(delimiter = '|', textBlock = """
             grapevine.expected-members=1 | a=b                       | a majority
             grapevine.expected-members=3 | grapevine.leases.rule=ALL | all members
+            grapevine.expected-members=3 | grapevine.seeds=local:    | all members
             a=b                          | a=b                       | all members
             """)
     void theRuleFollowsTheExpectedMembersUnlessItIsSet(String one, String other, String rule, CapturedOutput log) {
@@ -134,7 +135,7 @@ class ScheduledMethodsTest {
                 .isTrue();
         assertThat(log)
                 .contains("Leases and scheduled tasks need " + rule.replace("members", "present"))
-                .doesNotContain("unknown property");
+                .doesNotContain("unknown property 'grapevine.leases");
     }
 
     @ParameterizedTest
@@ -179,7 +180,7 @@ class ScheduledMethodsTest {
         final List<Instant> blocking = new CopyOnWriteArrayList<>();
         final List<Instant> reactive = new CopyOnWriteArrayList<>();
 
-        @GrapevineScheduled(name = "blocking", fixedRate = "200ms")
+        @GrapevineScheduled(name = "blocking", cron = "-", fixedRate = "200ms")
         void blocking(Instant planned) {
             blocking.add(Mono.just(planned).delayElement(Duration.ofMillis(1)).block());
         }

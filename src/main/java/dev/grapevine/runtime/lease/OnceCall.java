@@ -1,0 +1,116 @@
+package dev.grapevine.runtime.lease;
+
+import dev.grapevine.bytes.Bytes;
+import dev.grapevine.lease.LeaseHeldException;
+import dev.grapevine.lease.LeaseLostException;
+import dev.grapevine.lease.LeaseUnavailableException;
+import dev.grapevine.replicated.NotConfirmedException;
+import dev.grapevine.replicated.Replicas;
+import dev.grapevine.replicated.ReplicatedMap;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+
+/**
+ * One subscription to {@code once}. Under the name's lease it confirms a pending marker, which it commits as it emits
+ * true, or removes if it fails or is cancelled. Only a committed marker makes another caller emit false.
+ */
+final class OnceCall {
+
+    private static final Bytes PENDING = Bytes.wrap(new byte[] {0});
+    private static final Bytes COMMITTED = Bytes.wrap(new byte[] {1});
+
+    private static final Duration FIRST_CHECK = Duration.ofMillis(5);
+    private static final Duration MAX_CHECK = Duration.ofMillis(200);
+
+    private final DefaultLeases leases;
+    private final Replicas rule;
+    private final ReplicatedMap<String, Bytes> markers;
+    private final LeaseName id;
+    private final long startedAt;
+
+    /** The key of this call's pending marker. It has the token, so that no other call's marker is changed. */
+    private final AtomicReference<@Nullable String> pending = new AtomicReference<>();
+
+    private volatile Duration check = FIRST_CHECK;
+
+    OnceCall(DefaultLeases leases, ReplicatedMap<String, Bytes> markers, LeaseName id) {
+        this.leases = leases;
+        this.rule = leases.options().rule();
+        this.markers = markers;
+        this.id = id;
+        this.startedAt = leases.node().now().nanos();
+    }
+
+    Mono<Boolean> result() {
+        return Mono.defer(this::attempt)
+                .repeatWhenEmpty(attempts -> attempts)
+                .filter(isFirst -> !isFirst || settle(COMMITTED))
+                .doOnError(error -> settle(null))
+                .doOnCancel(() -> settle(null))
+                .onErrorMap(
+                        error -> error instanceof NotConfirmedException
+                                || error instanceof LeaseHeldException
+                                || error instanceof LeaseLostException,
+                        error -> unavailable(Failures.describe(error, rule), error));
+    }
+
+    /** Completes empty to be repeated. */
+    private Mono<Boolean> attempt() {
+        Collection<Bytes> known = markers();
+        if (known.contains(COMMITTED)) {
+            return Mono.just(false);
+        }
+        if (!known.isEmpty()) {
+            return awaitOtherCaller();
+        }
+        return leases.runtime()
+                .hold(leases.request(id, leases.options().leaseTime()), leased -> markers.caughtUp(
+                                rule, LeaseOptions.CALL_TIMEOUT)
+                        .then(Mono.defer(() -> markers().isEmpty() ? mark(leased.lease()) : Mono.<Boolean>empty())))
+                .singleOrEmpty();
+    }
+
+    private Collection<Bytes> markers() {
+        return markers.startingWith(id.prefix()).values();
+    }
+
+    private Mono<Boolean> mark(LeaseRequest lease) {
+        String key = id.prefix() + lease.token();
+        pending.set(key);
+        return markers.put(key, PENDING, rule, LeaseOptions.CALL_TIMEOUT).thenReturn(true);
+    }
+
+    private Mono<Boolean> awaitOtherCaller() {
+        if (leases.node().now().nanos() - startedAt >= LeaseContender.DECISION_NANOS) {
+            return Mono.error(unavailable(
+                    "an earlier caller has not reported whether it received true. Its member is slow, unreachable or has"
+                            + " crashed",
+                    null));
+        }
+        Duration delay = check;
+        check = delay.multipliedBy(2).compareTo(MAX_CHECK) < 0 ? delay.multipliedBy(2) : MAX_CHECK;
+        return leases.runtime()
+                .delay(delay)
+                .then(Mono.defer(() -> leases.runtime().isClosed()
+                        ? Mono.error(unavailable("the node is stopping", null))
+                        : Mono.empty()));
+    }
+
+    /** Commits or removes the pending marker, and returns whether there was one. */
+    private boolean settle(@Nullable Bytes outcome) {
+        String key = pending.getAndSet(null);
+        if (key != null) {
+            (outcome == null ? markers.remove(key) : markers.put(key, outcome))
+                    .onErrorComplete() // it stays pending
+                    .subscribe();
+        }
+        return key != null;
+    }
+
+    private LeaseUnavailableException unavailable(String reason, @Nullable Throwable cause) {
+        return new LeaseUnavailableException("Cannot tell whether the " + id + " is new: " + reason, cause);
+    }
+}
