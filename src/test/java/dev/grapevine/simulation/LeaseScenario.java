@@ -65,12 +65,13 @@ final class LeaseScenario {
         cluster.onStart(this::started);
         settle();
         for (int episode = 0; episode < EPISODES; episode++) {
-            switch (random.nextInt(hasPartitions ? 7 : 4)) {
+            switch (random.nextInt(hasPartitions ? 8 : 4)) {
                 case 0 -> rollingDeploy();
                 case 1 -> replaceCrash();
                 case 2 -> pause(upTo(3_000));
                 case 3 -> jumpClock();
                 case 4 -> pause(upTo(30_000));
+                case 5 -> cutOneLink();
                 default -> split();
             }
             settle();
@@ -210,6 +211,24 @@ final class LeaseScenario {
     private void jumpClock() {
         cluster.faults().clock(victim(), Duration.ofSeconds(random.nextInt(-60, 61)));
         load(upTo(10_000));
+    }
+
+    /** Two members then learn of each other's claims only by reading from a third. They claim at the same moments. */
+    private void cutOneLink() {
+        List<Integer> pair = running().subList(0, 2);
+        cluster.partition(Set.of(pair.get(0)), Set.of(pair.get(1)));
+        for (int round = 0; round < 20; round++) {
+            for (int member : pair) {
+                Grapevine node = cluster.node(member);
+                handles.get(member)
+                        .tryRun("race-" + round, lease -> work(member, node, lease, delay(200)))
+                        .onErrorComplete(LeaseException.class)
+                        .subscribe(null, cluster::broken);
+                cluster.advance(upTo(10));
+            }
+            load(upTo(200));
+        }
+        cluster.heal();
     }
 
     /** Splits the members in any proportion. One side may gain a member just before, or go on with a deploy. */
