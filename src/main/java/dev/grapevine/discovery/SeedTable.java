@@ -69,9 +69,9 @@ final class SeedTable {
     private Mono<List<Row>> execute(String sql, String... parameters) {
         return Mono.defer(() -> database.execute(sql.replace("%s", name), List.of(parameters)))
                 .onErrorMap(error -> new IllegalStateException(
-                        "Cannot use the table " + name + ". If it is missing, create it from"
+                        error + ". If the table " + name + " is missing, create it from"
                                 + " dev/grapevine/discovery/schema.sql in the Grapevine jar (or schema-mysql.sql,"
-                                + " schema-sqlserver.sql). Cause: " + error,
+                                + " schema-sqlserver.sql)",
                         error));
     }
 

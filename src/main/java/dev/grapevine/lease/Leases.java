@@ -66,13 +66,22 @@ public interface Leases {
 
     /**
      * Emits true to at most one caller in the cluster per name and duration. It emits false only if another caller
-     * was given true: a call that fails or is cancelled does not use up the name.
+     * was given true: a call that fails, or is cancelled before its answer, does not use up the name.
      *
      * @param name the name, such as an idempotency key
      * @param duration how long later callers get false, measured by the members' wall clocks; at least 1 ms
      * @return whether this caller is the first. It fails with {@link LeaseUnavailableException} if that is unknown
      */
     Mono<Boolean> once(String name, Duration duration);
+
+    /**
+     * Makes a name of {@link #once} new again, for example after its first caller has rolled back.
+     *
+     * @param name the name
+     * @return a {@code Mono} that completes when the next call on any member can be the first, or fails with {@link
+     *     LeaseUnavailableException}
+     */
+    Mono<Void> resetOnce(String name);
 
     /**
      * Runs a task on one of the members that subscribe, at most once per planned time. Runs do not overlap. If several

@@ -56,6 +56,9 @@ public class GrapevineEndpointAutoConfiguration {
     GrapevineEndpointWebExtension grapevineEndpointWebExtension(
             GrapevineEndpoint endpoint, Grapevine grapevine, ObjectProvider<ScheduledTasks> tasks) {
         return new GrapevineEndpointWebExtension(
-                endpoint, grapevine, tasks.getIfAvailable(ScheduledTasks::new), SystemEnvironment.wallClock());
+                endpoint,
+                grapevine,
+                () -> tasks.stream().flatMap(each -> each.list().stream()).toList(),
+                SystemEnvironment.wallClock());
     }
 }

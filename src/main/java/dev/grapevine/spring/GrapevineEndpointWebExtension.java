@@ -5,11 +5,11 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.lease.ScheduledRun;
 import dev.grapevine.queue.QueueStats;
 import dev.grapevine.spring.support.ScheduledTask;
-import dev.grapevine.spring.support.ScheduledTasks;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 import org.springframework.boot.actuate.endpoint.web.annotation.EndpointWebExtension;
@@ -56,11 +56,11 @@ final class GrapevineEndpointWebExtension {
 
     private final GrapevineEndpoint endpoint;
     private final Grapevine grapevine;
-    private final ScheduledTasks tasks;
+    private final Supplier<List<ScheduledTask>> tasks;
     private final InstantSource clock;
 
     GrapevineEndpointWebExtension(
-            GrapevineEndpoint endpoint, Grapevine grapevine, ScheduledTasks tasks, InstantSource clock) {
+            GrapevineEndpoint endpoint, Grapevine grapevine, Supplier<List<ScheduledTask>> tasks, InstantSource clock) {
         this.tasks = tasks;
         this.endpoint = endpoint;
         this.grapevine = grapevine;
@@ -75,6 +75,6 @@ final class GrapevineEndpointWebExtension {
                 grapevine.queueStats().stream()
                         .map(stats -> QueueView.of(stats, now))
                         .toList(),
-                tasks.list().stream().map(TaskView::of).toList());
+                tasks.get().stream().map(TaskView::of).toList());
     }
 }

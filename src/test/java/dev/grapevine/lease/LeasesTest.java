@@ -351,6 +351,16 @@ class LeasesTest {
     }
 
     @Test
+    void aResetNameIsNewEvenOnAMemberThatMissedTheReset() {
+        await(at(0).once("a", ofMinutes(5)));
+        assertThat(await(at(2).once("a", ofMinutes(5)))).isFalse();
+        cluster.partition(Set.of(0), Set.of(2));
+
+        assertThat(await(at(0).resetOnce("a").then(at(2).once("a", ofMinutes(5)))))
+                .isTrue();
+    }
+
+    @Test
     void aOnceCallThatIsCancelledAtAnyTimeDoesNotUseUpItsName() {
         int cancelled = 0;
         for (int millis = 0; millis < 40; millis++) {

@@ -20,6 +20,8 @@ import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Mono;
 
 class ScheduleTest {
@@ -205,8 +207,9 @@ class ScheduleTest {
         assertThat(reported.get(1).skipped()).isEqualTo(100_000);
     }
 
-    @Test
-    void aDeployThatChangesTheScheduleDoesNotCatchUpOnItsPastTimes() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aChangedScheduleStartsWithItsFirstTimeAfterTheDeploy(boolean isDownAtThatTime) {
         Schedule hourly = Schedule.fixedRate(ofHours(1));
         schedule = hourly;
         start();
@@ -217,6 +220,12 @@ class ScheduleTest {
             stop(member);
             cluster.replace(member);
             cluster.await(cluster.node(member).ready(), SOON);
+        }
+        if (isDownAtThatTime) {
+            cluster.advance(ofMinutes(1));
+            List.of(0, 1, 2).forEach(cluster::stop);
+            cluster.advance(ofMinutes(45));
+            List.of(0, 1, 2).forEach(cluster::replace);
         }
         awaitRuns(1);
 

@@ -12,7 +12,6 @@ import dev.grapevine.replicated.Comparison;
 import dev.grapevine.spring.GrapevineEndpoint.ComparisonView;
 import dev.grapevine.spring.GrapevineEndpoint.View;
 import dev.grapevine.spring.GrapevineEndpointWebExtension.QueueView;
-import dev.grapevine.spring.support.ScheduledTasks;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -83,8 +82,7 @@ class GrapevineEndpointTest {
         grapevine.queues.add(new FixedStats("labels", 0, 1, 0, 0, 90, Optional.empty()));
         grapevine.queues.add(new FixedStats("mails", 1, 2, 3, 4, 500, Optional.of(now.minusSeconds(42))));
 
-        assertThat(new GrapevineEndpointWebExtension(
-                                new GrapevineEndpoint(grapevine), grapevine, new ScheduledTasks(), () -> now)
+        assertThat(new GrapevineEndpointWebExtension(new GrapevineEndpoint(grapevine), grapevine, List::of, () -> now)
                         .view()
                         .queues())
                 .containsExactly(

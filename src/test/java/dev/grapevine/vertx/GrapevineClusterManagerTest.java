@@ -19,6 +19,7 @@ import io.vertx.core.VertxOptions;
 import io.vertx.core.eventbus.ReplyException;
 import io.vertx.core.json.JsonObject;
 import io.vertx.core.shareddata.AsyncMap;
+import io.vertx.core.shareddata.Lock;
 import io.vertx.core.spi.VertxServiceProvider;
 import io.vertx.core.spi.cluster.NodeInfo;
 import java.util.ArrayList;
@@ -159,6 +160,21 @@ class GrapevineClusterManagerTest {
         assertThat(((Lease) await(second.sharedData().getLockWithTimeout("a", 0))).token())
                 .isGreaterThan(held.token());
         assertThat(held.isValid()).isFalse();
+    }
+
+    @Test
+    void aLockIsFreeAsSoonAsItsReleaseHasReturned() {
+        Vertx vertx = start(cluster.newManager().enableLocks(Replicas.all()));
+        Future<Lock> lock = vertx.sharedData().getLockWithTimeout("a", 0);
+
+        for (int i = 0; i < 500; i++) {
+            lock = lock.compose(held -> {
+                held.release();
+                return vertx.sharedData().getLockWithTimeout("a", 0);
+            });
+        }
+
+        assertThat(((Lease) await(lock)).isValid()).isTrue();
     }
 
     @Test

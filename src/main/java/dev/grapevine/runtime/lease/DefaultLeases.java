@@ -98,9 +98,17 @@ record DefaultLeases(LeaseRuntime runtime, LeaseNode node, LeaseOptions options)
             throw new IllegalArgumentException(
                     "duration must be at least 1 ms and at most 100 years, but was " + duration);
         }
-        ReplicatedMap<String, Bytes> markers =
-                node.map(MARKERS, Codecs.bytes(), MapOptions.<Bytes>defaults().withTimeToLive(duration));
-        return Mono.defer(() -> new OnceCall(this, markers, id).result());
+        return Mono.defer(() -> new OnceCall(this, markers(duration), id).result());
+    }
+
+    @Override
+    public Mono<Void> resetOnce(String name) {
+        LeaseName id = new LeaseName(Kind.ONCE, name);
+        return Mono.defer(() -> new OnceCall(this, markers(Duration.ofMillis(1)), id).reset());
+    }
+
+    private ReplicatedMap<String, Bytes> markers(Duration timeToLive) {
+        return node.map(MARKERS, Codecs.bytes(), MapOptions.<Bytes>defaults().withTimeToLive(timeToLive));
     }
 
     @Override

@@ -11,10 +11,11 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * One subscription to {@code once}. Under the name's lease it confirms a pending marker, which it commits as it emits
+ * One subscription to {@code once} or {@code resetOnce}. Under the name's lease it confirms a pending marker, which it commits as it emits
  * true, or removes if it fails or is cancelled. Only a committed marker makes another caller emit false.
  */
 final class OnceCall {
@@ -50,27 +51,39 @@ final class OnceCall {
                 .filter(isFirst -> !isFirst || settle(COMMITTED))
                 .doOnError(error -> settle(null))
                 .doOnCancel(() -> settle(null))
-                .onErrorMap(
-                        error -> error instanceof NotConfirmedException
-                                || error instanceof LeaseHeldException
-                                || error instanceof LeaseLostException,
-                        error -> unavailable(Failures.describe(error, rule), error));
+                .onErrorMap(this::leavesUnknown, error -> unavailable(Failures.describe(error, rule), error));
     }
 
     /** Completes empty to be repeated. */
     private Mono<Boolean> attempt() {
         Collection<Bytes> known = markers();
-        if (known.contains(COMMITTED)) {
-            return Mono.just(false);
+        if (known.contains(COMMITTED)) { // unless it has been reset
+            return caughtUp().then(Mono.fromSupplier(() -> markers().contains(COMMITTED) ? false : null));
         }
         if (!known.isEmpty()) {
             return awaitOtherCaller();
         }
         return leases.runtime()
-                .hold(leases.request(id, leases.options().leaseTime()), leased -> markers.caughtUp(
-                                rule, LeaseOptions.CALL_TIMEOUT)
+                .hold(leases.request(id, leases.options().leaseTime()), leased -> caughtUp()
                         .then(Mono.defer(() -> markers().isEmpty() ? mark(leased.lease()) : Mono.<Boolean>empty())))
                 .singleOrEmpty();
+    }
+
+    Mono<Void> reset() {
+        return caughtUp()
+                .thenMany(Flux.defer(() ->
+                        Flux.fromIterable(markers.startingWith(id.prefix()).keySet())))
+                .concatMap(key -> markers.remove(key, rule, LeaseOptions.CALL_TIMEOUT))
+                .then()
+                .onErrorMap(
+                        this::leavesUnknown,
+                        error -> new LeaseUnavailableException(
+                                "Cannot tell whether the " + id + " was reset: " + Failures.describe(error, rule),
+                                error));
+    }
+
+    private Mono<Void> caughtUp() {
+        return markers.caughtUp(rule, LeaseOptions.CALL_TIMEOUT);
     }
 
     private Collection<Bytes> markers() {
@@ -108,6 +121,13 @@ final class OnceCall {
                     .subscribe();
         }
         return key != null;
+    }
+
+    private boolean leavesUnknown(Throwable error) {
+        return error instanceof NotConfirmedException
+                || error instanceof LeaseHeldException
+                || error instanceof LeaseLostException
+                || (error instanceof IllegalStateException && leases.runtime().isClosed());
     }
 
     private LeaseUnavailableException unavailable(String reason, @Nullable Throwable cause) {

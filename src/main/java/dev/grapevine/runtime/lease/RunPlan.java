@@ -23,9 +23,11 @@ record RunPlan(Schedule schedule, Instant since) {
         if (last == null) {
             return after(since);
         }
-        // A deploy that changes the schedule must not catch up on times that the old one never planned.
-        Instant next = after(last.planned());
-        return last.next().equals(next) || last.planned().isAfter(since) ? next : after(since);
+        Instant own = after(last.planned().isAfter(since) ? last.planned() : since);
+        // An earlier time is caught up on only if it was planned before this member started, and still is.
+        Instant recorded = last.next();
+        boolean isPlanned = recorded.isAfter(last.planned()) && recorded.equals(after(recorded.minusMillis(1)));
+        return isPlanned && (own == null || recorded.isBefore(own)) ? recorded : own;
     }
 
     @Nullable Due due(@Nullable TaskRecord last, Instant now) {

@@ -10,7 +10,7 @@ import java.time.Instant;
 /**
  * The latest run of a task. This is stored data.
  *
- * @param next the following planned time under the writer's schedule, or the epoch if there is none
+ * @param next the first planned time that has not been run under the writer's schedule, or the epoch if there is none
  * @param member empty if the task has never run; {@code planned} is then the time at which it was first scheduled
  * @param token the token of the lease under which the record was written
  */
@@ -52,6 +52,10 @@ record TaskRecord(
             return new TaskRecord(planned, next, started, name, Status.values()[in.get()], in.getLong(), in.getLong());
         }
     };
+
+    TaskRecord replanned(Instant newNext, long writerToken) {
+        return new TaskRecord(planned, newNext, started, member, status, skipped, writerToken);
+    }
 
     TaskRecord ended(Status outcome, long writerToken) {
         return new TaskRecord(planned, next, started, member, outcome, skipped, writerToken);

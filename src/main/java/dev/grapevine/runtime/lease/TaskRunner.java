@@ -36,6 +36,7 @@ final class TaskRunner {
     private static final Duration RETRY = Duration.ofMillis(500);
     private static final Duration HEAD_START = Duration.ofSeconds(2);
     private static final Duration LONG_RUN = Duration.ofMinutes(1);
+    private static final Duration REPLAN_INTERVAL = Duration.ofSeconds(30);
     private static final Duration SKEW_TO_REPORT = Duration.ofMinutes(1);
 
     private final DefaultLeases leases;
@@ -47,6 +48,7 @@ final class TaskRunner {
     private final RunPlan plan;
     private final BiFunction<? super Lease, ? super Instant, ? extends Publisher<?>> task;
 
+    private volatile @Nullable Long replannedAt;
     private volatile boolean hasFailed;
     private volatile boolean isFailing;
     private volatile boolean isAhead;
@@ -75,7 +77,7 @@ final class TaskRunner {
         Instant now = now();
         Instant next = yielding(plan.next(last));
         boolean isDue = next != null && !next.isAfter(now);
-        if (runtime.hasResigned() || (last != null && last.status() != Status.RUNNING && !isDue)) {
+        if (runtime.hasResigned() || (last != null && last.status() != Status.RUNNING && !isDue && !mustReplan(last))) {
             warnIfAhead(last, now);
             Duration untilDue = next == null ? MAX_PAUSE : Duration.between(now, next);
             return pause(Collections.min(List.of(untilDue, MAX_PAUSE)));
@@ -97,6 +99,18 @@ final class TaskRunner {
                 });
     }
 
+    /**
+     * A changed schedule is recorded, so that an outage before its first run is caught up on. The old version may record
+     * its own again during the deploy.
+     */
+    private boolean mustReplan(TaskRecord last) {
+        Instant next = plan.next(last);
+        Long at = replannedAt;
+        return next != null
+                && !next.equals(last.next())
+                && (at == null || node.now().nanos() - at >= REPLAN_INTERVAL.toNanos());
+    }
+
     /** After a failure the other members get a head start, or a broken one whose clock is ahead would take every run. */
     private @Nullable Instant yielding(@Nullable Instant next) {
         Instant following = next == null || !hasFailed || node.members().size() < 2 ? null : plan.after(next);
@@ -112,7 +126,7 @@ final class TaskRunner {
                 .thenMany(Flux.empty());
     }
 
-    /** Does one thing per lease: records the first start, reports an interrupted run, or runs the task. */
+    /** Does one thing per lease: records a new or changed schedule, reports an interrupted run, or runs the task. */
     private Publisher<ScheduledRun> underLease(LeasedWork leased) {
         Lease lease = leased.lease();
         TaskRecord last = history.latest();
@@ -130,10 +144,19 @@ final class TaskRunner {
             return Flux.<ScheduledRun>just(interrupted)
                     .concatWith(finish(interrupted).then(Mono.empty()));
         }
-        RunPlan.Due due = runtime.hasResigned() ? null : plan.due(last, now());
-        return due == null
-                ? Mono.empty()
-                : start(record(due.planned(), node.self().name(), Status.RUNNING, due.skipped(), lease), leased);
+        RunPlan.Due due = plan.due(last, now());
+        if (runtime.hasResigned()) {
+            return Mono.empty();
+        }
+        if (due != null) {
+            return start(record(due.planned(), node.self().name(), Status.RUNNING, due.skipped(), lease), leased);
+        }
+        Instant next = plan.next(last);
+        if (next == null || !mustReplan(last)) {
+            return Mono.empty();
+        }
+        replannedAt = node.now().nanos();
+        return finish(last.replanned(next, lease.token())).then(Mono.empty());
     }
 
     /** If the task does not start, its record is withdrawn, so that the planned time is not lost. */

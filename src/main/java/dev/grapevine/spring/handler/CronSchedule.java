@@ -4,10 +4,11 @@ import dev.grapevine.lease.Schedule;
 import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.ZoneId;
-import java.time.ZonedDateTime;
+import java.time.ZoneOffset;
 import java.time.zone.ZoneOffsetTransition;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.springframework.scheduling.support.CronExpression;
 
 /**
@@ -31,13 +32,26 @@ record CronSchedule(CronExpression cron, ZoneId zone, boolean isHourly) implemen
     @Override
     public Optional<Instant> next(Instant after) {
         if (isHourly) {
-            return Optional.ofNullable(cron.next(after.atZone(zone))).map(ZonedDateTime::toInstant);
+            return Optional.ofNullable(nextElapsed(after, zone.getRules().getOffset(after.plusNanos(1))));
         }
         LocalDateTime time = cron.next(LocalDateTime.ofInstant(after, zone));
         while (time != null && !instant(time).isAfter(after)) {
             time = cron.next(time);
         }
         return Optional.ofNullable(time).map(this::instant);
+    }
+
+    /** Evaluates one offset at a time, because the expression's own arithmetic can stall at a change of half an hour. */
+    private @Nullable Instant nextElapsed(Instant after, ZoneOffset offset) {
+        LocalDateTime time = cron.next(LocalDateTime.ofInstant(after, offset));
+        if (time == null) {
+            return null;
+        }
+        Instant next = time.toInstant(offset);
+        ZoneOffsetTransition change = zone.getRules().nextTransition(after.plusNanos(1));
+        return change == null || next.isBefore(change.getInstant())
+                ? next
+                : nextElapsed(change.getInstant().minusNanos(1), change.getOffsetAfter());
     }
 
     /** A skipped time is planned at the end of the gap, and a repeated one at its first occurrence. */

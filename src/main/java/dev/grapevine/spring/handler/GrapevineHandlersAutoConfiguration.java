@@ -79,8 +79,8 @@ public class GrapevineHandlersAutoConfiguration {
     }
 
     @Bean
-    ScheduledTasks grapevineScheduledTasks() {
-        return new ScheduledTasks();
+    ScheduledTasks grapevineScheduledTasks(ConfigurableApplicationContext context) {
+        return new ScheduledTasks(context);
     }
 
     @Configuration(proxyBeanMethods = false)

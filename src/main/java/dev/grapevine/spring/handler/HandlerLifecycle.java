@@ -4,7 +4,6 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.request.Serving;
 import dev.grapevine.spring.handler.HandlerScanner.Handler;
 import dev.grapevine.spring.support.Mocks;
-import dev.grapevine.spring.support.ScheduledTask;
 import dev.grapevine.spring.support.ScheduledTasks;
 import dev.grapevine.spring.support.Waiter;
 import java.time.Duration;
@@ -39,7 +38,6 @@ final class HandlerLifecycle
     private volatile List<Handler> handlers = List.of();
     private volatile List<DeadJobListener> listeners = List.of();
     private volatile List<Disposable> listening = List.of();
-    private volatile List<Disposable> scheduling = List.of();
     private volatile boolean awaitsRunners;
     private volatile boolean running;
 
@@ -95,7 +93,7 @@ final class HandlerLifecycle
     private void register() {
         if (running && !Mocks.isMock(grapevine)) {
             registerHandlers();
-            scheduling = tasks.list().stream().map(ScheduledTask::start).toList();
+            tasks.start();
         }
     }
 
@@ -118,7 +116,7 @@ final class HandlerLifecycle
             Waiter.awaitAtMost(Mono.when(drained), drainTimeout);
             registrations.forEach(Serving::dispose);
             listening.forEach(Disposable::dispose);
-            scheduling.forEach(Disposable::dispose);
+            tasks.stop();
         }
         registrations.clear();
     }

@@ -38,6 +38,11 @@ record RestartableLeases(NodeScoped<Leases> leases) implements Leases {
     }
 
     @Override
+    public Mono<Void> resetOnce(String name) {
+        return leases.get().resetOnce(name);
+    }
+
+    @Override
     public Flux<ScheduledRun> schedule(
             String name, Schedule schedule, BiFunction<? super Lease, ? super Instant, ? extends Publisher<?>> task) {
         return leases.stream(now -> now.schedule(name, schedule, task));

@@ -20,6 +20,7 @@ class CronScheduleTest {
             0 30 * * * *   | Europe/Berlin    | 10-25T00:00 | 10-25T00:30 10-25T01:30 10-25T02:30
             @hourly        | Europe/Berlin    | 03-28T23:30 | 03-29T00:00 03-29T01:00 03-29T02:00
             0 0 * * * SUN  | Europe/Berlin    | 10-24T23:30 | 10-25T00:00 10-25T01:00 10-25T02:00
+            @hourly        | Australia/Lord_Howe | 04-04T13:30 | 04-04T14:00 04-04T15:30 04-04T16:30
             @daily         | America/Santiago | 09-05T00:00 | 09-05T04:00 09-06T04:00 09-07T03:00
             """)
     void daylightSavingTimeNeitherRepeatsNorSkipsARun(String cron, ZoneId zone, String after, String expected) {

@@ -75,6 +75,22 @@ class ScheduledMethodsTest {
     }
 
     @Test
+    void aPausedContextRunsNoTaskUntilItIsRestarted() {
+        ConfigurableApplicationContext context = start(application(Tasks.class));
+        List<Instant> runs = context.getBean(Tasks.class).blocking;
+        Await.until("a run", () -> !runs.isEmpty());
+
+        context.pause();
+        Instant paused = Instant.now();
+        List<Instant> control = start(application(Tasks.class)).getBean(Tasks.class).blocking;
+        Await.until("runs of another context", () -> control.size() > 2);
+        assertThat(runs).allMatch(paused::isAfter);
+        context.restart();
+
+        Await.until("a later run", () -> runs.stream().anyMatch(paused::isBefore));
+    }
+
+    @Test
     void metersAndTheEndpointShowTheLastAndNextRun(CapturedOutput log) {
         ConfigurableApplicationContext context = start(application(Tasks.class, Failing.class)
                 .web(WebApplicationType.REACTIVE)
