@@ -23,7 +23,8 @@ import reactor.core.publisher.Mono;
  * it. No lease stops a process that is paused, or a request that is already in flight: a resource that must not be
  * changed by a former holder has to check the {@linkplain Lease#token() fencing token}.
  *
- * <p>Work is subscribed to on a thread that it may block, and that cancellation interrupts. Names have 1 to 1,024
+ * <p>Work is subscribed to on one of the node's threads, outside any transaction of the caller. It may block that thread, which cancellation interrupts.
+ * Names have 1 to 1,024
  * characters. {@code lead}, {@code run} and {@code tryRun} share their names; {@code once} and {@code schedule} each
  * have their own. See {@code docs/guide/leases.md} for the guarantees and their conditions.
  *

@@ -77,6 +77,26 @@ class BlockingWorkTest {
     }
 
     @Test
+    void cancelledWorkThatOnlyPollsItsLeaseEnds() {
+        CountDownLatch started = new CountDownLatch(1);
+        at(0).lead(
+                        "a",
+                        lease -> Mono.fromRunnable(() -> {
+                            started.countDown();
+                            while (lease.isValid()) {
+                                Thread.onSpinWait();
+                            }
+                        }))
+                .subscribe();
+        assertThat(Await.opened(started)).isTrue();
+
+        cluster.node(0).leave().block(Await.PATIENCE);
+
+        assertThat(at(1).run("a", Await.PATIENCE, lease -> Mono.just("free")).block())
+                .isEqualTo("free");
+    }
+
+    @Test
     void aLostLeaseInterruptsBlockingWork() {
         try (Grapevine node = Grapevine.builder(LoopbackCluster.newName())
                 .bind("127.0.0.1:0")

@@ -52,7 +52,7 @@ final class LeaseScenario {
                 .clockSkew(seed % 3 == 0 ? Duration.ofMinutes(5) : Duration.ofSeconds(2))
                 .replay(Seeds.replay("LeaseSimulationTest", seed));
         if (rule.needsExpected()) {
-            builder.expectedMembers(members);
+            builder.expectedMembers(hasPartitions ? members : random.nextInt(1, members + 1));
         }
         if (seed % 5 == 0) {
             builder.storage(SyncPolicy.EVERY_SECOND);
@@ -65,13 +65,14 @@ final class LeaseScenario {
         cluster.onStart(this::started);
         settle();
         for (int episode = 0; episode < EPISODES; episode++) {
-            switch (random.nextInt(hasPartitions ? 8 : 4)) {
+            switch (random.nextInt(hasPartitions ? 9 : 5)) {
                 case 0 -> rollingDeploy();
                 case 1 -> replaceCrash();
                 case 2 -> pause(upTo(3_000));
                 case 3 -> jumpClock();
-                case 4 -> pause(upTo(30_000));
-                case 5 -> cutOneLink();
+                case 4 -> scaleDownAndBack();
+                case 5 -> pause(upTo(30_000));
+                case 6 -> cutOneLink();
                 default -> split();
             }
             settle();
@@ -213,22 +214,42 @@ final class LeaseScenario {
         load(upTo(10_000));
     }
 
-    /** Two members then learn of each other's claims only by reading from a third. They claim at the same moments. */
+    /** Two members then learn of each other's claims only by reading from a third. */
     private void cutOneLink() {
         List<Integer> pair = running().subList(0, 2);
         cluster.partition(Set.of(pair.get(0)), Set.of(pair.get(1)));
-        for (int round = 0; round < 20; round++) {
-            for (int member : pair) {
+        race(pair);
+        cluster.heal();
+    }
+
+    /** Members claim new names at almost the same moments. */
+    private void race(List<Integer> members) {
+        for (int round = 0; round < 10; round++) {
+            String name = "race-" + cluster.time().toMillis();
+            for (int member : members) {
                 Grapevine node = cluster.node(member);
                 handles.get(member)
-                        .tryRun("race-" + round, lease -> work(member, node, lease, delay(200)))
+                        .tryRun(name, lease -> work(member, node, lease, delay(200)))
                         .onErrorComplete(LeaseException.class)
                         .subscribe(null, cluster::broken);
                 cluster.advance(upTo(10));
             }
             load(upTo(200));
         }
-        cluster.heal();
+    }
+
+    /** Some members leave at about the same time and go on taking locks while they drain. */
+    private void scaleDownAndBack() {
+        List<Integer> members = running();
+        List<Integer> leaving = members.subList(0, random.nextInt(1, members.size()));
+        for (int member : leaving) {
+            cluster.node(member).leave().subscribe();
+            cluster.advance(upTo(random.nextBoolean() ? 5 : 500));
+        }
+        race(members);
+        leaving.forEach(cluster::stop);
+        leaving.forEach(member -> cluster.await(cluster.node(member).stop(), DEADLINE));
+        leaving.forEach(cluster::replace);
     }
 
     /** Splits the members in any proportion. One side may gain a member just before, or go on with a deploy. */

@@ -24,6 +24,11 @@ class LeaseSimulationTest {
     }
 
     @Test
+    void aMajorityOfFewExpectedMembersKeepsThePromisesWithoutPartitions() {
+        Seeds.run("LeaseSimulationTest", 100, seed -> new LeaseScenario(seed, Replicas.majority(), false).run());
+    }
+
+    @Test
     void allKeepsThePromisesWithoutPartitions() {
         Seeds.run("LeaseSimulationTest", 100, seed -> new LeaseScenario(seed, Replicas.all(), false).run());
     }

@@ -258,13 +258,18 @@ public final class Census {
      * that have left gracefully, and at least the expected number.
      */
     int size() {
+        return Math.max(writers.expected(), learnedSize());
+    }
+
+    /** Returns the size without the floor of the expected number. */
+    int learnedSize() {
         refresh();
         int listed = Math.max(voters, writers.present());
         // The news of a leave must not lower the size ahead of the state that the member handed over.
         int seen = isSyncing.getAsBoolean()
                 ? writers.recentPeak()
                 : Math.min(writers.recentPeak(), listed + unlisted.size());
-        return Math.max(writers.expected(), Math.max(listed, seen));
+        return Math.max(listed, seen);
     }
 
     /** Returns how many members have a vote on record. */

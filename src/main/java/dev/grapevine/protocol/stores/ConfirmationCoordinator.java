@@ -223,7 +223,7 @@ final class ConfirmationCoordinator {
     /** Returns whether the call has ended. */
     private boolean advance(PendingCall call, Set<Origin> members, Time now, Effects out) {
         long elapsed = now.nanos() - call.startedAt;
-        int needed = call.wanted.members().applyAsInt(call.wanted.majority() ? recovery.size() : members.size());
+        int needed = recovery.needed(call.wanted, members);
         boolean read = call.ordered || hasRead(call, needed, members, elapsed);
         Bytes key = call.key;
         Verdict verdict = null;

@@ -1,6 +1,7 @@
 package dev.grapevine.protocol.stores;
 
 import dev.grapevine.membership.Origin;
+import dev.grapevine.protocol.step.Input.Confirm;
 import dev.grapevine.protocol.stores.replica.WriterRegistry;
 import java.util.HashSet;
 import java.util.List;
@@ -167,6 +168,19 @@ final class RecoveryTracker {
     /** Returns the size from which a majority is computed. */
     int size() {
         return census.size();
+    }
+
+    /**
+     * Returns how many members a call needs, including this one. One that has left is ignored by the others, including those
+     * that have left too. It therefore needs all or a majority of the remaining members without counting itself.
+     */
+    int needed(Confirm call, Set<Origin> members) {
+        int needed = call.members().applyAsInt(call.majority() ? size() : members.size());
+        if (!left || !call.ofAll() || members.contains(self)) {
+            return needed;
+        }
+        int remaining = Math.max(members.size(), call.majority() ? census.learnedSize() - 1 : 0);
+        return Math.max(needed, 1 + (call.majority() && remaining > 0 ? remaining / 2 + 1 : remaining));
     }
 
     int majority() {

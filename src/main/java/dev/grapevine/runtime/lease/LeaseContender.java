@@ -131,7 +131,7 @@ final class LeaseContender {
         if (holder != null) {
             if (table.rivals(prefix, key).supersede(heldToken)) {
                 holder.lose("another member has acquired it with a higher token");
-            } else if (!overdue.isEmpty() && holder.isValid()) {
+            } else if (!overdue.isEmpty() && holder.isHeld()) {
                 refuse(List.copyOf(overdue), held("this member"));
             }
         } else if (!isBusy) {
@@ -210,6 +210,9 @@ final class LeaseContender {
     private void decide(long token, Time claimedAt, long readAt, List<LeaseRequest> asking) {
         Rivals rivals = table.rivals(prefix, key);
         Entry blocker = rivals.blocker(readAt); // a claim that expired after the read began may have been renewed
+        if (runtime.isOrphaned()) {
+            abort("this member has left the cluster, and no other remains");
+        }
         LeaseRequest next = queue.isEmpty() ? null : queue.iterator().next();
         boolean hasWon = blocker == null
                 && token > Math.max(rivals.highestToken(), table.floor())
@@ -253,7 +256,7 @@ final class LeaseContender {
     }
 
     private void renewAfter(LeaseRequest request, long delay) {
-        if (request.isValid()) {
+        if (request.isHeld()) {
             timer.update(runtime.after(delay, () -> renew(request)));
         }
     }
@@ -365,6 +368,6 @@ final class LeaseContender {
     /** May be called on any thread. */
     boolean holds() {
         LeaseRequest current = holder;
-        return current != null && current.isValid();
+        return current != null && current.isHeld();
     }
 }

@@ -36,6 +36,7 @@ final class LeaseRequest implements Lease {
     private final Sinks.Empty<Void> released = Sinks.empty();
 
     private volatile long token;
+    private volatile boolean isCancelled;
     private volatile @Nullable Throwable renewalFailure;
     private @Nullable LeaseLostException loss;
 
@@ -61,6 +62,15 @@ final class LeaseRequest implements Lease {
 
     @Override
     public boolean isValid() {
+        return !isCancelled && isHeld();
+    }
+
+    /** Tells work that polls its lease to end. The lease is held until it has. */
+    void cancel() {
+        isCancelled = true;
+    }
+
+    boolean isHeld() {
         return remaining() > 0;
     }
 
@@ -97,7 +107,7 @@ final class LeaseRequest implements Lease {
     /** A confirmation after the deadline does not revive the lease. */
     synchronized void renewed(Time startedAt) {
         renewalFailure = null;
-        if (isValid()) {
+        if (isHeld()) {
             confirmedAt = startedAt;
         }
     }

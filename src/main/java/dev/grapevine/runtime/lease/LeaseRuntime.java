@@ -51,6 +51,7 @@ public final class LeaseRuntime {
     private volatile @Nullable ClaimTable table;
     private volatile boolean hasResigned;
     private volatile boolean isClosed;
+    private boolean hasLeftPeers;
 
     public LeaseRuntime(LeaseNode node) {
         this.node = node;
@@ -255,6 +256,17 @@ public final class LeaseRuntime {
     public void resign() {
         hasResigned = true;
         resigned.tryEmitEmpty();
+    }
+
+    /** Resigns. Called on the event loop, just before the node leaves. */
+    public void leave() {
+        hasLeftPeers = node.members().size() > 1;
+        resign();
+    }
+
+    /** Members that have left do not ask each other, so when none remains, only the last one may acquire. */
+    boolean isOrphaned() {
+        return hasLeftPeers && node.members().isEmpty();
     }
 
     /** Resigns, and waits until no lease is held or awaited, or for the timeout. */

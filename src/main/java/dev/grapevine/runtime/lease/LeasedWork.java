@@ -83,6 +83,7 @@ final class LeasedWork {
     }
 
     synchronized void cancel() {
+        lease.cancel();
         isCancelled = true;
         if (subscribing != null && !subscribing.equals(Thread.currentThread())) {
             isInterrupted = true;

@@ -64,7 +64,7 @@ public final class JoinLeaveCoordinator {
     Mono<Void> leaveNow() {
         if (status.state() == NodeState.JOINED) {
             status.becomeLeft();
-            leases.resign();
+            leases.leave();
             node.commands().accept(new Input.Leave()); // if the loop has ended, the Mono below has completed
         }
         return status.state() == NodeState.LEFT ? node.views().left() : Mono.empty();

@@ -1,20 +1,30 @@
 package dev.grapevine.spring.handler;
 
+import dev.grapevine.lease.Lease;
 import dev.grapevine.lease.Leases;
 import dev.grapevine.lease.Schedule;
 import dev.grapevine.spring.support.ScheduledTask;
+import io.micrometer.observation.Observation;
+import io.micrometer.observation.ObservationRegistry;
 import java.time.DateTimeException;
+import java.time.Instant;
 import java.time.ZoneId;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiFunction;
+import org.reactivestreams.Publisher;
 import org.springframework.boot.convert.DurationStyle;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.scheduling.annotation.Scheduled;
+import reactor.core.publisher.Flux;
 
 /** Validates the {@link GrapevineScheduled} methods of one context, and turns them into tasks. */
 final class ScheduleScanner {
+
+    /** The key of {@code ObservationThreadLocalAccessor}, whose class needs an optional library. */
+    private static final String OBSERVATION_KEY = "micrometer.observation";
 
     private final ConfigurableApplicationContext context;
     private final Map<String, HandlerMethod> names = new HashMap<>();
@@ -44,7 +54,7 @@ final class ScheduleScanner {
                             context.getBeanProvider(Leases.class).getIfAvailable())
                     .map(leases -> {
                         leases.lastRun(name); // validates the name
-                        return new ScheduledTask(name, schedule, leases, invoker);
+                        return new ScheduledTask(name, schedule, leases, observed(name, invoker));
                     }));
         } catch (IllegalArgumentException | DateTimeException | ArithmeticException wrong) {
             throw method.invalid(String.valueOf(wrong.getMessage()), wrong);
@@ -64,6 +74,26 @@ final class ScheduleScanner {
                 isSet(rate)
                         ? Schedule.fixedRate(DurationStyle.detectAndParse(rate))
                         : CronSchedule.of(cron, ZoneId.of(resolve(annotation.zone()))));
+    }
+
+    /** Gives each run an observation, and so a trace, as {@code @Scheduled} does. */
+    private BiFunction<Lease, Instant, Publisher<?>> observed(
+            String name, BiFunction<Lease, Instant, Publisher<?>> invoker) {
+        boolean isEnabled = context.getEnvironment().getProperty("grapevine.tracing.enabled", Boolean.class, true);
+        ObservationRegistry registry =
+                context.getBeanProvider(ObservationRegistry.class).getIfUnique();
+        if (!isEnabled || registry == null) {
+            return invoker;
+        }
+        return (lease, planned) -> Flux.using(
+                () -> Observation.createNotStarted("grapevine.schedule.run", registry)
+                        .contextualName("task " + name)
+                        .lowCardinalityKeyValue("task", name)
+                        .start(),
+                run -> Flux.defer(() -> Flux.from(run.scoped(() -> invoker.apply(lease, planned))))
+                        .doOnError(run::error)
+                        .contextWrite(reactor -> reactor.put(OBSERVATION_KEY, run)),
+                Observation::stop);
     }
 
     private static boolean isSet(String attribute) {

@@ -8,6 +8,8 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.lease.Lease;
 import dev.grapevine.lease.Leases;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.observation.Observation;
+import io.micrometer.observation.ObservationRegistry;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
@@ -88,6 +90,15 @@ class ScheduledMethodsTest {
         context.restart();
 
         Await.until("a later run", () -> runs.stream().anyMatch(paused::isBefore));
+    }
+
+    @Test
+    void eachRunIsWithinAnObservation() {
+        Observed task = start(application(Observed.class)).getBean(Observed.class);
+
+        Await.until("a run", () -> !task.names.isEmpty());
+
+        assertThat(task.names).containsOnly("task observed");
     }
 
     @Test
@@ -211,6 +222,21 @@ class ScheduledMethodsTest {
 
         @GrapevineScheduled(name = "off", cron = "${absent:-}")
         void off() {}
+    }
+
+    static class Observed {
+        final List<String> names = new CopyOnWriteArrayList<>();
+        private final ObservationRegistry registry;
+
+        Observed(ObservationRegistry registry) {
+            this.registry = registry;
+        }
+
+        @GrapevineScheduled(name = "observed", fixedRate = "200ms")
+        void run() {
+            Observation current = registry.getCurrentObservation();
+            names.add(current == null ? "none" : current.getContext().getContextualName());
+        }
     }
 
     static class Failing {

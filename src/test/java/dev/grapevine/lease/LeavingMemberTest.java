@@ -1,0 +1,78 @@
+package dev.grapevine.lease;
+
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.codec.Codecs;
+import dev.grapevine.replicated.NotConfirmedException;
+import dev.grapevine.replicated.Replicas;
+import dev.grapevine.simulation.SimulatedCluster;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/** Spring leaves the cluster first, and then drains requests and handlers that still take leases. */
+class LeavingMemberTest {
+
+    private static final Duration SOON = ofSeconds(30);
+
+    private static SimulatedCluster start(int members, int expected) {
+        SimulatedCluster cluster = SimulatedCluster.builder()
+                .members(members)
+                .expectedMembers(expected)
+                .seed(3)
+                .start();
+        cluster.awaitMembership(SOON);
+        cluster.advance(ofSeconds(5));
+        return cluster;
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "all, 1, 1, 1, 0", "all, 2, 1, 1, 0", "all, 3, 1, 2, 0", "all, 2, 1, 2, 1", "all, 3, 1, 3, 2",
+        "majority, 2, 1, 1, 0", "majority, 2, 2, 1, 1", "majority, 4, 3, 1, 0", "majority, 4, 3, 2, 0",
+                "majority, 2, 1, 2, 1"
+    })
+    void oneOfSimultaneousCallersIsTheFirst(String rule, int members, int expected, int leaving, int refused) {
+        SimulatedCluster cluster = start(members, expected);
+        for (int member = 0; member < leaving; member++) {
+            cluster.await(cluster.node(member).leave(), SOON);
+            cluster.advance(ofMillis(500));
+        }
+
+        for (int round = 0; round < 40; round++) {
+            String name = "n" + round;
+            long stagger = round * 250_000L;
+            List<Boolean> answers = cluster.await(
+                    Flux.range(0, members)
+                            .flatMap(member -> Mono.delay(Duration.ofNanos(member * stagger), cluster.scheduler())
+                                    .then(cluster.node(member)
+                                            .leases(rule.equals("all") ? Replicas.all() : Replicas.majority())
+                                            .once(name, Duration.ofHours(1))
+                                            .onErrorComplete(LeaseUnavailableException.class)))
+                            .collectList(),
+                    SOON);
+
+            assertThat(answers).as(name).containsOnlyOnce(true).hasSizeGreaterThanOrEqualTo(members - refused);
+        }
+    }
+
+    @Test
+    void aMajorityOfAMemberThatHasLeftIncludesAMajorityOfTheOthers() {
+        SimulatedCluster cluster = start(4, 1);
+        cluster.await(cluster.node(0).leave().and(cluster.node(3).leave()), SOON);
+        cluster.advance(ofMillis(500));
+        cluster.partition(Set.of(0, 1), Set.of(2, 3));
+
+        Mono<Void> write = cluster.node(0).map("a", Codecs.utf8()).put("k", "v", Replicas.majority(), ofSeconds(2));
+
+        assertThat(cluster.await(write.cast(Throwable.class).onErrorResume(Mono::just), SOON))
+                .isInstanceOf(NotConfirmedException.class);
+    }
+}
