@@ -91,6 +91,8 @@ class NodeNoActuatorTest {
                             "grapevineEventsLifecycle",
                             "grapevineEventTopic",
                             "grapevineHandlerLifecycle",
+                            "grapevineLeases",
+                            "grapevineScheduledTasks",
                             "grapevineListenerFactory",
                             "grapevineMembershipLifecycle",
                             "grapevineReadiness",

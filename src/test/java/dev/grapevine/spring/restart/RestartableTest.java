@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codec;
 import dev.grapevine.codec.Codecs;
+import dev.grapevine.lease.Leases;
 import dev.grapevine.observe.GrapevineTracing;
 import dev.grapevine.queue.PreparedJob;
 import dev.grapevine.queue.QueueStats;
@@ -46,6 +47,7 @@ class RestartableTest {
             Map.entry(RequestService.class, RestartableService.class),
             Map.entry(Service.class, RestartableService.class),
             Map.entry(WorkQueue.class, RestartableQueue.class),
+            Map.entry(Leases.class, RestartableLeases.class),
             Map.entry(ReplicatedMap.class, RestartableMap.class),
             Map.entry(ReplicatedSet.class, RestartableType.OfSet.class),
             Map.entry(ReplicatedFlag.class, RestartableType.OfFlag.class),
