@@ -1021,7 +1021,7 @@
           <doclint>${javadoc.doclint}</doclint>
           <additionalOptions>
             <!-- Internal packages need not document every parameter. -->
-            <additionalOption>-Xdoclint/package:-dev.grapevine.internal,-dev.grapevine.crdt,-dev.grapevine.protocol,-dev.grapevine.protocol.*,-dev.grapevine.wire,-dev.grapevine.storage.log,-dev.grapevine.runtime,-dev.grapevine.runtime.*,-dev.grapevine.transport.*,-dev.grapevine.simulation.*,-dev.grapevine.spring.restart</additionalOption>
+            <additionalOption>-Xdoclint/package:-dev.grapevine.internal,-dev.grapevine.crdt,-dev.grapevine.protocol,-dev.grapevine.protocol.*,-dev.grapevine.wire,-dev.grapevine.storage.log,-dev.grapevine.runtime,-dev.grapevine.runtime.*,-dev.grapevine.transport.*,-dev.grapevine.simulation.*,-dev.grapevine.spring.restart,-dev.grapevine.spring.support</additionalOption>
           </additionalOptions>
           <groups>
             <group>
