@@ -62,17 +62,8 @@ class DirectoryIdentityTest {
         assertThat(process.waitFor()).as(output).isZero();
     }
 
-    /**
-     * A parallel test can take the free inodes that keep a copy from reusing the anchor's, so such a copy is repeated.
-     * If the product left none free, every repetition would reuse it.
-     */
-    private void restore(String command) throws IOException, InterruptedException {
-        Path anchor = root.resolve("a/grapevine.id");
-        Object inode = Files.getAttribute(anchor, "unix:ino");
-        int attempts = command.startsWith("rm") && command.contains("cp -a") ? 3 : 1;
-        do {
-            shell(command);
-        } while (--attempts > 0 && inode.equals(Files.getAttribute(anchor, "unix:ino")));
+    private Object anchorInode() throws IOException {
+        return Files.getAttribute(root.resolve("a/grapevine.id"), "unix:ino");
     }
 
     private void assertIsNew(DirectoryId before) {
@@ -262,17 +253,28 @@ class DirectoryIdentityTest {
         shell("cp -a a backup; sleep 0.02"); // the file system's clock advances in ticks
         history.play(BATCHES.subList(3, 7), run);
         run.directory.close(stops);
-        restore(restore);
+        shell(restore);
         assertIsNew(run.directory.id());
     }
 
+    /**
+     * Another process can take the free inodes that keep a copy from getting the original anchor's, so such a case is
+     * started again. If the product left none free, every attempt would get it.
+     */
     @ParameterizedTest
     @ValueSource(strings = {"cp -a backup/. a", "rm a/*; cp -a backup/. a", "rm -r a; cp -a backup a"})
     void aRestoredBackupOfAStoppedRunIsANewDirectory(String restore) throws Exception {
-        DirectoryId id = run(SyncPolicy.ALWAYS, true);
-        shell("cp -a a backup");
-        nextId();
-        restore(restore + "; chmod -R ug+rw a");
+        DirectoryId id;
+        Object original;
+        int attempts = 10;
+        do {
+            shell("rm -rf a backup");
+            id = nextId();
+            original = anchorInode();
+            shell("cp -a a backup");
+            nextId();
+            shell(restore + "; chmod -R ug+rw a");
+        } while (--attempts > 0 && original.equals(anchorInode()));
         assertIsNew(id);
     }
 
