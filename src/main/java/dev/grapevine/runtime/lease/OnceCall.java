@@ -9,14 +9,15 @@ import dev.grapevine.replicated.Replicas;
 import dev.grapevine.replicated.ReplicatedMap;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
 
 /**
- * One subscription to {@code once} or {@code resetOnce}. Under the name's lease it confirms a pending marker, which it commits as it emits
- * true, or removes if it fails or is cancelled. Only a committed marker makes another caller emit false.
+ * One subscription to {@code once} or {@code resetOnce}. Under the name's lease it confirms a pending marker, which it
+ * commits as it emits true, or removes if it fails or is cancelled. Only a committed marker makes another caller emit
+ * false.
  */
 final class OnceCall {
 
@@ -32,8 +33,8 @@ final class OnceCall {
     private final LeaseName id;
     private final long startedAt;
 
-    /** The key of this call's pending marker. It has the token, so that no other call's marker is changed. */
-    private final AtomicReference<@Nullable String> pending = new AtomicReference<>();
+    /** Whether the subscriber is given true. The first value decides a race between the answer and a cancellation. */
+    private final Sinks.One<Boolean> isGiven = Sinks.one();
 
     private volatile Duration check = FIRST_CHECK;
 
@@ -48,9 +49,9 @@ final class OnceCall {
     Mono<Boolean> result() {
         return Mono.defer(this::attempt)
                 .repeatWhenEmpty(attempts -> attempts)
-                .filter(isFirst -> !isFirst || settle(COMMITTED))
-                .doOnError(error -> settle(null))
-                .doOnCancel(() -> settle(null))
+                .filter(isFirst -> !isFirst || isGiven.tryEmitValue(true).isSuccess())
+                .doOnError(error -> isGiven.tryEmitValue(false))
+                .doOnCancel(() -> isGiven.tryEmitValue(false))
                 .onErrorMap(this::leavesUnknown, error -> unavailable(Failures.describe(error, rule), error));
     }
 
@@ -90,10 +91,17 @@ final class OnceCall {
         return markers.startingWith(id.prefix()).values();
     }
 
+    /** Settles the marker only after its write has ended, so that a removal cannot overtake that write. */
     private Mono<Boolean> mark(LeaseRequest lease) {
-        String key = id.prefix() + lease.token();
-        pending.set(key);
-        return markers.put(key, PENDING, rule, LeaseOptions.CALL_TIMEOUT).thenReturn(true);
+        String key = id.prefix() + lease.token(); // so that no other call's marker is changed
+        Mono<Void> written =
+                markers.put(key, PENDING, rule, LeaseOptions.CALL_TIMEOUT).cache();
+        written.onErrorComplete()
+                .then(isGiven.asMono())
+                .flatMap(given -> given ? markers.put(key, COMMITTED) : markers.remove(key))
+                .onErrorComplete() // it stays pending
+                .subscribe();
+        return written.thenReturn(true);
     }
 
     private Mono<Boolean> awaitOtherCaller() {
@@ -110,17 +118,6 @@ final class OnceCall {
                 .then(Mono.defer(() -> leases.runtime().isClosed()
                         ? Mono.error(unavailable("the node is stopping", null))
                         : Mono.empty()));
-    }
-
-    /** Commits or removes the pending marker, and returns whether there was one. */
-    private boolean settle(@Nullable Bytes outcome) {
-        String key = pending.getAndSet(null);
-        if (key != null) {
-            (outcome == null ? markers.remove(key) : markers.put(key, outcome))
-                    .onErrorComplete() // it stays pending
-                    .subscribe();
-        }
-        return key != null;
     }
 
     private boolean leavesUnknown(Throwable error) {
