@@ -349,11 +349,12 @@ public final class GrapevineBuilder {
     }
 
     /**
-     * Sets how long {@link Grapevine#stop()} waits for running handlers, for the requests and jobs that this node
-     * has sent, and for topic subscribers to consume their backlog. The default is 20 s.
+     * Sets how long {@link Grapevine#stop()} waits, in total, for running responders and workers, this node's requests
+     * and {@code send} calls, topic subscribers, and work under leases, including scheduled runs. The default is 20 s.
      *
-     * <p>Responders and workers that are still running then are cancelled, and other workers repeat their jobs. This node's own
-     * unfinished jobs become dead letters. Streams of replies get at most 5 s.
+     * <p>Responders, workers and work under leases that are still running then are cancelled, and other workers repeat
+     * the jobs. This node's unfinished {@code send} calls become dead letters, whose subscribers get the same time again.
+     * Streams of replies get at most 5 s.
      *
      * @param timeout zero or more
      * @return this builder

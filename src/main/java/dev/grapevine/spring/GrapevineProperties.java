@@ -40,8 +40,8 @@ import org.springframework.util.unit.DataSize;
  * @param maps Limits of replicated maps.
  * @param gossip Gossip tuning and bandwidth limits.
  * @param expectedMembers Intended cluster size, from which a majority is computed. Unknown by default.
- * @param drainTimeout Maximum time that shutdown waits for running workers and responders, and for the jobs and
- *     requests that this instance has sent.
+ * @param drainTimeout Maximum time that shutdown waits for running responders and workers, this instance's requests
+ *     and send calls, topic subscribers, and work under leases, including scheduled runs.
  * @param storage Storage of the replicated state on disk.
  */
 @ConfigurationProperties("grapevine")

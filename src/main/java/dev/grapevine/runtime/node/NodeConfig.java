@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param epoch the epoch of this start, or null to use the wall clock
  * @param backlogBytes the budget of the subscriber backlog
  * @param stateBudget the budget of all stores and enqueued jobs, in bytes
- * @param drainTimeout how long a stop waits for requests and jobs
+ * @param drainTimeout how long a stop waits for requests, jobs, topic subscribers and work under leases
  * @param disk where the stores are persisted, or null to hold them only in memory
  * @param transport creates the transport when the node binds
  * @param requiresTls whether the bind fails if the transport has no TLS
