@@ -33,6 +33,9 @@ public final class BenchmarkReport {
     private static final String PUTS = "ms for puts by one";
     private static final String UPDATES = "ms for updates by all";
 
+    /** Ends the name of another build in a recording. The pages describe only the current one. */
+    private static final String BASELINE = " baseline";
+
     /** The smallest ratio that is shown as 1.0. */
     private static final double PARITY = 0.995;
 
@@ -92,8 +95,8 @@ public final class BenchmarkReport {
                 new Comparison("`publishAll`, 100 B", run, arrangement + SMALL, GRAPEVINE, peers),
                 new Comparison("`publish`, 1 KiB", run, arrangement + LARGE, SINGLE, peers),
                 new Comparison("`publishAll`, 1 KiB", run, arrangement + LARGE, GRAPEVINE, peers),
-                new Comparison("median latency", run, arrangement + P50, GRAPEVINE, peers),
-                new Comparison("p99 latency", run, arrangement + P99, GRAPEVINE, peers));
+                new Comparison("median latency", run, arrangement + P50, SINGLE, peers),
+                new Comparison("p99 latency", run, arrangement + P99, SINGLE, peers));
     }
 
     private static List<Comparison> writes(Recording run, String... peers) {
@@ -183,6 +186,9 @@ public final class BenchmarkReport {
     private List<List<String>> bySystem(Recording run, String prefix, String... figures) {
         List<List<String>> rows = new ArrayList<>(List.of(row("System", List.of(figures))));
         for (String system : run.systems(prefix + figures[0])) {
+            if (system.endsWith(BASELINE)) {
+                continue;
+            }
             rows.add(row(
                     name(run, system),
                     List.of(figures).stream()
