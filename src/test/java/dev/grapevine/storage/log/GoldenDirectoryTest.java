@@ -10,58 +10,28 @@ import dev.grapevine.replicated.Conflicts;
 import dev.grapevine.replicated.MapOptions;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.simulation.SimulatedCluster;
-import dev.grapevine.storage.SyncPolicy;
 import java.io.IOException;
-import java.io.InputStream;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /**
- * Every release must read this directory of format version 1: never write it again.
+ * Opens {@link GoldenDirectory#FORMAT_1}.
  *
  * <p>A member of a simulated cluster wrote it in the first 13 minutes of the simulator's clock. Keys and names say
  * whether they were written before the snapshot or in the log after it. The second log holds two state transfers.
  */
 class GoldenDirectoryTest {
 
-    private static final List<String> FILES =
-            List.of("0000000018-b6a2d850.snapshot", "0000000018-ec8e9de5.log", "0000000019-a389668d.log");
     private static final List<String> PARTS = List.of("snapshot", "log");
     private static final Codec<String> TEXT = Codecs.utf8();
     private static final Duration DAY = Duration.ofDays(1);
-    private static final Duration SOON = Duration.ofSeconds(30);
 
-    private final SimulatedCluster cluster = SimulatedCluster.builder()
-            .members(1)
-            .seed(2)
-            .clockSkew(Duration.ZERO)
-            .storage(SyncPolicy.ALWAYS)
-            .start();
+    private final SimulatedCluster cluster = GoldenDirectory.newCluster();
 
-    private static Map<String, byte[]> files() throws IOException {
-        Map<String, byte[]> files = new HashMap<>();
-        for (String name : FILES) {
-            try (InputStream in =
-                    GoldenDirectoryTest.class.getResourceAsStream("/dev/grapevine/storage/format-1/" + name)) {
-                files.put(name, in.readAllBytes());
-            }
-        }
-        return files;
-    }
-
-    /** Starts a node from a copy, this long after the directory's first start. */
     private Grapevine openAfter(Duration time) throws IOException {
-        cluster.crash(0);
-        cluster.disk(0).restore(files());
-        cluster.advance(time.minus(cluster.time()));
-        cluster.restart(0);
-        cluster.await(cluster.node(0).ready(), SOON);
-        assertThat(cluster.node(0).currentStorage().orElseThrow().damagedFiles())
-                .isEmpty();
-        return cluster.node(0);
+        return GoldenDirectory.FORMAT_1.open(cluster, time);
     }
 
     @Test
@@ -124,11 +94,7 @@ class GoldenDirectoryTest {
     /** The public API shows neither contexts nor tombstones. */
     @Test
     void theContextsCoverEveryOperationIncludingThoseOfEmptiedStores() throws IOException {
-        MemoryDisk disk = new MemoryDisk();
-        files().forEach(disk::put);
-        Start loaded = new Start(disk, "simulated", Start.SELF, 1);
-        assertThat(loaded.reports).isEmpty();
-        assertThat(loaded.stores)
+        assertThat(GoldenDirectory.FORMAT_1.stores())
                 .map(stored -> stored.store().replace('\u0001', '*') + " "
                         + stored.state().context().runs().counters().values() + " " + stored.emptiedAt())
                 .containsExactlyInAnyOrder(

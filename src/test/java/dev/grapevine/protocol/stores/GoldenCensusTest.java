@@ -1,0 +1,38 @@
+package dev.grapevine.protocol.stores;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.grapevine.protocol.frame.Operation;
+import dev.grapevine.storage.log.GoldenDirectory;
+import dev.grapevine.storage.log.StoreContent;
+import java.io.IOException;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Test;
+
+@NullMarked
+class GoldenCensusTest {
+
+    @Test
+    void theStoredCensusHasTheVotersWithTheirDirectoriesAndAbsences() throws IOException {
+        StoreContent census = StoreContent.of(GoldenDirectory.RELEASE_0_4.stores()).get(Census.STORE);
+
+        assertThat(census.writes()).map(GoldenCensusTest::describe).containsExactlyInAnyOrder("entry b617e375 RUNNING voter=true directory=6721ea09966e907f/f626878ae42a70fb since=0",
+"entry b7f4fc85 RUNNING voter=true directory=8d7f1eb9735a0407/a586b023a3becb6d since=0",
+"entry 014f4a8a RUNNING voter=true directory=967524e8677ae939/d8c736b274669337 since=0",
+"entry b473201f RUNNING voter=true directory=6b6ba7d70e1fee85/6ce7f790758fc8af since=0",
+"note b473201f LOST voter=true directory=6b6ba7d70e1fee85/6ce7f790758fc8af since=1577837390017");
+    }
+
+    private static String describe(Operation write) {
+        CensusEntry entry = CensusEntry.decode(write.key(), write.value());
+        return "%s %.8s %s voter=%s directory=%x/%x since=%d"
+                .formatted(
+                        CensusEntry.isNote(write.key()) ? "note" : "entry",
+                        entry.member().id(),
+                        entry.status(),
+                        entry.counts(),
+                        entry.storage().directory(),
+                        entry.storage().history(),
+                        entry.absentSince());
+    }
+}
