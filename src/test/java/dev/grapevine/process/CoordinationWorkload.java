@@ -2,6 +2,7 @@ package dev.grapevine.process;
 
 import dev.grapevine.PostgresServer;
 import dev.grapevine.lease.LeaseUnavailableException;
+import dev.grapevine.process.DeployedInstance.Disruption;
 import dev.grapevine.process.DeploymentLedger.Impact;
 import dev.grapevine.process.DeploymentLedger.Operation;
 import java.sql.Connection;
@@ -15,7 +16,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
 import java.util.stream.LongStream;
 
 /**
@@ -26,6 +26,7 @@ import java.util.stream.LongStream;
  *   <li>A serving instance leads, and no entry follows one with a higher token.
  *   <li>No second is run twice. Each is run or reported as skipped, unless a fault interrupted its run.
  *   <li>At most one call per name is the first, and exactly one if all its calls succeed.
+ *   <li>A call fails only without a majority, or if a fault interrupted a call for its name.
  * </ul>
  */
 final class CoordinationWorkload implements DeploymentWorkload, AutoCloseable {
@@ -41,11 +42,11 @@ final class CoordinationWorkload implements DeploymentWorkload, AutoCloseable {
     private final PostgresServer server = PostgresServer.start();
     private final long firstSecond = Instant.now().getEpochSecond();
     private final DeploymentLedger ledger;
-    private final BooleanSupplier hasMajority;
+    private final MajorityWorkload majorities;
 
-    CoordinationWorkload(DeploymentLedger ledger, BooleanSupplier hasMajority) throws Exception {
+    CoordinationWorkload(DeploymentLedger ledger, MajorityWorkload majorities) throws Exception {
         this.ledger = ledger;
-        this.hasMajority = hasMajority;
+        this.majorities = majorities;
         try (Connection connection = DriverManager.getConnection(database());
                 Statement statement = connection.createStatement()) {
             statement.execute("CREATE TABLE fence (token BIGINT); INSERT INTO fence VALUES (0); CREATE TABLE entries"
@@ -69,7 +70,7 @@ final class CoordinationWorkload implements DeploymentWorkload, AutoCloseable {
 
     @Override
     public boolean isAvailable() {
-        return hasMajority.getAsBoolean();
+        return majorities.isAvailable();
     }
 
     @Override
@@ -77,10 +78,16 @@ final class CoordinationWorkload implements DeploymentWorkload, AutoCloseable {
         return isAvailable() ? 1 : 0;
     }
 
-    /** In any phase, because starting JVMs can starve an instance for longer than the lease's timeouts. */
     @Override
     public boolean mayFail(Operation call) {
-        return call.response().startsWith(LeaseUnavailableException.class.getName());
+        return call.response().startsWith(LeaseUnavailableException.class.getName())
+                && ledger.operations(kind()).stream()
+                        .filter(each -> path(each).equals(path(call)))
+                        .anyMatch(each -> majorities.mayLackMajority(each) || wasKilledInFlight(each));
+    }
+
+    private boolean wasKilledInFlight(Operation call) {
+        return call.instance().disruption == Disruption.KILLED && ledger.overlaps(Impact.FAULT, call);
     }
 
     @Override

@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 /** Starts and disrupts the instances of the {@link DeployedApplication}, as Kubernetes and its nodes would. */
 final class Deployment implements AutoCloseable {
 
-    /** The limit of every wait. It is generous because starting JVMs compete with other tests for the processors. */
+    /** The limit of every wait. It is generous because starting JVMs compete with the load for the processors. */
     static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     private static final int MAX_INSTANCES = 32;

@@ -65,7 +65,7 @@ class DeploymentProcessTest {
         List<DeploymentWorkload> workloads = new ArrayList<>(
                 List.of(jobs, majorities, new RequestWorkload(ledger), new WriteWorkload(ledger), pages));
         if (method == Method.ENQUEUE && PostgresServer.isAvailable()) {
-            coordination = new CoordinationWorkload(ledger, majorities::isAvailable);
+            coordination = new CoordinationWorkload(ledger, majorities);
             deployment.configure(CoordinationController.DATABASE, coordination.database());
             workloads.add(coordination);
         } else if (method == Method.ENQUEUE) {
@@ -90,6 +90,17 @@ class DeploymentProcessTest {
                 coordination.close();
             }
         }
+    }
+
+    @Test
+    void jobsWritesRequestsPagesAndLeasesSurviveADeployAndAKill() throws Exception {
+        deploy(INSTANCES, Method.ENQUEUE);
+
+        phase("rolling deploy", Impact.GRACEFUL, this::rollingDeploy);
+        phase("kill -9", Impact.FAULT, this::killAndReplace);
+
+        load.stop();
+        auditor.finalAudit();
     }
 
     @Test

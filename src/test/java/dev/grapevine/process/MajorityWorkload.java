@@ -76,10 +76,15 @@ final class MajorityWorkload implements DeploymentWorkload {
 
     @Override
     public boolean mayFail(Operation call) {
+        return mayLackMajority(call) && call.response().startsWith(NotConfirmedException.class.getName());
+    }
+
+    /** Whether a call of any workload ran while its instance was not promised a majority. */
+    boolean mayLackMajority(Operation call) {
         Map.Entry<Long, Long> suspension = suspensions.floorEntry(call.endedAt());
         boolean wasSuspended = suspension != null && suspension.getValue() >= call.offeredAt();
         boolean wasPaused = call.instance().wasPaused && ledger.overlaps(Impact.FAULT, call);
-        return (wasSuspended || wasPaused) && call.response().startsWith(NotConfirmedException.class.getName());
+        return wasSuspended || wasPaused;
     }
 
     @Override

@@ -27,7 +27,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.LongAdder;
@@ -99,15 +98,8 @@ final class RollingMember {
     /** How many connections a member with TLS has counted as refused. */
     static final String REFUSED = "refused";
 
-    /** How many connections and frames it has rejected, except for {@link #TRANSIENT} reasons. */
+    /** How many connections and frames it has rejected, except for the second link of a simultaneous dial. */
     static final String REJECTED = "rejected";
-
-    /**
-     * What members of one version reject too: the second link of a simultaneous dial, the answer to a request that was
-     * repeated on a busy machine, and operations beyond {@link #LOG_BYTES} that arrive before the state.
-     */
-    private static final Set<RejectReason> TRANSIENT =
-            Set.of(RejectReason.DUPLICATE_LINK, RejectReason.UNREQUESTED_CHUNK, RejectReason.CONTEXT_OVERFLOW);
 
     /** 1 if it reports no isolation, flapping or divergence, else 0. */
     static final String HEALTHY = "healthy";
@@ -174,7 +166,7 @@ final class RollingMember {
 
         @Override
         public void rejected(RejectReason reason, String detail) {
-            if (!TRANSIENT.contains(reason)) {
+            if (reason != RejectReason.DUPLICATE_LINK) {
                 rejected.increment();
             }
         }
