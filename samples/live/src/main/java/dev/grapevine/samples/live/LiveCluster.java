@@ -42,7 +42,7 @@ public final class LiveCluster {
 
     private LiveCluster() {}
 
-    /** Runs the cluster until it is interrupted. */
+    /** Runs the cluster until it is interrupted or, with {@code --exit-with-parent}, until its parent process ends. */
     public static void main(String[] args) throws IOException, InterruptedException {
         for (int index = 0; index < SIZE; index++) {
             requireFree(FIRST_HTTP_PORT + index);
@@ -52,6 +52,7 @@ public final class LiveCluster {
         ExampleFlags examples = new ExampleFlags(DATA);
         LiveCluster cluster = new LiveCluster();
         Runtime.getRuntime().addShutdownHook(new Thread(cluster::stop, "stop"));
+        ParentProcessWatcher.startIfRequested(args);
         for (int index = 0; index < SIZE; index++) {
             cluster.start(index);
         }

@@ -31,7 +31,7 @@ public final class ShopCluster implements AutoCloseable {
         }
     }
 
-    /** Runs the cluster until it is interrupted. */
+    /** Runs the cluster until it is interrupted or, with {@code --exit-with-parent}, until its parent process ends. */
     public static void main(String[] args) throws Exception {
         ShopCluster cluster = new ShopCluster(IntStream.of(1, 2, 3)
                 .mapToObj(each -> new Ports(8090 + each, 7950 + each))
@@ -40,7 +40,15 @@ public final class ShopCluster implements AutoCloseable {
         cluster.awaitStart();
         System.out.println("\nThree shop instances are running. Open any of them and change a price:\n  "
                 + cluster.url(0) + "\n  " + cluster.url(1) + "\n  " + cluster.url(2) + "\n\nStop with Ctrl-C.\n");
+        if (List.of(args).contains("--exit-with-parent")) {
+            exitAtEndOfInput();
+        }
         new CountDownLatch(1).await();
+    }
+
+    private static void exitAtEndOfInput() throws IOException {
+        System.in.readAllBytes();
+        System.exit(0);
     }
 
     private void start(String name, Ports own) throws IOException {
@@ -131,8 +139,7 @@ public final class ShopCluster implements AutoCloseable {
 
         public static void main(String[] args) throws IOException {
             ShopApplication.main(args);
-            System.in.readAllBytes();
-            System.exit(0);
+            exitAtEndOfInput();
         }
     }
 }
