@@ -11,7 +11,7 @@ import reactor.core.publisher.Mono;
 
 /**
  * A named queue whose jobs are each run by one worker. An {@linkplain #enqueue(Object) enqueued} job is stored in the
- * cluster, and <b>runs at least once or is kept as a dead letter</b>, whatever happens to its sender. A job that is
+ * cluster, and <b>runs at least once or is kept as a dead letter</b>, as long as a copy survives. A job that is
  * {@linkplain #send(Object) sent} is a call whose sender waits for the result, and ends with that sender.
  *
  * <pre>{@code
