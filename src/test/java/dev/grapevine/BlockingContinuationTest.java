@@ -10,6 +10,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -20,6 +21,7 @@ import reactor.util.concurrent.Queues;
 
 /** Code that runs on an answer thread can block on another write, at the default concurrency of {@code flatMap}. */
 @NullMarked
+@Tag("ci")
 class BlockingContinuationTest extends LoopbackNodes {
 
     private static final int CALLS = Queues.SMALL_BUFFER_SIZE;

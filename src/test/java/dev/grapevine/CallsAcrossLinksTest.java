@@ -19,7 +19,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Requests, streams and jobs in both directions survive the replacement of their link. */
-@Tag("full")
+@Tag("ci")
 class CallsAcrossLinksTest extends SecureNodes {
 
     private final BlockingHandler blocking = new BlockingHandler();

@@ -13,11 +13,14 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 /** An application that was undeployed leaves no thread behind, which would hold its class loader. */
+@Tag("ci")
+@Tag("real-time")
 class ClassLoaderTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(10);

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.observe.NodeState;
 import dev.grapevine.protocol.step.JoinState;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** {@code Grapevine.currentState()} beside its short forms. */
+@Tag("real-time")
 class CurrentStateTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);

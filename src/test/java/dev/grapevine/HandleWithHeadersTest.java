@@ -28,6 +28,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -37,6 +38,8 @@ import reactor.core.publisher.Sinks;
 import reactor.test.StepVerifier;
 
 @NullMarked
+@Tag("ci")
+@Tag("real-time")
 class HandleWithHeadersTest {
 
     private static final Headers TENANT = Headers.of("tenant", "acme");

@@ -11,11 +11,13 @@ import dev.grapevine.simulation.SimulatedCluster;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 @NullMarked
+@Tag("real-time")
 class InitialSyncTest {
 
     @Test

@@ -10,12 +10,14 @@ import dev.grapevine.topic.Topic;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 /** Subscriptions to muted topics race with the event loops of both members. */
+@Tag("real-time")
 class InterestRoutingLoopbackTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

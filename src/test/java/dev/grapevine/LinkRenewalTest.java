@@ -29,6 +29,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Keys, certificates and links that are renewed while nodes run, over loopback. */
+@Tag("ci")
 class LinkRenewalTest extends SecureNodes {
 
     /** The names that peers have shown in handshakes, on either side. */

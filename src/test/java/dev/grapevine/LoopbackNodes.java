@@ -4,9 +4,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import reactor.core.publisher.Flux;
 
 /** Whole nodes over RSocket on loopback, which are stopped after each test. */
+@Tag("real-time")
 abstract class LoopbackNodes {
 
     static final Duration PATIENCE = Duration.ofSeconds(30);

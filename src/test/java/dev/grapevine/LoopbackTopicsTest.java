@@ -18,6 +18,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -58,6 +59,7 @@ class LoopbackTopicsTest extends LoopbackNodes {
     }
 
     @Test
+    @Tag("ci")
     void whatANewcomerPublishesBeforeItHasFoundAnybodyReachesAllWhoWereThereAndNobodyWhoComesLater() {
         List<Flux<String>> received = new ArrayList<>(
                 started(3).stream().map(LoopbackTopicsTest::greetings).toList());
@@ -92,6 +94,7 @@ class LoopbackTopicsTest extends LoopbackNodes {
     }
 
     @Test
+    @Tag("ci")
     void whatWasPublishedBeforeStoppingArrivesAlsoAtAPeerThatIsSlowJustThen() {
         CountDownLatch stopping = new CountDownLatch(1);
         Grapevine slow = keep(Grapevine.builder("test").bind("127.0.0.1:0").observer(new GrapevineObserver() {
@@ -154,6 +157,7 @@ class LoopbackTopicsTest extends LoopbackNodes {
     }
 
     @Test
+    @Tag("ci")
     void anInstanceThatStartsLaterIsGivenWhatIsRetainedWhileTheStreamGoesOnAndThenTheRest() {
         started(2);
         int count = 20_000;

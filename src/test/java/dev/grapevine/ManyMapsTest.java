@@ -16,10 +16,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
+@Tag("ci")
 class ManyMapsTest extends LoopbackNodes {
 
     @Test
-    @Tag("full")
     void aMapForEachJobCostsNothingOnceItIsEmptyAndOutOfUse() {
         List<Grapevine> nodes = started(2);
         WeakReference<ReplicatedMap<String, String>> first = new WeakReference<>(job(nodes.get(0), 0));

@@ -13,10 +13,12 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.test.StepVerifier;
 
 @NullMarked
+@Tag("real-time")
 class MapWatchTest {
 
     private final Grapevine node = new RestartableGrapevine(

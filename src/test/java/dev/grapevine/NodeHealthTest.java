@@ -13,10 +13,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.test.StepVerifier;
 
 /** What the stream of a node's health tells, on whole nodes in virtual time. */
+@Tag("ci")
 class NodeHealthTest {
 
     /** Of the machine: only a test that fails ever waits so long. */

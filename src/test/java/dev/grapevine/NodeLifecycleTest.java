@@ -33,6 +33,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -45,6 +46,8 @@ import reactor.test.StepVerifier;
 import reactor.test.publisher.TestPublisher;
 
 /** The corners of a node's life, on real threads and sockets. */
+@Tag("ci")
+@Tag("real-time")
 class NodeLifecycleTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);

@@ -31,6 +31,7 @@ import reactor.core.scheduler.Scheduler;
 import reactor.test.StepVerifier;
 
 /** A node beside a peer that advertises protocol version 1, as the releases before 0.3.0 do. */
+@Tag("real-time")
 class OldPeerTest {
 
     private static final int MESSAGES = 1_000;

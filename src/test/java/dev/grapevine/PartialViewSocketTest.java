@@ -30,6 +30,7 @@ import reactor.core.publisher.Mono;
 
 /** Partial-view mode over TCP: nine members with up to four neighbours each. */
 @NullMarked
+@Tag("real-time")
 class PartialViewSocketTest {
 
     private static final Duration PATIENCE = Await.PATIENCE;
@@ -108,7 +109,7 @@ class PartialViewSocketTest {
     }
 
     @Test
-    @Tag("full")
+    @Tag("ci")
     void aShrinkingClusterLosesNothingAndReturnsToAFullMesh() {
         Node source = nodes.get(1);
         sendThroughRelays(source);

@@ -18,11 +18,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.test.StepVerifier;
 
 /** What publishing does with the source, the codec and the outboxes. */
+@Tag("real-time")
 class PublishingTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);

@@ -8,11 +8,13 @@ import dev.grapevine.tls.Certificates;
 import dev.grapevine.tls.Tls;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.test.StepVerifier;
 
 /** Refusals over real TLS connections keep a starting node unready. */
+@Tag("ci")
 class RefusedReadinessTest extends SecureNodes {
 
     @Test

@@ -16,10 +16,13 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 
 /** An address that a member had is given to a member of another cluster, as a container platform does it. */
+@Tag("ci")
+@Tag("real-time")
 class ReusedAddressTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import reactor.core.publisher.Flux;
@@ -59,6 +60,7 @@ class SecureLinksTest extends SecureNodes {
     }
 
     @Test
+    @Tag("ci")
     void whoIsNotTrustedIsNotLetIn() {
         Grapevine first = start(named("orders"));
         start(null, address(first));
@@ -81,6 +83,7 @@ class SecureLinksTest extends SecureNodes {
     }
 
     @Test
+    @Tag("ci")
     void aRuleOfTheUsersDecidesByNamesAndLabels() {
         Grapevine first = start(named("orders")
                 .withAdmission((names, member) ->
@@ -92,6 +95,7 @@ class SecureLinksTest extends SecureNodes {
     }
 
     @Test
+    @Tag("ci")
     void whileTlsIsOptionalMembersWithoutItBelongToTheCluster() {
         Grapevine plain = start(null);
         Grapevine optional = start(named("orders").withMode(Tls.Mode.OPTIONAL), address(plain));
@@ -112,6 +116,7 @@ class SecureLinksTest extends SecureNodes {
     }
 
     @Test
+    @Tag("ci")
     void keysAndPasswordsStandInNoLogAndAreNotShown(@TempDir Path folder) throws Exception {
         String password = "pass-4711-word";
         X509Bundle own = Certificates.signed(ROOT, "orders");

@@ -15,6 +15,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -23,6 +24,8 @@ import reactor.core.publisher.Mono;
 
 /** Slow subscribers on real delivery threads, which the simulator does not have. */
 @NullMarked
+@Tag("ci")
+@Tag("real-time")
 class SlowSubscribersTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(20);

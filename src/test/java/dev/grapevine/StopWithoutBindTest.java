@@ -10,10 +10,13 @@ import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
 /** A node that was never bound gives back its users' threads too, whatever holds them. */
+@Tag("ci")
+@Tag("real-time")
 class StopWithoutBindTest {
 
     @Test

@@ -26,6 +26,8 @@ import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("ci")
+@Tag("real-time")
 class StorageInspectorTest {
 
     private final StringWriter output = new StringWriter();
@@ -176,7 +178,6 @@ class StorageInspectorTest {
     }
 
     @Test
-    @Tag("full")
     void damageToTheFallbackExitsWithOne() throws IOException {
         for (int i = 0; i < 16; i++) { // so many starts cause a snapshot
             stop();

@@ -14,11 +14,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** A subscriber that never returns harms itself only. */
+@Tag("ci")
+@Tag("real-time")
 class StuckSubscriberTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(60);

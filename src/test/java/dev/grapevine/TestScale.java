@@ -1,8 +1,8 @@
 package dev.grapevine;
 
 /**
- * Sizes a test for the short run ({@code mvn verify}) or the full run ({@code -Pfull}, {@code -Dtest=Name} or an IDE). A slow
- * test that cannot be scaled down is tagged {@code @Tag("full")} instead.
+ * Sizes a test. It is reduced in {@code mvn verify} and CI, and has its full size with {@code -Pfull}, {@code -Dtest},
+ * {@code -Dsimulations} or in an IDE. A long scenario that cannot be scaled down is tagged {@code full} instead.
  */
 public final class TestScale {
 
@@ -10,9 +10,18 @@ public final class TestScale {
 
     private TestScale() {}
 
-    /** The number of seeds to try: a tenth in the short run, rounded up. {@code -Dgrapevine.simulation.seeds} overrides it. */
+    /** The number of seeds for a cheap property, which is reduced to a tenth, rounded up. */
     public static int seeds(int full) {
-        return Integer.getInteger("grapevine.simulation.seeds", size((full + 9) / 10, full));
+        return seeds(Integer.MAX_VALUE, full);
+    }
+
+    /** As {@link #seeds(int)}, with a limit on the reduced number. {@code -Dsimulations=Name:seeds} overrides both. */
+    public static int seeds(int maxReduced, int full) {
+        String selection = System.getProperty("simulations", "");
+        int colon = selection.indexOf(':');
+        return colon >= 0
+                ? Integer.parseInt(selection.substring(colon + 1))
+                : size(Math.min(maxReduced, (full + 9) / 10), full);
     }
 
     /** Any other size, such as a number of entries or rounds. */

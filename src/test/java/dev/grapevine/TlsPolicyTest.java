@@ -32,6 +32,7 @@ import reactor.netty.DisposableServer;
 import reactor.netty.tcp.TcpServer;
 
 /** Which certificates and settings a node accepts, and what both sides log. */
+@Tag("ci")
 class TlsPolicyTest extends SecureNodes {
     private final Log log = new Log("dev.grapevine", Level.INFO);
 

@@ -8,10 +8,12 @@ import com.tngtech.archunit.core.importer.Location;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Holds the library to {@link ArchitectureRules}, and holds each of the rules to a class that breaks it. */
+@Tag("ci")
 class ArchitectureTest {
 
     private static final String ROOT = "dev.grapevine";

@@ -8,8 +8,10 @@ import dev.grapevine.clock.HybridTimestamp;
 import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("ci")
 class EntryMemoryTest {
 
     private static final int ENTRIES = 200_000;

@@ -12,9 +12,11 @@ import dev.grapevine.membership.MemberId;
 import dev.grapevine.membership.Origin;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What readers see of a typed store. */
+@Tag("ci")
 class VisibleEntriesTest {
 
     private static final int SEEDS = TestScale.seeds(500);

@@ -8,11 +8,13 @@ import io.r2dbc.h2.H2ConnectionFactory;
 import io.r2dbc.spi.ConnectionFactory;
 import java.io.IOException;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @NullMarked
+@Tag("real-time")
 class H2SeedsTest extends DatabaseContract {
 
     private static final String DATABASE = "mem:seeds;DB_CLOSE_DELAY=-1";

@@ -27,7 +27,8 @@ import reactor.core.scheduler.Schedulers;
 import reactor.test.StepVerifier;
 
 @NullMarked
-@Tag("full")
+@Tag("ci")
+@Tag("real-time")
 class PostgresSeedsTest extends DatabaseContract {
 
     private static @Nullable PostgresServer server;

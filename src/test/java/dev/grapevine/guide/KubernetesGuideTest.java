@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,6 +31,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /** The manifest of docs/operations/kubernetes.md, and what the application says there. */
+@Tag("ci")
+@Tag("real-time")
 class KubernetesGuideTest {
 
     private static final String MANIFEST = Guides.text("kubernetes.yaml");

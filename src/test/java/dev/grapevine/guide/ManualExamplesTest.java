@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * {@code src/test/resources/manual/guide/maps.txt} and {@code common.txt}. {@code -Dpage=guide/maps} selects pages by prefix.
  */
 @NullMarked
+@Tag("ci")
 class ManualExamplesTest {
 
     private static final Path DOCS = Path.of("docs");

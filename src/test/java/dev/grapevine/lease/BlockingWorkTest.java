@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -22,6 +23,7 @@ import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
 /** Leases over sockets and on real threads. */
+@Tag("real-time")
 class BlockingWorkTest {
 
     private final LoopbackCluster cluster = LoopbackCluster.start(3);
@@ -49,6 +51,7 @@ class BlockingWorkTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("ci")
     void cancelledBlockingWorkIsInterruptedAndKeepsItsLeasesUntilItReturns(boolean isNested) {
         CountDownLatch started = new CountDownLatch(1);
         CountDownLatch interrupted = new CountDownLatch(1);
@@ -77,6 +80,7 @@ class BlockingWorkTest {
     }
 
     @Test
+    @Tag("ci")
     void cancelledWorkThatOnlyPollsItsLeaseEnds() {
         CountDownLatch started = new CountDownLatch(1);
         at(0).lead(
@@ -117,6 +121,7 @@ class BlockingWorkTest {
     }
 
     @Test
+    @Tag("ci")
     void callsThatAreCancelledAtAnyPointLeaveTheLeaseFree() {
         Flux.range(0, TestScale.size(300, 3_000))
                 .flatMap(

@@ -11,6 +11,7 @@ import dev.grapevine.simulation.SimulatedCluster;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -18,6 +19,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Spring leaves the cluster first, and then drains requests and handlers that still take leases. */
+@Tag("ci")
 class LeavingMemberTest {
 
     private static final Duration SOON = ofSeconds(30);

@@ -40,6 +40,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
@@ -48,6 +49,8 @@ import reactor.core.publisher.Sinks;
 import reactor.test.StepVerifier;
 
 /** Traces a node without Spring. A stand-in for the tracer numbers the sends, and writes the number as the header. */
+@Tag("ci")
+@Tag("real-time")
 class MicrometerTracingTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);

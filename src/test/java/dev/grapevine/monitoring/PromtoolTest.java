@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Has Prometheus's own tool evaluate the alert rules and the dashboard's queries. */
+@Tag("ci")
 class PromtoolTest {
 
     static final Path RULE_TESTS = Path.of("src/test/resources/dev/grapevine/monitoring/alerts-test.yml");
@@ -97,7 +98,6 @@ class PromtoolTest {
     }
 
     @Test
-    @Tag("full")
     void aPartitionFiresForTheClusterAndForTheMemberThatIsAlone() throws Exception {
         ScrapedCluster shop = new ScrapedCluster();
         shop.run(Duration.ofMinutes(1));

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.WebApplicationType;
@@ -31,6 +32,8 @@ import reactor.core.publisher.Mono;
 import tools.jackson.databind.JsonNode;
 
 /** Holds the dashboard and the alert rules to the scrape of a Spring Boot application with default metrics. */
+@Tag("ci")
+@Tag("real-time")
 class ScrapeTest {
 
     private static final Duration SOON = Duration.ofSeconds(20);

@@ -21,7 +21,6 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,7 +31,6 @@ import reactor.core.publisher.Mono;
 
 /** Requests and jobs between real processes with default settings. */
 @Timeout(240)
-@Tag("full")
 class CallProcessTest {
 
     private static final Duration SETTLED = Duration.ofSeconds(60);

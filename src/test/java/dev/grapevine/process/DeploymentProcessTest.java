@@ -26,7 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Takes a Spring Boot application on default settings through deploys and faults, under load. Each {@link
  * DeploymentWorkload} states its promises, which are audited after every phase.
  */
-@Tag("full")
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 class DeploymentProcessTest {
 
@@ -104,6 +103,7 @@ class DeploymentProcessTest {
     }
 
     @Test
+    @Tag("full")
     void jobsWritesRequestsPagesAndLeasesSurviveDeploysAndFaults() throws Exception {
         deploy(INSTANCES, Method.ENQUEUE);
         Path stale = deployment.serving().get(0).directory;
@@ -126,6 +126,7 @@ class DeploymentProcessTest {
     }
 
     @Test
+    @Tag("full")
     void theLedgerReportsLostJobsWhenTheyUseSend() throws Exception {
         deploy(2, Method.SEND);
         auditor.awaitLoaded();

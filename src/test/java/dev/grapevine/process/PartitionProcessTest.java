@@ -6,13 +6,11 @@ import dev.grapevine.process.MemberProcess.Told;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Members as processes of their own at default settings, and a network that is cut between them. */
 @Timeout(180)
-@Tag("full")
 class PartitionProcessTest {
 
     private static final List<String> LEFT = List.of("m0", "m1");

@@ -14,6 +14,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** When a process ends whose {@code main} starts a node and returns. */
 @Timeout(120)
+@Tag("ci")
+@Tag("real-time")
 class ProcessEndTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);

@@ -2,6 +2,7 @@ package dev.grapevine.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.TestScale;
 import dev.grapevine.tls.Certificates;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
@@ -14,20 +15,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Processes that publish and write all the time, while files with their certificates are exchanged. */
 @Timeout(240)
-@Tag("full")
 class RenewalProcessTest {
 
     private static final Duration SETTLED = Duration.ofSeconds(60);
     private static final int MEMBERS = 3;
     private static final int PAIRS = MEMBERS * (MEMBERS - 1) / 2;
-    private static final int ROUNDS = Integer.getInteger("grapevine.process.renewals", 2);
+    private static final int ROUNDS = Integer.getInteger("grapevine.process.renewals", TestScale.size(1, 2));
     private static final Duration LIFE = Duration.ofSeconds(20);
 
     private static final X509Bundle OLD = Certificates.authority("old");

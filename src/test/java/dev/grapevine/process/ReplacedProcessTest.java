@@ -2,12 +2,12 @@ package dev.grapevine.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.grapevine.TestScale;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -17,10 +17,9 @@ import org.junit.jupiter.params.provider.ValueSource;
  * one reports ready, and nobody waits for its end. Every entry is there afterwards, and every write that was completed meanwhile.
  */
 @Timeout(300)
-@Tag("full")
 class ReplacedProcessTest {
 
-    private static final int ENTRIES = 200_000;
+    private static final int ENTRIES = TestScale.size(20_000, 200_000);
     private static final int ROUNDS = 3;
     private static final Map<String, String> PROPERTIES = Map.of(MemberProcess.HEAP, "512m");
 

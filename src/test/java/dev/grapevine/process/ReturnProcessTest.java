@@ -7,13 +7,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Who comes back as what, with processes of their own at default settings. */
 @Timeout(180)
-@Tag("full")
 class ReturnProcessTest {
 
     private static final Map<String, String> ONE_ID = Map.of(MemberMain.ID, "7");

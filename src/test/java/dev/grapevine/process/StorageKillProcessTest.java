@@ -14,7 +14,6 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -22,7 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Kills members that write under {@code SyncPolicy.ALWAYS}. {@code -Dgrapevine.kill.points} sets the number of kills,
  * and {@code -Dgrapevine.kill.seed} selects their victims and moments.
  */
-@Tag("full")
 class StorageKillProcessTest {
 
     private static final int POINTS = Integer.getInteger("grapevine.kill.points", TestScale.size(3, 12));

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What membership promises where the links are few: many more members than a full mesh may have. */
-@Tag("full")
+@Tag("ci")
 class FewLinksTest {
 
     private static final int MEMBERS = 400;
@@ -70,6 +70,7 @@ class FewLinksTest {
     }
 
     @Test
+    @Tag("full")
     void allAgreeOverAFewLinksEachAndACrashOfFivePerCentIsKnownToAllInASecond() {
         long seed = 1;
         CoreNetwork network = converged(seed, MEMBERS);
@@ -110,6 +111,7 @@ class FewLinksTest {
     }
 
     @Test
+    @Tag("full")
     void membersThatStartOneAfterAnotherWhileTheMeshGivesWayToFewLinksAgreeSoon() {
         for (long seed = 1; seed <= TestScale.seeds(2); seed++) {
             CoreNetwork network =
@@ -143,6 +145,7 @@ class FewLinksTest {
     }
 
     @Test
+    @Tag("full")
     void twoHalvesThatBuriedEachOtherMergeAfterTheHealThoughTheSeedsAreGone() {
         long seed = 3;
         CoreNetwork network = converged(seed, 120);

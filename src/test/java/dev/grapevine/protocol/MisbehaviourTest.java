@@ -31,9 +31,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.IntFunction;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A peer that goes on breaking the rules loses its link, and is given none for a while; one that does not keeps it. */
+@Tag("ci")
 class MisbehaviourTest {
 
     private static final String NEWS = "news";

@@ -12,9 +12,11 @@ import dev.grapevine.protocol.step.Time;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** How seldom a core needs ticks. */
+@Tag("ci")
 class RestTest {
 
     private static final Duration TICK = NodeSettings.DEFAULT.tickInterval();

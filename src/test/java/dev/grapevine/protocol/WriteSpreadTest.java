@@ -42,7 +42,7 @@ class WriteSpreadTest {
     }
 
     @Test
-    @Tag("full")
+    @Tag("ci")
     void whatEpidemicsMissAndTheNetworkLosesIsFoundByAntiEntropy() {
         WriteRace race = new WriteRace(MEMBERS, by("push"), true, 0.3, 1);
         for (int i = 0; i < 3; i++) {
@@ -57,7 +57,7 @@ class WriteSpreadTest {
     }
 
     @Test
-    @Tag("full")
+    @Tag("ci")
     void whereThereIsNoStoreNobodyIsAskedForWrites() {
         CoreNetwork network = new CoreNetwork(1, FEW_LINKS, change -> {});
         network.start(MEMBERS, new Address[] {CoreNetwork.address(0)});

@@ -21,6 +21,8 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Workers and senders that block real threads. */
+@Tag("ci")
+@Tag("real-time")
 class QueueThreadsTest {
 
     private final LoopbackCluster cluster = LoopbackCluster.start(3);

@@ -10,7 +10,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 
-@Tag("full")
+@Tag("ci")
+@Tag("real-time")
 class StoredJobHeapTest {
 
     @Test

@@ -24,10 +24,12 @@ import java.util.stream.Stream;
 import javax.xml.parsers.DocumentBuilderFactory;
 import javax.xml.xpath.XPathConstants;
 import javax.xml.xpath.XPathFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.w3c.dom.NodeList;
 
 /** The build compares the packages and types that the pom lists with the released version. */
+@Tag("ci")
 class PublicApiTest {
 
     private static final String ROOT = "dev.grapevine";

@@ -10,11 +10,14 @@ import dev.grapevine.test.LoopbackCluster;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** A request finds its responder without any pause, however registrations, joins and real links race. */
+@Tag("ci")
+@Tag("real-time")
 class ResponderVisibilityTest {
 
     private static final int FRESH_MEMBERS = TestScale.size(5, 50);

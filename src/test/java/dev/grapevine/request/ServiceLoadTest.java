@@ -26,6 +26,8 @@ import reactor.core.scheduler.Schedulers;
 import reactor.test.StepVerifier;
 
 /** Large and numerous requests over real sockets, with default settings. */
+@Tag("ci")
+@Tag("real-time")
 class ServiceLoadTest {
 
     private static final int LARGE_BURST = TestScale.size(24, 48);
@@ -38,7 +40,6 @@ class ServiceLoadTest {
     }
 
     @Test
-    @Tag("full")
     void aBurstOfTheLargestRequestsAndRepliesArrivesIntact() {
         byte[] payload = largestPayload();
         binary(0).serve(request -> Mono.just(request.value())).block(PATIENCE);

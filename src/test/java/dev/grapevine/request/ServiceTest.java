@@ -110,6 +110,7 @@ class ServiceTest {
     }
 
     @Test
+    @Tag("ci")
     void anOverloadedResponderKeepsItsThroughputAndRefusesTheRestUnstarted() {
         await(at(1).serve(16, request -> after(200, "ok"))); // 80 requests per second
 
@@ -418,7 +419,7 @@ class ServiceTest {
     }
 
     @Test
-    @Tag("full")
+    @Tag("ci")
     void withPartialViewsANewHandlerIsFoundAtAMemberWhoseLinkWasJustReleased() {
         SimulatedCluster large = SimulatedCluster.builder()
                 .members(24)

@@ -27,6 +27,8 @@ import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
 /** Handlers and callers that block real threads. */
+@Tag("real-time")
+@Tag("ci")
 class ServiceThreadsTest {
 
     /** More than any other thread pool of a node has. */

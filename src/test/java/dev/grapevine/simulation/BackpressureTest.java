@@ -38,6 +38,7 @@ import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
 /** The budget is the smallest possible, so each burst here would lose messages without backpressure. */
+@Tag("ci")
 class BackpressureTest {
 
     private static final SubscriberOptions PACED = SubscriberOptions.DEFAULT.withBackpressure(Duration.ofSeconds(10));

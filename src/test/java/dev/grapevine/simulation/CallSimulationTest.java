@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
  * Requests and jobs of whole nodes, judged by {@link RequestChecker} and {@link JobChecker}. These accept a failed
  * request or a repeated job only if a planned failure, a crash or an outage explains it.
  */
+@Tag("ci")
 class CallSimulationTest {
 
     private static final String NAME = "CallSimulationTest";
@@ -66,7 +67,6 @@ class CallSimulationTest {
     }
 
     @Test
-    @Tag("full")
     void aSenderThatFloodsTheQueueKeepsAllWorkersBusyAndStarvesNobody() {
         seeds(20, seed -> {
             CallScenario scenario = allServing(seed, 3);

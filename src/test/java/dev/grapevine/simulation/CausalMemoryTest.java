@@ -16,9 +16,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What causal topics remember, when the members that used them are gone. */
+@Tag("ci")
 class CausalMemoryTest {
 
     /** So many of those that left are remembered for their return. */

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
 /** Writes that wait until other members have them, and reads that wait until this one has theirs. */
+@Tag("ci")
 class ConfirmedWritesTest {
 
     private static final Duration LIMIT = Duration.ofSeconds(2);
@@ -111,7 +112,6 @@ class ConfirmedWritesTest {
     }
 
     @Test
-    @Tag("full")
     void whatAMajorityHasConfirmedIsSeenByWhoeverCatchesUpWithOneLater() {
         Seeds.run("ConfirmedWritesTest", 5, seed -> {
             SimulatedCluster cluster = start(5, seed);

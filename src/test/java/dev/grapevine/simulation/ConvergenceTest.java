@@ -120,7 +120,7 @@ class ConvergenceTest {
     }
 
     @Test
-    @Tag("full")
+    @Tag("ci")
     void whileMuchIsWrittenWhatIsOnItsWayIsNoOldDifference() {
         SimulatedCluster cluster = start(3, 3);
         List<Comparison> seen = new ArrayList<>();

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -21,6 +22,7 @@ import reactor.core.publisher.Mono;
 
 /** A member that has left still writes and publishes, while its peers change. Only members 0 to 2 are seeds. */
 @NullMarked
+@Tag("ci")
 class DrainingMemberTest {
 
     private static FlowScenario withPartialViews(long seed) {

@@ -15,6 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Mono;
 
 /** An empty store has the guarantees of any other. */
+@Tag("ci")
 class EmptyStoresTest extends StateScenario {
 
     @ParameterizedTest
@@ -52,7 +53,6 @@ class EmptyStoresTest extends StateScenario {
     }
 
     @Test
-    @Tag("full")
     void aReadyReplacementHasEveryPageOfTheEmptyStores() {
         start(3, 1);
         cluster.stop(1);

@@ -26,6 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Whoever is shown as present is given what is published from then on: members greet whom they see join. */
+@Tag("ci")
 class GreetingTest {
 
     private static final Duration DEADLINE = Duration.ofSeconds(30);
@@ -55,7 +56,6 @@ class GreetingTest {
 
     @ParameterizedTest
     @EnumSource
-    @Tag("full")
     void theFirstMessageAfterAHealedSplitReachesAllWhoAreShown(Kind kind) {
         Seeds.run("GreetingTest", 1, seed -> afterSplit(kind, 10, NodeSettings.DEFAULT, seed));
     }

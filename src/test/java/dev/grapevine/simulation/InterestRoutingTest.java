@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -33,6 +34,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Member 0 publishes. Payloads go only to subscribers, and a new subscriber of a muted topic misses nothing. */
+@Tag("ci")
 class InterestRoutingTest {
 
     private static final Duration PATIENCE = Duration.ofMinutes(5);

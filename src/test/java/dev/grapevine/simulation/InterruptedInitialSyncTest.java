@@ -11,12 +11,14 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A joiner loses the peer that it is syncing from. */
 @NullMarked
+@Tag("ci")
 class InterruptedInitialSyncTest {
 
     private static final int ENTRIES = 30_000;

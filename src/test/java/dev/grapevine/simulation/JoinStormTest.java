@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
  * of Memberlist 1,858 and those of ZooKeeper 2,000 (Suresh and others, USENIX ATC 2018). {@code JoinBenchmark} prints the
  * table that stands in docs/benchmarks/cluster.md#members.
  */
+@Tag("ci")
 class JoinStormTest {
 
     private static final Duration QUIET = NodeSettings.DEFAULT.joinQuiet();

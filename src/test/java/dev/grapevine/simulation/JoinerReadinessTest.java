@@ -17,12 +17,14 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** How soon a member that joins a running cluster is ready, and what an application may assume at that instant. */
 @NullMarked
+@Tag("ci")
 class JoinerReadinessTest {
 
     private static final String NAME = "JoinerReadinessTest";

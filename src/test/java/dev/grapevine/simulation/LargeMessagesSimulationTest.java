@@ -84,7 +84,7 @@ class LargeMessagesSimulationTest {
     }
 
     @Test
-    @Tag("full")
+    @Tag("ci")
     void theirPublisherWaitsSoThatNoneIsLostThoughTheWindowHoldsOnlyThree() {
         begin();
         List<Delivery<byte[]>> got = new ArrayList<>();
@@ -168,7 +168,7 @@ class LargeMessagesSimulationTest {
     }
 
     @Test
-    @Tag("full")
+    @Tag("ci")
     void whereLinksAreFewTheyComeWholeToEveryMemberThoughFramesAreLostAndMembersDie() {
         int members = 20;
         SimulatedCluster few = SimulatedCluster.builder()

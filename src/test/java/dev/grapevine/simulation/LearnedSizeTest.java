@@ -9,11 +9,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Majorities while more members run than are expected. */
+@Tag("ci")
 class LearnedSizeTest {
 
     private static final Duration DETECTED = Duration.ofMinutes(1);

@@ -12,10 +12,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 
 /** A leave is announced, confirmed and drained before the links close, and told apart from a death by everybody. */
+@Tag("ci")
 class LeaveTest {
 
     private static final Duration SOON = Duration.ofSeconds(15);

@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.topic.Topic;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A message that none follows reaches everybody soon, however much is lost of it, of what tells of it and of what asks for it. */
+@Tag("ci")
 class LoneMessageTest {
 
     private static final int MEMBERS = 10;

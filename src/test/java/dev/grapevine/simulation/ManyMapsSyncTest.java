@@ -9,12 +9,14 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import reactor.core.publisher.Flux;
 
 /** The concurrent state transfers of many maps must not overflow the outbox that they share. */
 @NullMarked
+@Tag("ci")
 class ManyMapsSyncTest {
 
     private static final Duration LIMIT = Duration.ofMinutes(5);

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import reactor.core.Disposable;
 
 /** A topic for each chat room or job: names that are used for a while, by the thousand, cost nothing afterwards. */
+@Tag("ci")
 class ManyTopicsTest {
 
     private static final int NAMES = Integer.getInteger("grapevine.simulation.names", 10_000);
@@ -51,7 +52,6 @@ class ManyTopicsTest {
     }
 
     @Test
-    @Tag("full")
     void topicsThatAreUsedOneAfterTheOtherWorkWithoutEnd() {
         cluster.awaitMembership(Duration.ofSeconds(10));
         for (int number = 0; number < NAMES; number++) {

@@ -24,6 +24,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Entries with a TTL under updates, conflicts, touches and deploys. */
+@Tag("ci")
 class MapExpiryTest extends StateScenario {
 
     private static final MapOptions<String> TTL = MapOptions.<String>defaults().withTimeToLive(Duration.ofSeconds(100));
@@ -140,7 +141,6 @@ class MapExpiryTest extends StateScenario {
     }
 
     @Test
-    @Tag("full")
     void aPartitionedMemberNeitherExpiresNorRevivesEntriesOfTheMajority() {
         await(expiring(2).putAll(Map.of("active", "v", "removed", "v")));
         pass(1);
@@ -211,7 +211,6 @@ class MapExpiryTest extends StateScenario {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 3, 200})
-    @Tag("full")
     void aWriterThatIsCutOffOrStalledJustBeforeExpiryKeepsATouchedEntry(int stallSeconds) {
         pass(200);
         await(expiring(2).put("k", "v").then(expiring(2).touch("k")));
@@ -286,7 +285,6 @@ class MapExpiryTest extends StateScenario {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    @Tag("full")
     void aCutOffOrStalledMemberKeepsATouchedEntryWithoutATtl(boolean stalled) {
         await(map(0).put("k", "v"));
         roll(0);

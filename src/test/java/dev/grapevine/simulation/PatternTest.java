@@ -39,6 +39,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
 /** Member 1 subscribes to patterns, and member 0 publishes unless a test says otherwise. */
+@Tag("ci")
 class PatternTest {
 
     private static final Duration PATIENCE = Duration.ofMinutes(5);
@@ -239,7 +240,6 @@ class PatternTest {
     /** The messages take several times the backlog, and the publisher ends only shortly before the handler. */
     @ParameterizedTest
     @CsvSource({"0, 10, 256", "0, 3000, 1000", "1, 3000, 256"})
-    @Tag("full")
     void backpressureCoversAllMatchingTopicsTogether(int publisher, int topics, int concurrency) {
         int count = 3_000;
         String value = "x".repeat(10_000);

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.grapevine.codec.Codecs;
 import java.time.Duration;
 import java.util.SortedMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Whole nodes that are restarted over and over: nothing grows in those that stay, in their pipelines or in the simulator. */
+@Tag("ci")
 class PipelineChurnTest {
 
     private static final int MEMBERS = 5;

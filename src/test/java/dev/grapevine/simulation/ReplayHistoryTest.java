@@ -32,6 +32,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** What a replay delivers and reports across publishers, idle topics and full tables. */
+@Tag("ci")
 class ReplayHistoryTest {
 
     private static final String NAME = "ReplayHistoryTest";

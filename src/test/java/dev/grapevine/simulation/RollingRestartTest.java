@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.protocol.NodeSettings;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("ci")
 class RollingRestartTest {
 
     /** A log of operations that forgets, so that state is transferred, in chunks of some twenty keys. */

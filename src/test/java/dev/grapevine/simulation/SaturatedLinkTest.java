@@ -10,10 +10,12 @@ import dev.grapevine.topic.Topic;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 
 /** Links of 2 MB a second, over which one member publishes as much as it is asked for. */
+@Tag("ci")
 class SaturatedLinkTest {
 
     private static final int MEMBERS = 3;

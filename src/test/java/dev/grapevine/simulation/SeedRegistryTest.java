@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -35,6 +36,7 @@ import reactor.core.scheduler.Scheduler;
 
 /** What nodes conclude from a seed registry, in virtual time. */
 @NullMarked
+@Tag("ci")
 class SeedRegistryTest {
 
     private static final Logger LOG = (Logger) LoggerFactory.getLogger(Registration.class);

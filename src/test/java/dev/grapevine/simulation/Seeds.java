@@ -16,6 +16,9 @@ public final class Seeds {
 
     private static final int THREADS = 2;
 
+    /** A seed of a whole cluster takes up to a second. */
+    private static final int MAX_REDUCED_SEEDS = 10;
+
     private Seeds() {}
 
     /** The command that shows one seed again. */
@@ -27,7 +30,7 @@ public final class Seeds {
     public static void run(String test, int count, LongConsumer run) {
         Long only = Long.getLong("grapevine.simulation.seed");
         long first = only == null ? 1 : only;
-        long end = only == null ? first + TestScale.seeds(count) : first + 1;
+        long end = only == null ? first + TestScale.seeds(MAX_REDUCED_SEEDS, count) : first + 1;
         AtomicLong next = new AtomicLong(first);
         List<Throwable> failures = Collections.synchronizedList(new ArrayList<>());
         ExecutorService threads = Executors.newFixedThreadPool(THREADS);

@@ -19,6 +19,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Counters that come and go neither fill the limit of stores nor lose additions. */
+@Tag("ci")
 class ShortLivedCountersTest extends StateScenario {
 
     private KeyedCounters<String> hits(int member) {

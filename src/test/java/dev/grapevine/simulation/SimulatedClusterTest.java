@@ -19,6 +19,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("ci")
 class SimulatedClusterTest {
 
     private static final Duration SOON = Duration.ofSeconds(15);

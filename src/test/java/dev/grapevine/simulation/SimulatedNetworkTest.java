@@ -33,10 +33,12 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Sinks;
 
+@Tag("ci")
 class SimulatedNetworkTest {
 
     private static final LinkLimits LIMITS = new LinkLimits(

@@ -11,12 +11,14 @@ import java.util.EnumSet;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Instances read rows of one database through caches of their own and change them, while they are killed, cut off and restarted.
  * A load or a write takes up to 4 s, and an instance may be killed after it has changed a row and before it has told anybody.
  */
+@Tag("ci")
 class StaleCacheTest {
 
     private static final int MEMBERS = 5;

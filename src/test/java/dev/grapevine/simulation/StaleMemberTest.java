@@ -20,6 +20,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** What members do with a stored copy that an absent member may have changed. */
+@Tag("ci")
 class StaleMemberTest {
 
     private static final int SESSIONS = 100;

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -22,6 +23,7 @@ import reactor.core.publisher.Flux;
 
 /** Publishing while a member joins or stops. */
 @NullMarked
+@Tag("ci")
 class StartStopPublishingTest {
 
     private static FlowScenario withoutMemberZero(long seed) {

@@ -23,13 +23,13 @@ class StateSimulationTest {
     private static final Duration PAUSE = Duration.ofMillis(300);
 
     @Test
-    @Tag("full")
+    @Tag("ci")
     void confirmedOperationsKeepTheirOrderAndEmptiedStoresStayEmpty() {
         Seeds.run("StateSimulationTest", 100, seed -> new Scenario(seed).run());
     }
 
     @Test
-    @Tag("full")
+    @Tag("ci")
     void majoritiesAndStoredStateHoldThroughSurgesAndStaleDirectories() {
         Seeds.run("StateSimulationTest", 50, seed -> new DeploymentScenario(seed).run());
     }

@@ -20,6 +20,7 @@ import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 
 /** One of eight members is stopped for a minute while two others publish as much as the links carry. */
+@Tag("ci")
 class StoppedMemberTest {
 
     private static final int MEMBERS = 8;
@@ -52,7 +53,6 @@ class StoppedMemberTest {
             .start();
 
     @Test
-    @Tag("full")
     void theOthersGoOnInBoundedMemoryAndItCatchesUpOrIsToldItsGap() {
         cluster.awaitMembership(Duration.ofSeconds(10));
         subscribe();

@@ -20,7 +20,7 @@ class StorageSimulationTest {
     private record Coverage(int snapshots, int interruptions, boolean damageReported, int restored) {}
 
     @Test
-    @Tag("full")
+    @Tag("ci")
     void membersKeepWhatTheirSyncPolicyPromisesAndConverge() {
         Queue<Coverage> runs = new ConcurrentLinkedQueue<>();
         Seeds.run("StorageSimulationTest", 1000, seed -> {
@@ -47,7 +47,7 @@ class StorageSimulationTest {
     }
 
     @Test
-    @Tag("full")
+    @Tag("ci")
     void aSeedWithDiskFaultsReplaysExactly() {
         for (long seed = 1; seed <= 3; seed++) {
             assertThat(new StorageScenario(seed, ALWAYS, ALWAYS).run().traceHash())

@@ -18,6 +18,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which members with storage vote, and when one with an empty directory is ready. */
+@Tag("ci")
 class StoredVoterTest {
 
     private static CensusCluster start(int members, SyncPolicy sync) {
@@ -169,7 +170,6 @@ class StoredVoterTest {
         }
     }
 
-    @Tag("full")
     @Test
     void afterAPowerCutTwoOfThreeWaitAnHourForTheThird() {
         CensusCluster at = start(3, SyncPolicy.EVERY_SECOND);

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -28,6 +29,7 @@ import reactor.core.publisher.Mono;
 
 /** A graceful stop of a node whose topic subscribers are behind. */
 @NullMarked
+@Tag("ci")
 class SubscriberDrainTest {
 
     private static final Duration LIMIT = Duration.ofMinutes(2);

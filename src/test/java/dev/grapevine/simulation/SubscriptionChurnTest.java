@@ -10,9 +10,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Muting streams costs no guarantee of topics. {@link SubscriptionChecker} states what a subscription is owed. After a
- * change to muting, run it with {@code -Dgrapevine.simulation.seeds=1000}.
+ * change to muting, run it with {@code -Dsimulations=SubscriptionChurnTest:1000}.
  */
-@Tag("full")
+@Tag("ci")
 class SubscriptionChurnTest {
 
     private static final String NAME = "SubscriptionChurnTest";

@@ -11,12 +11,14 @@ import dev.grapevine.topic.Topic;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import reactor.core.publisher.Flux;
 
 /** Member 0 publishes to a topic per user, and member 1 subscribes. */
+@Tag("ci")
 class SubscriptionCostTest {
 
     private static final Duration PATIENCE = Duration.ofMinutes(5);

@@ -19,9 +19,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** How topics find and repair losses follows what is measured, on whole nodes in virtual time. */
+@Tag("ci")
 class TopicTuningTest {
 
     private static final int MEMBERS = 8;

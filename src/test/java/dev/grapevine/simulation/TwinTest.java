@@ -15,9 +15,11 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Two processes with one id that started in the same millisecond: nothing tells them apart but their addresses. */
+@Tag("ci")
 class TwinTest {
 
     private static final Duration A_WHILE = Duration.ofMinutes(2);

@@ -7,9 +7,11 @@ import dev.grapevine.simulation.FaultSchedule.Kind;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Data types of whole nodes through loss, crashes and partitions. */
+@Tag("ci")
 class TypeSimulationTest {
 
     private static final Duration LENGTH = Duration.ofSeconds(8);

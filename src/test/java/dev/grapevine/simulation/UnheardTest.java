@@ -26,6 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** A subscriber is told when a publisher may have said more than it heard. */
+@Tag("ci")
 class UnheardTest {
 
     private static final NodeSettings FEW_LINKS = NodeSettings.DEFAULT.withOverlay(
@@ -51,7 +52,6 @@ class UnheardTest {
 
     @ParameterizedTest
     @EnumSource
-    @Tag("full")
     void whoWasCutOffIsToldThatAPublisherMayHaveSaidMore(End end) {
         Seeds.run("UnheardTest", 2, seed -> {
             for (int members : List.of(2, 3, 10)) {

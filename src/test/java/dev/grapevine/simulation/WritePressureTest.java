@@ -7,10 +7,12 @@ import dev.grapevine.observe.GrapevineObserver;
 import dev.grapevine.protocol.frame.Lane;
 import dev.grapevine.replicated.ReplicatedMap;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 
 /** Links of 20 MB a second, over which one member writes as fast as its own calls complete. */
+@Tag("ci")
 class WritePressureTest {
 
     private static final long BYTES_PER_SECOND = 20_000_000;

@@ -8,11 +8,13 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Members whose wall clocks are wrong, and set right while they run. */
+@Tag("ci")
 class WrongClockTest {
 
     private static final Duration SECONDS = Duration.ofSeconds(5);

@@ -10,9 +10,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** With zones a payload crosses to each other zone once, and is relayed there. */
+@Tag("ci")
 class ZonesTest {
 
     private static final int MEMBERS = 9;

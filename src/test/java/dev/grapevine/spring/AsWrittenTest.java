@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,6 +27,8 @@ import org.springframework.context.annotation.Configuration;
 
 /** Configuration as people write it: it works, or the start fails and says what to write. */
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("ci")
+@Tag("real-time")
 class AsWrittenTest {
 
     private static final Map<String, Object> LOOPBACK = Map.of("grapevine.bind", "127.0.0.1:0");

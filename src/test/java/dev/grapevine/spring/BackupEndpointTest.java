@@ -10,6 +10,7 @@ import dev.grapevine.storage.log.DirectoryReport;
 import java.io.File;
 import java.nio.file.Path;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.WebApplicationType;
@@ -19,6 +20,8 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.web.reactive.function.client.WebClient;
 
+@Tag("ci")
+@Tag("real-time")
 class BackupEndpointTest {
 
     @Configuration(proxyBeanMethods = false)

@@ -38,6 +38,8 @@ import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Schedulers;
 
 /** What the probes of Kubernetes see while the node is filled: the real endpoints, with a node that does as the test says. */
+@Tag("ci")
+@Tag("real-time")
 class GrapevineReadinessTest {
 
     private static final Duration SOON = Duration.ofSeconds(60);
@@ -117,7 +119,6 @@ class GrapevineReadinessTest {
     }
 
     @Test
-    @Tag("full")
     void whatIsWaitedForStandsInTheDetailsAndTheEndpoint() throws Exception {
         start(Map.of(
                 "management.endpoint.health.show-details", "always",

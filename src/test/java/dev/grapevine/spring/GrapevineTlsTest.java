@@ -34,6 +34,8 @@ import reactor.core.publisher.Flux;
 
 /** Applications whose nodes are secured by a bundle, over loopback. */
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("ci")
+@Tag("real-time")
 class GrapevineTlsTest {
 
     private static final Duration SOON = Duration.ofSeconds(30);
@@ -182,7 +184,6 @@ class GrapevineTlsTest {
     }
 
     @Test
-    @Tag("full")
     void everyRuleOfTheApplicationHasToAgree() {
         X509Bundle own = Certificates.signed(ROOT, "orders");
         secured(own)
@@ -301,7 +302,6 @@ class GrapevineTlsTest {
         "enabled-protocols, TLSv1.3, TLSv1.2, protocol versions",
         "ciphers, TLS_AES_256_GCM_SHA384, TLS_AES_128_GCM_SHA256, cipher suites"
     })
-    @Tag("full")
     void theOptionsOfABundleApply(String option, String enabled, String other, String cause) {
         ApplicationContextRunner restricted = secured(Certificates.signed(ROOT, "orders"))
                 .withPropertyValues(PEM + "options." + option + "=" + enabled);

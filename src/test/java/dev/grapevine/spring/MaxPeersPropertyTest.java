@@ -6,6 +6,7 @@ import dev.grapevine.protocol.overlay.OverlaySettings;
 import dev.grapevine.test.LoopbackCluster;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,6 +19,7 @@ import org.springframework.boot.test.util.TestPropertyValues;
 
 @NullMarked
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("real-time")
 class MaxPeersPropertyTest {
 
     private final AtomicInteger maxPeers = new AtomicInteger();

@@ -8,6 +8,7 @@ import dev.grapevine.protocol.step.JoinState;
 import dev.grapevine.simulation.SimulatedCluster;
 import dev.grapevine.test.LoopbackCluster;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,6 +19,7 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 /** Spring infers {@code close} as the destroy method of an application's own node. */
 @NullMarked
 @Timeout(120)
+@Tag("real-time")
 class OwnNodeBeanTest {
 
     @ParameterizedTest

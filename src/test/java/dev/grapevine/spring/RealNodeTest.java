@@ -38,6 +38,8 @@ import reactor.test.StepVerifier;
 
 /** Applications with nodes that really talk to each other, over loopback. */
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("ci")
+@Tag("real-time")
 class RealNodeTest {
 
     static final Duration SOON = Duration.ofSeconds(20);
@@ -207,7 +209,6 @@ class RealNodeTest {
     }
 
     @Test
-    @Tag("full")
     void theOthersAreToldWhichPortTheWebServerTook() {
         try (ConfigurableApplicationContext first = run(Map.of("grapevine.name", "first"));
                 ConfigurableApplicationContext web = new SpringApplicationBuilder(App.class, NoHandler.class)

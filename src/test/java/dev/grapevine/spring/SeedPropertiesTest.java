@@ -23,6 +23,7 @@ import java.util.List;
 import javax.sql.DataSource;
 import org.h2.jdbcx.JdbcDataSource;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -40,6 +41,8 @@ import reactor.test.StepVerifier;
 /** The seeds {@code database:} and {@code local:}. */
 @NullMarked
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("ci")
+@Tag("real-time")
 class SeedPropertiesTest {
 
     private static final String SCHEMA = "RUNSCRIPT FROM 'classpath:dev/grapevine/discovery/schema.sql'";

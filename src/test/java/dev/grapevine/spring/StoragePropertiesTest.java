@@ -16,6 +16,7 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,6 +37,8 @@ import tools.jackson.databind.json.JsonMapper;
 
 /** Applications that store their state in real directories, configured by environment variables. */
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("ci")
+@Tag("real-time")
 class StoragePropertiesTest {
 
     private static final String PATH = "GRAPEVINE_STORAGE_PATH=";

@@ -7,6 +7,7 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.replicated.StateFullException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -18,6 +19,8 @@ import org.springframework.web.reactive.function.client.WebClient;
 import reactor.core.publisher.Flux;
 import reactor.test.StepVerifier;
 
+@Tag("ci")
+@Tag("real-time")
 class StoresEndpointTest {
 
     private static final String NAME = "old/carts 100%+\n";

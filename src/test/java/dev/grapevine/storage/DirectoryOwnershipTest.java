@@ -13,12 +13,14 @@ import java.nio.file.StandardCopyOption;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
 /** Under {@code always}, a write completes only if the next start reads it, whatever happens to the directory. */
 @DisabledOnOs(OS.WINDOWS)
+@Tag("ci")
 class DirectoryOwnershipTest extends StoredNodes {
 
     private Grapevine node;

@@ -18,6 +18,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import reactor.core.publisher.Flux;
 
 /** A disk that fails while the node runs, and then recovers. */
+@Tag("ci")
 class FailingDiskTest extends StoredNodes {
 
     private InterceptedDisk disk;

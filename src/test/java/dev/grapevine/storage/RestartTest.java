@@ -169,7 +169,7 @@ class RestartTest extends StoredNodes {
         "current, stale, empty", "current, empty, stale", "stale, current, empty",
         "stale, empty, current", "empty, current, stale", "empty, stale, current"
     })
-    @Tag("full")
+    @Tag("ci")
     void nothingRemovedReturnsWhateverTheOrderOfRestarts(String first, String second, String third) {
         Grapevine current = start(stored("current"));
         Grapevine stale = start(stored("stale", current));
@@ -211,7 +211,7 @@ class RestartTest extends StoredNodes {
 
     @ParameterizedTest(name = "the peer restarts too: {0}")
     @ValueSource(booleans = {false, true})
-    @Tag("full")
+    @Tag("ci")
     void aRestartedMemberFetchesOnlyWhatItMissed(boolean peerRestarts) {
         int entries = 20_000;
         Grapevine peer = start(stored("peer"));

@@ -30,6 +30,7 @@ import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
 /** What waits for a disk that stalls, and what goes on. */
+@Tag("ci")
 class SlowDiskTest extends StoredNodes {
 
     private static final long MIB = 1 << 20;
@@ -70,7 +71,6 @@ class SlowDiskTest extends StoredNodes {
     }
 
     @Test
-    @Tag("full")
     void aStalledDiskBoundsItsQueueWithoutSlowingPeersAndCatchesUp() {
         Grapevine node = start(inMemory().storage(disk, SyncPolicy.EVERY_SECOND));
         Grapevine peer = start(inMemory(node));

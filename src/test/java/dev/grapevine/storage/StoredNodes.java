@@ -25,10 +25,12 @@ import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import reactor.core.publisher.Flux;
 
 /** Nodes on loopback with directories under a temporary root. They are stopped after each test. */
+@Tag("real-time")
 abstract class StoredNodes {
 
     static final String CLUSTER = "stored";

@@ -13,12 +13,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A write that reused the id of another would be dropped as a duplicate, or would remove the other. */
+@Tag("ci")
 class WriteIdentityTest extends StoredNodes {
 
     private static final MemberId CONFIGURED = new MemberId(0, 7);

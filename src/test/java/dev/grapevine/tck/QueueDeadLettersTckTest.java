@@ -5,10 +5,8 @@ import dev.grapevine.queue.DeadLetter;
 import dev.grapevine.queue.DeadLetterException;
 import dev.grapevine.queue.WorkQueue;
 import org.reactivestreams.Publisher;
-import org.testng.annotations.Test;
 
 /** {@code WorkQueue.deadLetters()}: after the subscription the wanted number of jobs fail, and then the node stops. */
-@Test(groups = "full")
 public class QueueDeadLettersTckTest extends QueueTck {
 
     @Override

@@ -2,11 +2,9 @@ package dev.grapevine.tck;
 
 import dev.grapevine.queue.DeadLetter;
 import org.reactivestreams.Publisher;
-import org.testng.annotations.Test;
 import reactor.core.publisher.Flux;
 
 /** The stream that {@code WorkQueue.sendAll()} returns. */
-@Test(groups = "full")
 public class QueueSendAllTckTest extends QueueTck {
 
     @Override

@@ -16,11 +16,13 @@ import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.test.StepVerifier;
 
 /** What the methods of a test are given without Spring. */
 @GrapevineCluster(members = 2)
+@Tag("real-time")
 class GrapevineClusterTest {
 
     private static final Duration SOON = Duration.ofSeconds(20);

@@ -31,9 +31,11 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
+@Tag("real-time")
 class GrapevineClusterManagerTest {
 
     private final SuiteCluster cluster = new SuiteCluster();
@@ -69,6 +71,7 @@ class GrapevineClusterManagerTest {
     }
 
     @Test
+    @Tag("ci")
     void aSharedNodeOutlivesItsVertxAndServesOneAtATime() {
         Vertx client = start(cluster.newManager());
         Grapevine node = sharedNode();
@@ -205,6 +208,7 @@ class GrapevineClusterManagerTest {
     }
 
     @Test
+    @Tag("ci")
     void callsCompleteOnTheCallersContext() {
         GrapevineClusterManager manager = cluster.newManager();
         Vertx vertx = start(manager);

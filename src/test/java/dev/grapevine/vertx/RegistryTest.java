@@ -26,6 +26,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** What Vert.x's listeners are told, in virtual time. */
+@Tag("ci")
 class RegistryTest {
 
     private static final Duration LIMIT = Duration.ofMinutes(2);
@@ -92,7 +93,6 @@ class RegistryTest {
     }
 
     @Test
-    @Tag("full")
     void withPartialViewsACompletedRegistrationIsRoutedByEveryNode() {
         start(SimulatedCluster.builder()
                 .members(20)

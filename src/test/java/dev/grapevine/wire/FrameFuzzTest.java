@@ -16,12 +16,14 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Whatever bytes arrive, reading them gives frames or a {@link MalformedFrameException}, takes memory in proportion to
  * what arrived, and leaves the buffer alone. What was read can be written again and read as the same.
  */
+@Tag("ci")
 class FrameFuzzTest {
 
     private static final long SEED = 20_261_122;

@@ -34,9 +34,11 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Whatever well-formed messages peers send, the core throws nothing, ends each call once, and comes to rest. */
+@Tag("ci")
 class CallFuzzTest {
 
     private static final CallName OWN_SERVICE = new CallName(false, "own");

@@ -27,9 +27,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Two cores call each other over a link that loses, duplicates and reorders segments, and then heals. */
+@Tag("ci")
 class LossyLinkTest {
 
     private static final int FAULTY_TICKS = 400;

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What the two cores promise together, each over many seeds; a failure names its seed. */
+@Tag("ci")
 class ClusterTest {
 
     private static final int SEEDS = TestScale.seeds(200);
@@ -237,7 +238,6 @@ class ClusterTest {
     }
 
     @Test
-    @Tag("full")
     void noObserverAloneRemovesAMemberWhileAnotherCouldConfirm() {
         for (long seed = 0; seed < SEEDS; seed++) {
             ClusterHarness cluster = new ClusterHarness(seed);

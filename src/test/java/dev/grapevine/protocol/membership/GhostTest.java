@@ -14,12 +14,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * What comes back after the tombstones are forgotten, with a horizon of a minute: members that are there do, however long
  * they were away; those that are gone may be heard of once more from whoever missed it, and are found out again at once.
  */
+@Tag("ci")
 class GhostTest {
 
     private static final Duration HORIZON = Duration.ofMinutes(1);

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
  * A corner of the comparison with plain SWIM that stands in docs/benchmarks/cluster.md#failures: 128 members of which 16 stall for 16 s at
  * a time with a millisecond between.
  */
-@Tag("full")
+@Tag("ci")
 class StalledMembersTest {
 
     private static final int MEMBERS = 128;

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The heap that the docs on membership promise, measured, with references of 4 bytes. */
-@Tag("full")
+@Tag("ci")
 class TableFootprintTest {
 
     private final TableFootprint footprint = new TableFootprint(10_000);

@@ -8,9 +8,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What holds of the views at any time, and what holds once everything is quiet, whatever went wrong before. */
+@Tag("ci")
 class HyParViewPropertyTest {
 
     private static final ViewSettings SMALL =

@@ -8,9 +8,11 @@ import dev.grapevine.protocol.step.DialFailure;
 import dev.grapevine.protocol.step.LinkLoss;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What follows when a link or a member is lost. */
+@Tag("ci")
 class LostLinkTest extends OverlayScript {
 
     @Test

@@ -64,7 +64,7 @@ class LostMembersTest {
     }
 
     @Test
-    @Tag("full")
+    @Tag("ci")
     void aFewThatWereLostAreDialledEveryTenSecondsAndAThousandTogetherNoMoreOftenThanThese() {
         core.join(List.of(), false, now(), effects::add);
         for (int i = 100; i < 116; i++) {
@@ -85,7 +85,7 @@ class LostMembersTest {
     }
 
     @Test
-    @Tag("full")
+    @Tag("ci")
     void aSeedIsDialledAtTheSamePaceHoweverManyWereLost() {
         Address seed = new Address("seed", 1);
         core.join(List.of(seed), false, now(), effects::add);

@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The published figures of HyParView in small; {@code OverlayBenchmark} prints them for 10,000 members. */
+@Tag("ci")
 class OverlaySimulationTest {
 
     private static final int MEMBERS = 600;
@@ -36,7 +37,6 @@ class OverlaySimulationTest {
     }
 
     @Test
-    @Tag("full")
     void itHealsFromFailuresOfUpToFourInFiveWithinTwoCyclesWithoutAWordFromMembership() {
         for (double share : new double[] {0.1, 0.5, 0.8}) {
             for (long seed = 1; seed <= TestScale.seeds(2); seed++) {
@@ -59,7 +59,6 @@ class OverlaySimulationTest {
     }
 
     @Test
-    @Tag("full")
     void withMembershipsWordItIsWholeAgainAfterOneCycle() {
         SimulatedOverlay overlay = settled(1, true);
         overlay.fail(overlay.drawAlive(0.8));

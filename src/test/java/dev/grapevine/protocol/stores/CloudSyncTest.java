@@ -22,10 +22,12 @@ import java.util.List;
 import java.util.Queue;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Two members hold thousands of operations of a dead origin, which took the operations before them to its grave. */
+@Tag("ci")
 class CloudSyncTest {
 
     private static final Origin DEAD = member(9);

@@ -14,13 +14,17 @@ class GoldenCensusTest {
 
     @Test
     void theStoredCensusHasTheVotersWithTheirDirectoriesAndAbsences() throws IOException {
-        StoreContent census = StoreContent.of(GoldenDirectory.RELEASE_0_4.stores()).get(Census.STORE);
+        StoreContent census =
+                StoreContent.of(GoldenDirectory.RELEASE_0_4.stores()).get(Census.STORE);
 
-        assertThat(census.writes()).map(GoldenCensusTest::describe).containsExactlyInAnyOrder("entry b617e375 RUNNING voter=true directory=6721ea09966e907f/f626878ae42a70fb since=0",
-"entry b7f4fc85 RUNNING voter=true directory=8d7f1eb9735a0407/a586b023a3becb6d since=0",
-"entry 014f4a8a RUNNING voter=true directory=967524e8677ae939/d8c736b274669337 since=0",
-"entry b473201f RUNNING voter=true directory=6b6ba7d70e1fee85/6ce7f790758fc8af since=0",
-"note b473201f LOST voter=true directory=6b6ba7d70e1fee85/6ce7f790758fc8af since=1577837390017");
+        assertThat(census.writes())
+                .map(GoldenCensusTest::describe)
+                .containsExactlyInAnyOrder(
+                        "entry b617e375 RUNNING voter=true directory=6721ea09966e907f/f626878ae42a70fb since=0",
+                        "entry b7f4fc85 RUNNING voter=true directory=8d7f1eb9735a0407/a586b023a3becb6d since=0",
+                        "entry 014f4a8a RUNNING voter=true directory=967524e8677ae939/d8c736b274669337 since=0",
+                        "entry b473201f RUNNING voter=true directory=6b6ba7d70e1fee85/6ce7f790758fc8af since=0",
+                        "note b473201f LOST voter=true directory=6b6ba7d70e1fee85/6ce7f790758fc8af since=1577837390017");
     }
 
     private static String describe(Operation write) {

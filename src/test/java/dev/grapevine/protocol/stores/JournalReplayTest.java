@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Whatever changes the stores of a member, its files replay to the same state. A failure names the seed. */
+@Tag("ci")
 class JournalReplayTest {
 
     private static final int MEMBERS = 3;
@@ -106,7 +107,6 @@ class JournalReplayTest {
     }
 
     @Test
-    @Tag("full")
     void acrossPruningAndTheReturnOfABackupWithAnotherPrunedHistory() {
         List<Cluster> clusters = forSeeds(10, cluster -> {
             cluster.restartInTurn(12);

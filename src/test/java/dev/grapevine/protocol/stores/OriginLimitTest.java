@@ -36,9 +36,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Origins that somebody invents fill a store up to its limit and no further, so that its digest can always be sent. */
+@Tag("ci")
 class OriginLimitTest {
 
     private final Fixture at = new Fixture(AntiEntropySettings.DEFAULT);

@@ -9,9 +9,11 @@ import dev.grapevine.protocol.step.RejectReason;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Whole clusters of cores whose stores name few origins, over many seeds; a failure names the seed. */
+@Tag("ci")
 class OriginPrunerNetworkTest {
 
     private static final int SEEDS = TestScale.seeds(5);

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** One state is made out of another by comparing ranges of keys. */
+@Tag("ci")
 class RangeReconcilerTest {
 
     @Test
@@ -45,7 +46,6 @@ class RangeReconcilerTest {
     }
 
     @Test
-    @Tag("full")
     void aThousandScatteredDifferencesCostLessThanAMegabyteAndEightRoundTrips() {
         ComparedStates states = ComparedStates.equal(200_000, new SplittableRandom(5));
         states.differ(1000);

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Whole clusters of cores over many seeds; a failure names the seed. */
+@Tag("ci")
 class ReplicaNetworkTest {
 
     private static final long DEADLINE_MILLIS = 60_000;
@@ -107,7 +108,6 @@ class ReplicaNetworkTest {
     }
 
     @Test
-    @Tag("full")
     void whatWasRemovedInAPartitionStaysRemovedAfterItWithAndWithoutAStateTransfer() {
         for (long logBytes : new long[] {0, 1 << 20}) {
             for (long seed = 0; seed < 50; seed++) {

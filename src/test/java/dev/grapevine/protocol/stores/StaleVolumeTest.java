@@ -17,11 +17,13 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Members that return after the tombstones of their stores were evicted. There is capacity for 100 tombstones. */
+@Tag("ci")
 class StaleVolumeTest {
 
     private static final int MEMBERS = 4;

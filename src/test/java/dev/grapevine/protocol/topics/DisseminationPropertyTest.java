@@ -11,6 +11,7 @@ import java.util.function.LongConsumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("ci")
 class DisseminationPropertyTest {
 
     /** The longest pause between digests, the longest between requests, and some for the round trips. */
@@ -44,7 +45,6 @@ class DisseminationPropertyTest {
     }
 
     @Test
-    @Tag("full")
     void whereLinksAreFewEveryMemberIsGivenWhatIsRetainedOnceInOrderAndToldOfTheRest() {
         forEachSeed(
                 120,
@@ -57,7 +57,6 @@ class DisseminationPropertyTest {
     }
 
     @Test
-    @Tag("full")
     void largeMessagesAreGivenWholeOnceInOrderAmongTheOthers() {
         forEachSeed(
                 50,
@@ -74,7 +73,7 @@ class DisseminationPropertyTest {
         assertThat(events).containsKeys(ProtocolEvent.TRANSFER_COMPLETED, ProtocolEvent.TRANSFER_INTERRUPTED);
     }
 
-    /** So many seeds, or as many as {@code -Dgrapevine.simulation.seeds} says, or that of {@code -Dgrapevine.simulation.seed}. */
+    /** So many seeds, or as many as {@code -Dsimulations} says, or that of {@code -Dgrapevine.simulation.seed}. */
     private void forEachSeed(int count, LongConsumer run) {
         Long only = Long.getLong("grapevine.simulation.seed");
         long first = only == null ? 1 : only;

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
  * The cores spread a rumor as the published algorithms do: within 3 standard errors of what an independent simulation of these
  * gave. {@code EpidemicBenchmark} does the same with more runs and members; see {@code docs/benchmarks/cluster.md#rumors}.
  */
+@Tag("ci")
 class EpidemicTest {
 
     private static final double BAND = 3;

@@ -29,12 +29,14 @@ import java.util.List;
 import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Whatever the strategies are, on a network that loses, repeats, delays and reorders, with rounds that do not keep step: rumors
  * stop, bounds hold, and nobody hears a rumor twice.
  */
+@Tag("ci")
 class RumorPropertyTest {
 
     private static final int SEEDS = 200;

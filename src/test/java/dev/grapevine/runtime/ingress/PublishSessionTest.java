@@ -26,6 +26,7 @@ import reactor.core.scheduler.Schedulers;
 import reactor.test.StepVerifier;
 import reactor.test.publisher.TestPublisher;
 
+@Tag("real-time")
 class PublishSessionTest {
 
     private static final int LONG = 256 << 10;
@@ -288,7 +289,7 @@ class PublishSessionTest {
 
     /** Two threads that meet at every distance: without the fence one payload in a million waits for the next. */
     @Test
-    @Tag("full")
+    @Tag("ci")
     void aPayloadThatComesAloneIsGivenWithoutWaitingForTheNext() {
         Scheduler node = Schedulers.newSingle("node");
         try {

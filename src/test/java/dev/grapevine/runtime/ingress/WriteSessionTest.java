@@ -20,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.Disposable;
 import reactor.core.Disposables;
@@ -32,6 +33,7 @@ import reactor.test.publisher.TestPublisher;
 
 /** Bulk and single writes through the gate, with an event loop and answer threads that the test runs. */
 @NullMarked
+@Tag("real-time")
 class WriteSessionTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);

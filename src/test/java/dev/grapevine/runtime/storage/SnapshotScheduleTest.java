@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** When snapshots are taken, and what that means for the disk use. */
+@Tag("ci")
 class SnapshotScheduleTest {
 
     private static final long MIB = 1 << 20;

@@ -344,7 +344,8 @@ class StoreViewTest {
     }
 
     @Test
-    @Tag("full")
+    @Tag("ci")
+    @Tag("real-time")
     void soIsOneOnAThreadOfItsOwnBesideTheNodes() throws Exception {
         Scheduler delivery = Schedulers.newParallel("delivery", 2);
         try {

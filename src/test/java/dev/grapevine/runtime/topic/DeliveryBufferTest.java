@@ -15,8 +15,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("real-time")
 class DeliveryBufferTest {
 
     private static final Origin A = new Origin(new MemberId(1, 1), 1);

@@ -60,6 +60,8 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 /** Each way to set up and choose a cache manager that the Spring Framework reference describes. */
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("ci")
+@Tag("real-time")
 class CacheManagersTest {
 
     @ParameterizedTest
@@ -110,7 +112,6 @@ class CacheManagersTest {
 
     @ParameterizedTest
     @ValueSource(classes = {TransactionAware.class, Composite.class, CacheBeans.class, Decorating.class})
-    @Tag("full")
     void evictionsByHandReachTheOtherApplicationAndDoNotEcho(Class<?> setup) {
         try (CachingApplications applications = new CachingApplications(App.class, setup)) {
             cache(applications.there).put("rice", 1);
@@ -124,7 +125,6 @@ class CacheManagersTest {
     }
 
     @Test
-    @Tag("full")
     void aResetIsSentEachTimeAndACacheThatWasDroppedIsStillEvicted() {
         try (CachingApplications applications = new CachingApplications(App.class, LazyManager.class)) {
             Cache held = cache(applications.there);
@@ -138,7 +138,6 @@ class CacheManagersTest {
     }
 
     @Test
-    @Tag("full")
     void aCacheWithALoaderEvictsKeysThatOnlyItsLoaderStored() {
         try (CachingApplications applications = new CachingApplications(App.class, Loading.class)) {
             CaffeineCache there = (CaffeineCache) cache(applications.there);
@@ -205,7 +204,6 @@ class CacheManagersTest {
     }
 
     @Test
-    @Tag("full")
     void aChildContextSharesTheCachesOfItsOwnManager() {
         try (CachingApplications applications = new CachingApplications(App.class);
                 var here = childOf(applications.here);

@@ -50,6 +50,8 @@ import reactor.core.scheduler.Schedulers;
 
 /** Loads that an eviction overtakes, for each kind of method. The test decides when a load ends. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("ci")
+@Tag("real-time")
 class LoadsInFlightTest {
 
     private final CachingApplications applications = new CachingApplications(App.class);
@@ -170,7 +172,6 @@ class LoadsInFlightTest {
     }
 
     @Test
-    @Tag("full")
     void aMethodThatEvictsAndThenPutsKeepsItsValueAndEvictsElsewhereAtItsEnd() {
         // Applications of its own, since this sends one or two messages and the other tests count them.
         try (CachingApplications own = new CachingApplications(App.class)) {

@@ -19,6 +19,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -55,6 +56,8 @@ import reactor.core.scheduler.Schedulers;
 
 /** Evictions and events in R2DBC transactions on H2, which stay open until the test ends them. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("ci")
+@Tag("real-time")
 class R2dbcTransactionsTest {
 
     private static final ConnectionFactory DATABASE =

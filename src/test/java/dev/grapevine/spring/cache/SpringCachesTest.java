@@ -47,6 +47,7 @@ import reactor.core.publisher.Flux;
 
 /** Two applications that cache the same prices, over loopback. */
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("real-time")
 class SpringCachesTest {
 
     private static final Duration SOON = Duration.ofSeconds(20);
@@ -160,7 +161,7 @@ class SpringCachesTest {
     }
 
     @Test
-    @Tag("full")
+    @Tag("ci")
     void severalArgumentsAndNumbersAreKeysToo() {
         start();
         Prices other = there.getBean(Prices.class);
@@ -172,7 +173,7 @@ class SpringCachesTest {
     }
 
     @Test
-    @Tag("full")
+    @Tag("ci")
     void aKeyThatIsNotSentClearsTheCacheOfTheOther() {
         start();
         cache(there).put("apple", "old");
@@ -200,7 +201,7 @@ class SpringCachesTest {
     }
 
     @Test
-    @Tag("full")
+    @Tag("ci")
     void aRollbackEvictsOnAllInstances() {
         start();
         cache(there).put("apple", "old");
@@ -214,7 +215,7 @@ class SpringCachesTest {
     }
 
     @Test
-    @Tag("full")
+    @Tag("ci")
     void aContextThatWasStoppedAndStartedFollowsTheOthersAgain() {
         start();
         there.stop();
@@ -226,7 +227,7 @@ class SpringCachesTest {
     }
 
     @Test
-    @Tag("full")
+    @Tag("ci")
     void aNameWithoutACacheIsSaidOnceCountedAndHarmsNoOther(CapturedOutput output) {
         start("grapevine.caches", " prices, pirces,", "spring.cache.cache-names", "prices");
         assertThat(output.getOut().split("Cache 'pirces' is listed in", -1)).hasSize(1 + 2); // one an application
@@ -246,6 +247,7 @@ class SpringCachesTest {
     }
 
     @Test
+    @Tag("ci")
     void theMetersOfSpringBootStayAndTheManagerIsStillOfItsClass() {
         start(
                 ByClass.class,
@@ -267,7 +269,7 @@ class SpringCachesTest {
     }
 
     @Test
-    @Tag("full")
+    @Tag("ci")
     void aFinalManagerIsLeftAsItIsAndItsCachesForgetEverywhereToo() {
         start(OwnManager.class);
         andHeard(prices -> prices.evict("apple"));
@@ -275,6 +277,7 @@ class SpringCachesTest {
     }
 
     @Test
+    @Tag("ci")
     void aCacheOfCaffeineTakesTwoCalls() {
         start();
         var local = Caffeine.newBuilder().<String, String>build();

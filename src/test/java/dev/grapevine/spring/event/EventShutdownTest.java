@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
@@ -21,6 +22,8 @@ import org.springframework.test.annotation.DirtiesContext;
 @SpringBootTest(classes = SharedEventsTest.App.class)
 @GrapevineCluster(members = 2, simulated = true)
 @DirtiesContext
+@Tag("ci")
+@Tag("real-time")
 class EventShutdownTest {
 
     @Test

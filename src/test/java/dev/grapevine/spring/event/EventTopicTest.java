@@ -19,6 +19,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -31,6 +32,8 @@ import reactor.core.scheduler.Schedulers;
 
 /** How events go out and come in, in virtual time. */
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("ci")
+@Tag("real-time")
 class EventTopicTest {
 
     private final SimulatedCluster cluster =

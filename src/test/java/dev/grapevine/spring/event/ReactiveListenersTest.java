@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -32,6 +33,7 @@ import reactor.core.publisher.Mono;
 /** Listeners that return a publisher or a future, in virtual time. */
 @SpringBootTest
 @GrapevineCluster(members = 2, simulated = true)
+@Tag("real-time")
 class ReactiveListenersTest {
 
     record Job(String listener, int millis, boolean fails) {}

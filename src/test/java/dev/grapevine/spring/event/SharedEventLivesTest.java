@@ -21,6 +21,8 @@ import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.EventListener;
 
 /** Events at all times of an application's life. */
+@Tag("ci")
+@Tag("real-time")
 class SharedEventLivesTest {
 
     @Test

@@ -6,6 +6,7 @@ import dev.grapevine.shared.Events;
 import dev.grapevine.shared.Events.Booked;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
@@ -31,6 +32,7 @@ import reactor.core.publisher.Mono;
 
 /** When an event is sent that is published in a transaction, and which listeners are called elsewhere. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("real-time")
 class SharedEventTransactionsTest {
 
     private final Applications applications = new Applications(App.class);

@@ -28,6 +28,7 @@ import org.springframework.core.annotation.Order;
 
 /** Applications that tell each other their events, over loopback. */
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("real-time")
 class SharedEventsTest {
 
     record Private(String item) {}
@@ -87,6 +88,7 @@ class SharedEventsTest {
     }
 
     @Test
+    @Tag("ci")
     void ofAGenericEventTheListenersOfItsOwnTypeAreCalled() {
         try (Applications applications = new Applications(App.class)) {
             ConfigurableApplicationContext[] two = applications.startAll("one", "two");
@@ -101,6 +103,7 @@ class SharedEventsTest {
     }
 
     @Test
+    @Tag("ci")
     void aListenerThatThrowsIsLoggedOnceAndTheNextEventGoesOn(CapturedOutput output) {
         try (Applications applications = new Applications(App.class, Fragile.class)) {
             ConfigurableApplicationContext[] two = applications.startAll("one", "two");

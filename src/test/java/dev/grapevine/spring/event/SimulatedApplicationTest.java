@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
@@ -39,6 +40,8 @@ import org.springframework.test.context.TestContextManager;
 /** An application on a simulated node: nothing happens there but while the test lets time pass. */
 @SpringBootTest(properties = "grapevine.caches=prices")
 @GrapevineCluster(members = 3, simulated = true)
+@Tag("ci")
+@Tag("real-time")
 class SimulatedApplicationTest {
 
     private static final Duration AT_ONCE = Duration.ofMillis(50);

@@ -7,6 +7,7 @@ import dev.grapevine.cache.SharedCaches;
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.spring.GrapevineAutoConfiguration;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.beans.factory.annotation.Qualifier;
@@ -21,6 +22,7 @@ import reactor.test.scheduler.VirtualTimeScheduler;
 
 /** One bean is the clock of whatever the plugin does by itself. */
 @SpringBootTest
+@Tag("real-time")
 class VirtualTimeTest {
 
     @Autowired

@@ -25,6 +25,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.WebApplicationType;
@@ -42,6 +43,7 @@ import reactor.core.publisher.Mono;
 
 /** Enqueued jobs in whole applications: annotated workers, listeners for dead letters, the endpoint and the meters. */
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("real-time")
 class EnqueuedJobsTest {
 
     private static final Duration SOON = Duration.ofSeconds(20);
@@ -72,6 +74,7 @@ class EnqueuedJobsTest {
     }
 
     @Test
+    @Tag("ci")
     void aListenerGetsEachDeadLetterAlsoAfterItHasFailed(CapturedOutput log) throws Exception {
         ConfigurableApplicationContext context = start(application());
         Post post = context.getBean(Post.class);
@@ -88,6 +91,7 @@ class EnqueuedJobsTest {
     }
 
     @Test
+    @Tag("ci")
     void aListenerOutlivesAnErrorThatReactorTreatsAsFatal(CapturedOutput log) throws Exception {
         ConfigurableApplicationContext context = start(application().sources(UnlinkedListener.class));
         UnlinkedListener listener = context.getBean(UnlinkedListener.class);
@@ -109,6 +113,7 @@ class EnqueuedJobsTest {
     }
 
     @Test
+    @Tag("ci")
     void anEmptyOptionalInAMonoOrFutureIsAnEmptyReply() {
         var responder = start(application().sources(Lookups.class));
         Grapevine caller = node(start(application().properties(seed(responder))));
@@ -122,6 +127,7 @@ class EnqueuedJobsTest {
     }
 
     @Test
+    @Tag("ci")
     void aListenerIsCalledOnceAfterARestart() throws Exception {
         ConfigurableApplicationContext context = start(application());
         WorkQueue<String> mails = mails(context);
@@ -137,6 +143,7 @@ class EnqueuedJobsTest {
     }
 
     @Test
+    @Tag("ci")
     void aListenerGetsAJobThatIsGivenUpBeforeTheApplicationIsReady() throws Exception {
         ConfigurableApplicationContext context = start(application().sources(EarlyFailure.class));
 
@@ -151,6 +158,7 @@ class EnqueuedJobsTest {
     }
 
     @Test
+    @Tag("ci")
     void theEndpointAndTheMetersOfAnotherInstanceCountTheJobs() {
         ConfigurableApplicationContext sender = start(application());
         ConfigurableApplicationContext other = start(application()
@@ -183,6 +191,7 @@ class EnqueuedJobsTest {
     }
 
     @Test
+    @Tag("ci")
     void theMetersDropTheJobsOfAStoppedNode() {
         ConfigurableApplicationContext context = start(application());
         mails(context).enqueue("nobody").block(SOON);

@@ -20,6 +20,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.boot.ApplicationRunner;
@@ -40,6 +41,8 @@ import reactor.test.StepVerifier;
 
 /** When the handlers of whole applications start and end. */
 @NullMarked
+@Tag("ci")
+@Tag("real-time")
 class HandlerLifecycleTest {
 
     private static final Duration SOON = Duration.ofSeconds(20);

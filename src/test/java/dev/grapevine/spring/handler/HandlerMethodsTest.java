@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -52,6 +53,8 @@ import reactor.test.StepVerifier;
 /** Which methods are accepted, and how their beans are called, in a context without {@code SpringApplication}. */
 @NullMarked
 @SuppressWarnings({"UnusedMethod", "UnusedVariable"}) // the signatures are what is tested
+@Tag("ci")
+@Tag("real-time")
 class HandlerMethodsTest {
 
     private final ApplicationContextRunner withoutJson = new ApplicationContextRunner()

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,6 +37,7 @@ import org.springframework.web.reactive.function.client.WebClient;
 import reactor.core.publisher.Mono;
 
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("real-time")
 class ScheduledMethodsTest {
 
     private final Deque<ConfigurableApplicationContext> contexts = new ArrayDeque<>();
@@ -77,6 +79,7 @@ class ScheduledMethodsTest {
     }
 
     @Test
+    @Tag("ci")
     void aPausedContextRunsNoTaskUntilItIsRestarted() {
         ConfigurableApplicationContext context = start(application(Tasks.class));
         List<Instant> runs = context.getBean(Tasks.class).blocking;
@@ -102,6 +105,7 @@ class ScheduledMethodsTest {
     }
 
     @Test
+    @Tag("ci")
     void metersAndTheEndpointShowTheLastAndNextRun(CapturedOutput log) {
         ConfigurableApplicationContext context = start(application(Tasks.class, Failing.class)
                 .web(WebApplicationType.REACTIVE)
@@ -151,6 +155,7 @@ class ScheduledMethodsTest {
             grapevine.expected-members=3 | grapevine.seeds=local:    | all members
             a=b                          | a=b                       | all members
             """)
+    @Tag("ci")
     void theRuleFollowsTheExpectedMembersUnlessItIsSet(String one, String other, String rule, CapturedOutput log) {
         ConfigurableApplicationContext context =
                 start(application().properties(one, other, "logging.level.dev.grapevine.spring.handler=info"));
@@ -174,12 +179,14 @@ class ScheduledMethodsTest {
             task=                           | must be 1 to 1024 characters
             task=other                      | the name 'other' is already used by
             """)
+    @Tag("ci")
     void anInvalidAttributeFailsTheStartAndNamesTheMethod(String property, String message) {
         assertThatThrownBy(() -> start(application(Configurable.class).properties(property)))
                 .hasMessageContainingAll("@GrapevineScheduled method", "Configurable.configured", message);
     }
 
     @Test
+    @Tag("ci")
     void aMethodThatCouldRunWithoutItsLeaseFailsTheStart() {
         assertThatThrownBy(() -> start(application(Detached.class))).hasMessageContaining("Remove @Async");
         assertThatThrownBy(() -> start(application(Doubled.class))).hasMessageContaining("also has @Scheduled");

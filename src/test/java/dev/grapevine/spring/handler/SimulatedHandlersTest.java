@@ -4,9 +4,11 @@ import dev.grapevine.Grapevine;
 import dev.grapevine.simulation.SimulatedCluster;
 import dev.grapevine.test.GrapevineCluster;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.springframework.beans.factory.annotation.Autowired;
 
 @GrapevineCluster(members = 2, simulated = true)
+@Tag("real-time")
 class SimulatedHandlersTest extends HandlerContract {
 
     @Autowired

@@ -19,6 +19,7 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
@@ -29,6 +30,8 @@ import reactor.test.StepVerifier;
 
 /** Kotlin's suspending functions as handlers. Their source is {@code kotlin/SuspendingHandlers.kt} in the resources. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("ci")
+@Tag("real-time")
 class SuspendingHandlersTest {
 
     private final List<String> events = new CopyOnWriteArrayList<>();

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -32,6 +33,8 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** A sign-up inserts a user and enqueues a welcome in one R2DBC transaction. Every fourth is rolled back. */
+@Tag("ci")
+@Tag("real-time")
 class TransactionalJobsTest {
 
     private static final Duration SOON = Duration.ofSeconds(20);

@@ -15,6 +15,7 @@ import io.r2dbc.spi.ConnectionFactory;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -38,6 +39,7 @@ import reactor.test.StepVerifier;
 @SpringJUnitConfig
 @DirtiesContext
 @TestPropertySource(properties = {"grapevine.cluster=transactional", "grapevine.bind=127.0.0.1:0"})
+@Tag("real-time")
 class TransactionalResponderTest {
 
     private static final ConnectionFactory DATABASE =

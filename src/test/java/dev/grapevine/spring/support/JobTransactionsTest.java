@@ -22,6 +22,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.reactivestreams.Publisher;
@@ -42,6 +43,7 @@ import reactor.test.StepVerifier;
 
 /** Which calls reach a queue, and when, under Spring's transaction managers. */
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("real-time")
 class JobTransactionsTest {
 
     private static final Duration SOON = Duration.ofSeconds(20);

@@ -40,6 +40,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 import reactor.core.publisher.Flux;
 
 /** What a task can do while a closing context waits for its executor. */
+@Tag("real-time")
 class TasksAtShutdownTest {
 
     private static final Duration SOON = Duration.ofSeconds(20);
@@ -56,9 +57,9 @@ class TasksAtShutdownTest {
         theJobsEventsAndWritesOfATaskThatSpringAwaitsReachAnotherInstance("pool");
     }
 
-    @Tag("full")
     @ParameterizedTest
     @ValueSource(strings = {"scheduler", "awaitingPool", "threadPerTask"})
+    @Tag("ci")
     void theJobsEventsAndWritesOfATaskThatSpringAwaitsReachAnotherInstance(String executor) {
         ConfigurableApplicationContext closing = start("spring.profiles.active=" + executor);
         ConfigurableApplicationContext staying =

@@ -9,6 +9,7 @@ import dev.grapevine.test.GrapevineCluster;
 import dev.grapevine.test.LoopbackCluster;
 import dev.grapevine.topic.Message;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -23,6 +24,8 @@ import reactor.test.StepVerifier;
 /** Tests of applications as people write them, with the contexts that Spring keeps for them. */
 @SpringBootTest(properties = "grapevine.metadata.stage=test")
 @GrapevineCluster(members = 3)
+@Tag("ci")
+@Tag("real-time")
 class ApplicationTestsTest {
 
     private static final Duration SOON = Duration.ofSeconds(20);

@@ -8,6 +8,7 @@ import dev.grapevine.shared.Events;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackage;
@@ -23,6 +24,7 @@ import reactor.core.publisher.Mono;
 
 /** A test that puts a mock in the place of the node, which answers nothing to whatever it is asked, and completes nothing. */
 @SpringBootTest(properties = "grapevine.caches=prices")
+@Tag("real-time")
 class MockedNodeTest {
 
     @Autowired

@@ -1,8 +1,5 @@
 package dev.grapevine.spring.tracing;
 
-import org.junit.jupiter.api.Tag;
-
-@Tag("full")
 class OpenTelemetryTracerTest extends TracesCrossInstances {
 
     OpenTelemetryTracerTest() {

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.test.StepVerifier;
 
+@Tag("ci")
 class BrowserStreamsTest {
 
     private final StreamCluster site = new StreamCluster(3);
@@ -113,7 +114,6 @@ class BrowserStreamsTest {
     }
 
     @Test
-    @Tag("full")
     void aCursorStaysValidForHoursOnAQuietTopicButNotOnceItsMessagesHaveExpired() {
         Browser<String> browser = site.open(site.news(0));
         site.publish(1, "a");
@@ -222,7 +222,6 @@ class BrowserStreamsTest {
     }
 
     @Test
-    @Tag("full")
     void aClientThatNeverReadsHoldsNothingAndABusyTopicDoesNotEvictAQuietOne() {
         Browser<String> quiet = site.open(site.streams(0).of(site.topic(0, "quiet")));
         quiet.disconnect();

@@ -9,6 +9,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.aot.hint.RuntimeHints;
@@ -22,6 +23,8 @@ import org.springframework.web.reactive.config.EnableWebFlux;
 
 /** How the JavaScript client is served. The live sample tests its behaviour in a browser. */
 @Timeout(120)
+@Tag("ci")
+@Tag("real-time")
 class ClientModuleTest {
 
     private static final Path SOURCE = Path.of("src/main/resources/META-INF/grapevine/client.js");

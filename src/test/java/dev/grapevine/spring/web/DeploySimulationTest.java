@@ -9,9 +9,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Pages with keyed streams come and go while instances with skewed clocks are replaced. */
+@Tag("ci")
 class DeploySimulationTest {
 
     private static final int PAGES = 6;

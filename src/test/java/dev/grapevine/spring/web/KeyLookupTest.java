@@ -17,10 +17,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
 /** Instance 0 runs an old version, which cannot decode an order that ends with "new". */
+@Tag("ci")
 class KeyLookupTest {
 
     private static final Codec<String> OLD_VERSION = new Codec<>() {

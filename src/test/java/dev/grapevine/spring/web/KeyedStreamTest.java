@@ -11,9 +11,11 @@ import dev.grapevine.topic.Topic;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.test.StepVerifier;
 
+@Tag("ci")
 class KeyedStreamTest {
 
     private final StreamCluster site = new StreamCluster(3);

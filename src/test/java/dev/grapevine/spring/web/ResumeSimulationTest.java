@@ -17,9 +17,11 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Clients move between instances with skewed clocks, which publish, crash, restart and are partitioned. */
+@Tag("ci")
 class ResumeSimulationTest {
 
     @Test

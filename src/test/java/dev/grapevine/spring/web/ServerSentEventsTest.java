@@ -53,6 +53,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 /** The manual's controller and WebSocket handler in a real web server, down to the bytes. */
 @Timeout(60)
+@Tag("real-time")
 class ServerSentEventsTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -148,6 +149,7 @@ class ServerSentEventsTest {
     }
 
     @Test
+    @Tag("ci")
     void lineBreaksCannotForgeAnEventAndLeadingSpacesSurvive() throws Exception {
         try (ConfigurableApplicationContext app = start("spring.jackson.serialization.indent-output=true")) {
             Iterator<String> items = get(app, "/items").body().iterator();
@@ -165,6 +167,7 @@ class ServerSentEventsTest {
     }
 
     @Test
+    @Tag("ci")
     void lineBreaksInRawJsonCannotForgeAnEvent() throws Exception {
         try (ConfigurableApplicationContext app = start()) {
             Iterator<String> lines = get(app, "/raw").body().iterator();
@@ -178,6 +181,7 @@ class ServerSentEventsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("ci")
     void aValueIsEncodedOnceAndWithTheControllersJsonView(boolean indents) throws Exception {
         try (ConfigurableApplicationContext app = start("spring.jackson.serialization.indent-output=" + indents)) {
             Iterator<String> lines = get(app, "/offers").body().iterator();
@@ -229,6 +233,7 @@ class ServerSentEventsTest {
     }
 
     @Test
+    @Tag("ci")
     void aTopicAndAMapShareAConnectionThatEndsWithEitherOfThem() throws Exception {
         try (ConfigurableApplicationContext app = start("grapevine.streams.max-clients=3")) {
             Stream<String> admitted = get(app, "/all").body();
@@ -249,6 +254,7 @@ class ServerSentEventsTest {
     }
 
     @Test
+    @Tag("ci")
     void aWebSocketResumesFromACursorAndIsClosedForARestart() throws Exception {
         try (ConfigurableApplicationContext app = start()) {
             String id = next(get(app, "/prices").body().iterator()).get(0).substring("id:".length());

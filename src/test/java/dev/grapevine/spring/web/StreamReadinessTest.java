@@ -22,8 +22,9 @@ import org.springframework.context.event.EventListener;
 import reactor.core.publisher.Flux;
 import reactor.test.StepVerifier;
 
-@Tag("full")
 @Timeout(120)
+@Tag("ci")
+@Tag("real-time")
 class StreamReadinessTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);

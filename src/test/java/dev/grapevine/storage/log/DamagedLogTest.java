@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Whatever happens to a log, it loads as what was written or with holes that a peer fills. */
+@Tag("ci")
 class DamagedLogTest {
 
     private final MemoryDisk disk = new MemoryDisk();
@@ -107,7 +108,6 @@ class DamagedLogTest {
     }
 
     @Test
-    @Tag("full")
     void everyFlippedBitOfALogThatTookOverATailLeavesOnlyHoles() {
         write(2);
         history.play(List.of(more -> more.write("s", 1, "f", "2").write("s", 1, "a", null)), new Start(disk));

@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.BiConsumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A damaged snapshot loses nothing while its fallback exists, and leaves only holes otherwise. */
+@Tag("ci")
 class DamagedSnapshotTest {
 
     private final MemoryDisk disk = new MemoryDisk();

@@ -12,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -24,6 +25,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Uses a real directory and the tools of an operator, because the identity rests on how they treat inodes and times. */
 @EnabledOnOs(OS.LINUX)
+@Tag("ci")
+@Tag("real-time")
 class DirectoryIdentityTest {
 
     private final History history = new History();

@@ -23,11 +23,13 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
 /** Opens {@link GoldenDirectory#RELEASE_0_4}. Its jobs and once-only names date from the first 15 seconds. */
 @NullMarked
+@Tag("ci")
 class GoldenJobsAndLeasesTest {
 
     private static final Duration MINUTE = ofMinutes(1);

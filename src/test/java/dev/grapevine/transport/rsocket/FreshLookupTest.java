@@ -9,8 +9,10 @@ import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("real-time")
 class FreshLookupTest {
 
     private final InetAddress self = InetAddress.getByAddress(new byte[] {127, 0, 0, 1});

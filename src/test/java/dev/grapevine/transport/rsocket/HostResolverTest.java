@@ -8,9 +8,11 @@ import java.net.Inet6Address;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Literal addresses only: no server of DNS is asked. */
+@Tag("real-time")
 class HostResolverTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(10);

@@ -10,9 +10,11 @@ import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.rsocket.frame.RequestNFrameCodec;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** When what is written to a connection is flushed. */
+@Tag("real-time")
 class OutboundFramesTest {
 
     private final WatchedChannel watched = new WatchedChannel();

@@ -25,6 +25,8 @@ import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
 /** A name with several addresses, all of them on loopback: the wanted member is at the last one. */
+@Tag("ci")
+@Tag("real-time")
 class RSocketAddressesTest {
 
     private static final String FIRST = "127.0.0.2";
@@ -98,7 +100,6 @@ class RSocketAddressesTest {
     }
 
     @Test
-    @Tag("full")
     void nobodyListensOnlyIfEveryAddressSaysSo() throws IOException {
         white.close();
         assertFails(dial(FIRST, LAST), DialFailure.CONNECTION_REFUSED);

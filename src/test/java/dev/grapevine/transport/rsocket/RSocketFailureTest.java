@@ -30,6 +30,8 @@ import reactor.core.publisher.Mono;
 import reactor.netty.tcp.TcpClient;
 import reactor.test.StepVerifier;
 
+@Tag("ci")
+@Tag("real-time")
 class RSocketFailureTest {
 
     @Test
@@ -182,7 +184,6 @@ class RSocketFailureTest {
     }
 
     @Test
-    @Tag("full")
     void noBufferIsLostWhateverEndsALink() {
         Queue<String> leaks = new ConcurrentLinkedQueue<>();
         ResourceLeakDetector.Level before = ResourceLeakDetector.getLevel();

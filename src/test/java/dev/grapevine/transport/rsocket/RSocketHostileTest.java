@@ -18,10 +18,13 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.test.StepVerifier;
 
 /** Peers that know the protocol well enough to abuse it. */
+@Tag("ci")
+@Tag("real-time")
 class RSocketHostileTest {
 
     private static final int STRANGERS = 100;

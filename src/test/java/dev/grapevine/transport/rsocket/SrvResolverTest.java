@@ -16,9 +16,11 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Against a server of DNS that speaks the protocol, on loopback. */
+@Tag("real-time")
 class SrvResolverTest {
 
     private static final int HEADER = 12;

@@ -28,6 +28,8 @@ import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
 /** What a member with TLS does with a peer that begins with it, byte by byte. */
+@Tag("ci")
+@Tag("real-time")
 class TlsHandshakeTest {
 
     private static final byte[] HALF_A_HELLO = {0x16, 3, 1, 0, (byte) 0xf4, 1, 0, 0, (byte) 0xf0, 3, 3};

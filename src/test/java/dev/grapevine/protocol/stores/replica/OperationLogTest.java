@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("ci")
 class OperationLogTest {
 
     private static final Origin WRITER = new Origin(new MemberId(0, 1), 1);

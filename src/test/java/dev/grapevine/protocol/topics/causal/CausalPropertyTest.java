@@ -11,6 +11,7 @@ import java.util.function.LongFunction;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("ci")
 class CausalPropertyTest {
 
     private static final int SEEDS = TestScale.seeds(50);
@@ -55,13 +56,11 @@ class CausalPropertyTest {
     }
 
     @Test
-    @Tag("full")
     void whereLinksAreFewAndMessagesAreGivenUpWhatDependsOnThemIsNotHeldBackForEver() {
         forEachSeed(seed -> LossyMesh.sparse(seed, many(seed), 3, CHAT, false, false, seed % 2 == 0), GIVEN_UP_MILLIS);
     }
 
     @Test
-    @Tag("full")
     void whereMembersComeAndGoWhatTheyPublishComesBeforeWhatDependsOnIt() {
         forEachSeed(
                 seed -> {

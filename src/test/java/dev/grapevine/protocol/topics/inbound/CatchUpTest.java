@@ -2,11 +2,13 @@ package dev.grapevine.protocol.topics.inbound;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A stream that goes on while its reader is behind: repair has to be faster than the stream, and then to end. */
+@Tag("ci")
 class CatchUpTest {
 
     /** Most messages that are published while a reader is away and still retained: 16 MiB at 100 + 64 bytes each. */

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
  * What a tree costs and withstands on the overlay of two hundred members with the default settings; the benchmark has the
  * same among ten thousand.
  */
+@Tag("ci")
 class BroadcastTreeTest {
 
     private static final int MEMBERS = 200;
@@ -48,7 +49,6 @@ class BroadcastTreeTest {
     }
 
     @Test
-    @Tag("full")
     void severalHotPublishersDoNotBreakEachOthersTrees() {
         TreeCosts.Cost cost = steady(simulation(1, Distances.MIXED), 5, 100);
         assertThat(cost.delivered()).isEqualTo(1);
@@ -57,7 +57,6 @@ class BroadcastTreeTest {
     }
 
     @Test
-    @Tag("full")
     void betweenRegionsMessagesTakeTheShorterWaysOnceTheLinksAreMeasured() {
         for (long seed = 1; seed <= TestScale.seeds(2); seed++) {
             TreeCosts.Cost cost = steady(simulation(seed, Distances.REGIONS), 3, 10);
@@ -83,7 +82,6 @@ class BroadcastTreeTest {
     }
 
     @Test
-    @Tag("full")
     void membersThatComeAndGoMakeNobodyMissAMessage() {
         for (long seed = 1; seed <= TestScale.seeds(2); seed++) {
             TreeSimulation simulation = simulation(seed, Distances.MIXED);
@@ -119,7 +117,6 @@ class BroadcastTreeTest {
     }
 
     @Test
-    @Tag("full")
     void whatEachLinkLosesNowAndThenIsRepairedWithinSeconds() {
         TreeSimulation simulation = simulation(1, Distances.MIXED);
         simulation.publish(3, 10, 2);

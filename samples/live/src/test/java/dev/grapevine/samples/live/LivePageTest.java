@@ -17,6 +17,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
@@ -244,6 +245,7 @@ class LivePageTest {
 
     @Test
     @Order(9)
+    @Tag("full")
     void theJobsOfAKilledSenderFinishOnTheOtherInstances() throws Exception {
         browser.switchTo().window(secondTab);
         await("the command", () -> texts("#kill-sender")
@@ -305,6 +307,7 @@ class LivePageTest {
 
     @Test
     @Order(12)
+    @Tag("full")
     void theLeaderIsMarkedAndMovesWhenItIsIsolated() throws IOException {
         String first = awaitLeaderOtherThan("");
         List<LiveInstance> instances = List.of(cluster.instance(0), cluster.instance(1), cluster.instance(2));

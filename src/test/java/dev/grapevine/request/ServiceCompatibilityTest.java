@@ -1,27 +1,48 @@
-package dev.grapevine.process;
+package dev.grapevine.request;
 
 import static dev.grapevine.Await.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.grapevine.Grapevine;
-import dev.grapevine.request.CallOptions;
-import dev.grapevine.request.RequestService;
 import dev.grapevine.test.LoopbackCluster;
-import java.io.File;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import javax.tools.ToolProvider;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import reactor.core.publisher.Mono;
 
-/** The methods of {@code Service} have moved to {@link RequestService} since the release. */
+/** In release 0.3.0, which is older than the baseline, {@code Service} did not extend {@link RequestService}. */
 @NullMarked
-class ReleasedServiceUpgradeProcessTest {
+@Tag("ci")
+@Tag("real-time")
+class ServiceCompatibilityTest {
+
+    /** Only the compiler sees this declaration: the class loader asks its parent first. */
+    private static final String RELEASED_SERVICE = """
+            package dev.grapevine.request;
+
+            import dev.grapevine.membership.Member;
+            import java.util.*;
+            import java.util.function.Function;
+            import org.reactivestreams.Publisher;
+            import reactor.core.publisher.*;
+
+            public interface Service<Q, R> {
+                String name();
+                Mono<Serving> serve(int limit, Function<? super Request<Q>, ? extends Publisher<? extends R>> handler);
+                Mono<R> request(Q value);
+                Flux<R> stream(Q value);
+                Flux<Answer<R>> requestAll(Q value);
+                Service<Q, R> with(CallOptions options);
+                List<Member> responders();
+                Optional<Member> owner(String key);
+            }
+            """;
 
     private static final String SOURCE = """
             import dev.grapevine.Grapevine;
@@ -51,12 +72,11 @@ class ReleasedServiceUpgradeProcessTest {
     @Test
     @SuppressWarnings("unchecked")
     void aClassCompiledAgainstTheReleaseImplementsAndCallsAService(@TempDir Path classes) throws Exception {
-        Path jar = Path.of(System.getProperty("grapevine.released.jars", ""), "grapevine.jar");
-        assumeTrue(Files.exists(jar), "The released version was not built");
-        String classPath = jar + File.pathSeparator + System.getProperty("java.class.path");
+        String classPath = System.getProperty("java.class.path");
+        Path released = Files.writeString(classes.resolve("Service.java"), RELEASED_SERVICE);
         Path source = Files.writeString(classes.resolve("Shouting.java"), SOURCE);
         assertThat(ToolProvider.getSystemJavaCompiler()
-                        .run(null, null, null, "-proc:none", "-cp", classPath, source.toString()))
+                        .run(null, null, null, "-proc:none", "-cp", classPath, released.toString(), source.toString()))
                 .isZero();
 
         try (LoopbackCluster cluster = LoopbackCluster.start(1);
