@@ -5,12 +5,11 @@
 
   <groupId>dev.grapevine</groupId>
   <artifactId>grapevine</artifactId>
-  <version>0.4.0-SNAPSHOT</version>
+  <version>0.5.0-SNAPSHOT</version>
 
   <name>Grapevine</name>
   <description>Turns the instances of a service into their own event bus: brokerless membership, topics and
     replicated state as Reactor streams over RSocket.</description>
-  <url>${grapevine.address}</url>
   <licenses>
     <license>
       <name>Apache-2.0</name>
@@ -23,15 +22,8 @@
       <organization>The Grapevine developers</organization>
     </developer>
   </developers>
-  <scm>
-    <connection>scm:git:${grapevine.address}</connection>
-    <developerConnection>scm:git:${grapevine.address}</developerConnection>
-    <url>${grapevine.address}</url>
-  </scm>
 
   <properties>
-    <!-- A placeholder: set it to the repository's URL before publishing. -->
-    <grapevine.address>https://grapevine.example</grapevine.address>
     <!-- The timestamp of all jar entries, for reproducible builds. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>17</maven.compiler.release>
@@ -41,14 +33,19 @@
     <skipTests>false</skipTests>
     <!-- Separate from skipTests, so that a build of the samples can skip only the library's tests. -->
     <grapevine.tests.skip>${skipTests}</grapevine.tests.skip>
-    <!-- The executions with their own class path or JVM; skipped when -Dtest selects tests. -->
-    <grapevine.special-tests.skip>${grapevine.tests.skip}</grapevine.special-tests.skip>
-    <!-- Vert.x's own suites are only in the full run. -->
-    <grapevine.vertx-suites.skip>true</grapevine.vertx-suites.skip>
-    <!-- The short run: no tests tagged "full", and fewer seeds (see TestScale). -Pfull and -Dtest lift both limits. -->
+    <!-- The first test tier, which the profiles ci and full replace. CONTRIBUTING.md describes the tiers and tags. -->
+    <grapevine.tier>!ci</grapevine.tier>
     <grapevine.excluded-tags>full</grapevine.excluded-tags>
+    <!-- Whether tests use all their seeds and their full sizes (TestScale). -->
     <grapevine.full>false</grapevine.full>
-    <!-- Test output goes to surefire-reports/*-output.txt. Failures and their stack traces stay on the console. -->
+    <!-- Executions of other tiers are bound to no phase, so that Maven does not list them as skipped. -->
+    <grapevine.real-time.phase>test</grapevine.real-time.phase>
+    <grapevine.ci.phase>none</grapevine.ci.phase>
+    <grapevine.released.phase>none</grapevine.released.phase>
+    <!-- The tests that have an execution of their own, from the second tier on. -->
+    <grapevine.special-tests>**/*ProcessTest.java,**/*TckTest.java,**/*BlockHoundTest.java,**/*BareClasspathTest.java,**/*NoActuatorTest.java,**/*SpringCloudTest.java,**/*TracerTest.java,**/*NativeTlsTest.java,**/*TomcatTest.java,**/*OldVersionsTest.java</grapevine.special-tests>
+    <!-- The console shows totals and failures. Stack traces and test output go to surefire-reports. -->
+    <grapevine.brief>true</grapevine.brief>
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- For nested builds, which must not recompile the classes in the build directory. -->
     <grapevine.main.skip>false</grapevine.main.skip>
@@ -59,30 +56,23 @@
     <sample.main/>
     <sample.arguments/>
     <sample.jvm/>
-    <!-- The latest release (0.3.0), built from the git history for the API comparison and the rolling-upgrade tests. -->
-    <grapevine.released>2a4c14c62cd7</grapevine.released>
+    <!-- The latest release (0.4.0), built from the git history for the API comparison and the rolling-upgrade tests. -->
+    <grapevine.released>c0b6ef376aec</grapevine.released>
     <grapevine.released.jars>${project.basedir}/target-released/${grapevine.released}</grapevine.released.jars>
-    <!-- After the unit tests, unless they include tests that need the release. -->
-    <grapevine.released.phase>pre-integration-test</grapevine.released.phase>
     <!-- Whether to fail, instead of skipping the comparisons, if the release cannot be built. -->
     <grapevine.released.required>false</grapevine.released.required>
-    <!-- Coverage slows simulations by a third. -Djacoco.skip=false enables it. -->
-    <jacoco.skip>true</jacoco.skip>
     <jacoco.agent/>
-    <errorprone.disabled>-Xep:MissingSummary:OFF -Xep:InvalidBlockTag:OFF -Xep:EqualsGetClass:OFF -Xep:StringSplitter:OFF -Xep:AnnotateFormatMethod:OFF -Xep:InlineMeSuggester:OFF -Xep:UnnecessaryParentheses:OFF -Xep:EmptyBlockTag:OFF -Xep:EscapedEntity:OFF</errorprone.disabled>
-    <!-- The compiler argument for main sources; empty to compile without Error Prone. -->
-    <errorprone.main>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=dev.grapevine -XepOpt:NullAway:CheckOptionalEmptiness=true ${errorprone.disabled}</errorprone.main>
-    <!-- The same for tests, which the profile lint-tests sets. -->
+    <!-- Compiler arguments, which the profile lint sets. -->
+    <errorprone.main/>
     <errorprone.tests/>
-    <!-- Only the full run builds the Javadoc. -->
-    <javadoc.phase>none</javadoc.phase>
+    <gpg.skip>true</gpg.skip>
     <javadoc.doclint>all</javadoc.doclint>
     <!-- Without C2, which occupies a second core and does not pay off in short tests. -->
     <test.jvm>-Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MarkSweepDeadRatio=0 --enable-native-access=ALL-UNNAMED</test.jvm>
 
-    <!-- The oldest supported version, which also manages Reactor, Netty, RSocket, Jackson and Micrometer. .ci/run adds the newest. -->
+    <!-- The oldest supported version, which also manages Reactor, Netty, RSocket, Jackson and Micrometer. See also the profile newest-spring. -->
     <spring-boot.version>4.0.10</spring-boot.version>
-    <!-- The version that matches Spring Boot's; 5.1.0 for Spring Boot 4.2. -->
+    <!-- The version that matches Spring Boot's. -->
     <spring-cloud-bus.version>5.0.1</spring-cloud-bus.version>
     <vertx.version>5.1.5</vertx.version>
     <surefire.version>3.5.4</surefire.version>
@@ -539,6 +529,7 @@
           <execution>
             <id>default-testCompile</id>
             <configuration>
+              <proc>none</proc>
               <compilerArgs>
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
@@ -566,12 +557,6 @@
             <formatAnnotations/>
           </java>
         </configuration>
-        <executions>
-          <execution>
-            <id>format-check</id>
-            <goals><goal>check</goal></goals>
-          </execution>
-        </executions>
       </plugin>
       <plugin>
         <artifactId>maven-resources-plugin</artifactId>
@@ -599,25 +584,6 @@
         </executions>
       </plugin>
       <plugin>
-        <groupId>org.jacoco</groupId>
-        <artifactId>jacoco-maven-plugin</artifactId>
-        <version>0.8.14</version>
-        <executions>
-          <execution>
-            <id>coverage-agent</id>
-            <goals><goal>prepare-agent</goal></goals>
-            <configuration>
-              <propertyName>jacoco.agent</propertyName>
-              <includes>dev.grapevine.*</includes>
-            </configuration>
-          </execution>
-          <execution>
-            <id>coverage-report</id>
-            <goals><goal>report</goal></goals>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <version>${surefire.version}</version>
         <dependencies>
@@ -630,9 +596,15 @@
         </dependencies>
         <configuration>
           <skipTests>${grapevine.tests.skip}</skipTests>
+          <failIfNoTests>true</failIfNoTests>
+          <statelessTestsetInfoReporter>
+            <disable>${grapevine.brief}</disable>
+          </statelessTestsetInfoReporter>
           <trimStackTrace>false</trimStackTrace>
           <argLine>@{jacoco.agent} ${test.jvm}</argLine>
           <excludedGroups>${grapevine.excluded-tags}</excludedGroups>
+          <!-- Every engine inspects every class, and TestNG's is slow at that. -->
+          <includeJUnit5Engines>junit-jupiter</includeJUnit5Engines>
           <systemPropertyVariables>
             <grapevine.full>${grapevine.full}</grapevine.full>
             <grapevine.released.jars>${grapevine.released.jars}</grapevine.released.jars>
@@ -652,30 +624,51 @@
         </configuration>
         <executions>
           <execution>
-            <!-- Two JVMs, because many tests wait for child processes. -->
+            <!-- Unit tests and simulations. They keep the cores busy, and do not depend on the machine's speed. -->
             <id>default-test</id>
             <configuration>
               <forkCount>2</forkCount>
-              <excludes>
-                <exclude>**/*BlockHoundTest.java</exclude>
-                <exclude>**/*BareClasspathTest.java</exclude>
-                <exclude>**/*NoActuatorTest.java</exclude>
-                <exclude>**/*SpringCloudTest.java</exclude>
-                <exclude>**/*TracerTest.java</exclude>
-                <exclude>**/*NativeTlsTest.java</exclude>
-                <exclude>**/*TomcatTest.java</exclude>
-                <exclude>**/*OldVersionsTest.java</exclude>
-                <exclude>**/*UpgradeProcessTest.java</exclude>
-              </excludes>
+              <groups>(${grapevine.tier}) &amp; !real-time</groups>
+              <excludes>${grapevine.special-tests}</excludes>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- Tests with real sockets, threads or clocks. They mostly wait, so two JVMs run them. -->
+            <id>real-time</id>
+            <phase>${grapevine.real-time.phase}</phase>
+            <goals><goal>test</goal></goals>
+            <configuration>
+              <forkCount>2</forkCount>
+              <groups>(${grapevine.tier}) &amp; real-time</groups>
+              <excludes>${grapevine.special-tests}</excludes>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- One test at a time, because its child processes need both cores to meet their deadlines. -->
+            <id>processes</id>
+            <phase>${grapevine.ci.phase}</phase>
+            <goals><goal>test</goal></goals>
+            <configuration>
+              <includes>**/*ProcessTest.java</includes>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- The Reactive Streams TCK, which mostly waits for signals that must not come. -->
+            <id>tck</id>
+            <phase>${grapevine.ci.phase}</phase>
+            <goals><goal>test</goal></goals>
+            <configuration>
+              <forkCount>3</forkCount>
+              <includeJUnit5Engines>testng</includeJUnit5Engines>
+              <includes>**/*TckTest.java</includes>
             </configuration>
           </execution>
           <execution>
             <!-- Every test here runs with BlockHound on: a blocking call on an event loop is an error. -->
             <id>blockhound</id>
-            <phase>integration-test</phase>
+            <phase>${grapevine.ci.phase}</phase>
             <goals><goal>test</goal></goals>
             <configuration>
-              <skipTests>${grapevine.special-tests.skip}</skipTests>
               <argLine>${test.jvm} -XX:+AllowRedefinitionToAddDeleteMethods -XX:+EnableDynamicAgentLoading</argLine>
               <includes>**/*BlockHoundTest.java</includes>
               <additionalClasspathDependencies>
@@ -690,10 +683,9 @@
           <execution>
             <!-- With netty-tcnative on the class path, Netty uses BoringSSL instead of the JDK's TLS. -->
             <id>native-tls</id>
-            <phase>integration-test</phase>
+            <phase>${grapevine.ci.phase}</phase>
             <goals><goal>test</goal></goals>
             <configuration>
-              <skipTests>${grapevine.special-tests.skip}</skipTests>
               <argLine>${test.jvm}</argLine>
               <includes>**/*NativeTlsTest.java</includes>
               <additionalClasspathDependencies>
@@ -708,10 +700,9 @@
           <execution>
             <!-- With Spring MVC and Tomcat, every other test would start a servlet application. -->
             <id>tomcat</id>
-            <phase>integration-test</phase>
+            <phase>${grapevine.ci.phase}</phase>
             <goals><goal>test</goal></goals>
             <configuration>
-              <skipTests>${grapevine.special-tests.skip}</skipTests>
               <includes>**/*TomcatTest.java</includes>
               <additionalClasspathDependencies>
                 <additionalClasspathDependency>
@@ -730,10 +721,9 @@
           <execution>
             <!-- Without the optional jars, which a filtered class loader would only imitate. -->
             <id>bare-classpath</id>
-            <phase>integration-test</phase>
+            <phase>${grapevine.ci.phase}</phase>
             <goals><goal>test</goal></goals>
             <configuration>
-              <skipTests>${grapevine.special-tests.skip}</skipTests>
               <argLine>${test.jvm}</argLine>
               <includes>**/*BareClasspathTest.java</includes>
               <classpathDependencyExcludes>
@@ -752,10 +742,9 @@
           <execution>
             <!-- Spring Cloud auto-configures every application that has it on the class path. -->
             <id>spring-cloud</id>
-            <phase>integration-test</phase>
+            <phase>${grapevine.ci.phase}</phase>
             <goals><goal>test</goal></goals>
             <configuration>
-              <skipTests>${grapevine.special-tests.skip}</skipTests>
               <includes>**/*SpringCloudTest.java</includes>
               <classpathDependencyExcludes>
                 <classpathDependencyExclude>org.jetbrains.kotlin*:*</classpathDependencyExclude>
@@ -769,10 +758,9 @@
           <execution>
             <!-- A tracer auto-configures every application that has it on the class path. -->
             <id>tracing</id>
-            <phase>integration-test</phase>
+            <phase>${grapevine.ci.phase}</phase>
             <goals><goal>test</goal></goals>
             <configuration>
-              <skipTests>${grapevine.special-tests.skip}</skipTests>
               <includes>**/*TracerTest.java</includes>
               <classpathDependencyExcludes>
                 <classpathDependencyExclude>org.jetbrains.kotlin*:*</classpathDependencyExclude>
@@ -784,10 +772,9 @@
           <execution>
             <!-- Spring Boot 3.5 and Netty 4.1 replace the supported versions, to test the failure that users get with them. -->
             <id>old-versions</id>
-            <phase>integration-test</phase>
+            <phase>${grapevine.ci.phase}</phase>
             <goals><goal>test</goal></goals>
             <configuration>
-              <skipTests>${grapevine.special-tests.skip}</skipTests>
               <argLine>${test.jvm}</argLine>
               <includes>**/*OldVersionsTest.java</includes>
               <classpathDependencyExcludes>
@@ -811,25 +798,14 @@
             </configuration>
           </execution>
           <execution>
-            <!-- These start members of the latest release, which the short run builds after the unit tests. -->
-            <id>upgrade</id>
-            <phase>integration-test</phase>
-            <goals><goal>test</goal></goals>
-            <configuration>
-              <skipTests>${grapevine.special-tests.skip}</skipTests>
-              <includes>**/*UpgradeProcessTest.java</includes>
-            </configuration>
-          </execution>
-          <execution>
-            <!-- Vert.x's own suites, with Grapevine as their cluster manager. They mostly wait, so two JVMs run them. -->
+            <!-- Vert.x's own suites, with Grapevine as their cluster manager. They mostly wait, so three JVMs run them. -->
             <id>vertx-suites</id>
-            <phase>integration-test</phase>
+            <phase>${grapevine.ci.phase}</phase>
             <goals><goal>test</goal></goals>
             <configuration>
-              <skipTests>${grapevine.vertx-suites.skip}</skipTests>
               <argLine>${test.jvm}</argLine>
-              <forkCount>2</forkCount>
-              <failIfNoTests>true</failIfNoTests>
+              <forkCount>3</forkCount>
+              <includeJUnit5Engines>junit-vintage</includeJUnit5Engines>
               <includes>**/*VertxSuite.java</includes>
               <classpathDependencyExcludes>
                 <classpathDependencyExclude>org.springframework*:*</classpathDependencyExclude>
@@ -846,10 +822,9 @@
           <execution>
             <!-- Spring Boot without its optional modules. -->
             <id>no-actuator</id>
-            <phase>integration-test</phase>
+            <phase>${grapevine.ci.phase}</phase>
             <goals><goal>test</goal></goals>
             <configuration>
-              <skipTests>${grapevine.special-tests.skip}</skipTests>
               <argLine>${test.jvm}</argLine>
               <includes>**/*NoActuatorTest.java</includes>
               <classpathDependencyExcludes>
@@ -891,16 +866,6 @@
         </configuration>
       </plugin>
       <plugin>
-        <artifactId>maven-source-plugin</artifactId>
-        <version>3.3.1</version>
-        <executions>
-          <execution>
-            <id>sources</id>
-            <goals><goal>jar-no-fork</goal></goals>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
         <artifactId>maven-antrun-plugin</artifactId>
         <version>3.1.0</version>
         <executions>
@@ -911,7 +876,8 @@
             <goals><goal>run</goal></goals>
             <configuration>
               <target xmlns:unless="ant:unless">
-                <exec executable="${project.basedir}/.ci/released" osfamily="unix" failonerror="true">
+                <exec executable="bash" osfamily="unix" failonerror="true">
+                  <arg value="${project.basedir}/.ci/released"/>
                   <arg value="${grapevine.released}"/>
                   <arg value="${grapevine.released.jars}"/>
                   <arg value="${maven.home}/bin/mvn"/>
@@ -997,12 +963,12 @@
             <onlyModified>true</onlyModified>
             <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
             <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
-            <postAnalysisScript>${project.basedir}/src/japicmp/false-positives.groovy</postAnalysisScript>
           </parameter>
         </configuration>
         <executions>
           <execution>
             <id>released-api</id>
+            <phase>${grapevine.ci.phase}</phase>
             <goals><goal>cmp</goal></goals>
             <configuration>
               <oldVersion>
@@ -1039,13 +1005,6 @@
           <detectJavaApiLink>false</detectJavaApiLink>
           <notimestamp>true</notimestamp>
         </configuration>
-        <executions>
-          <execution>
-            <id>javadoc</id>
-            <phase>${javadoc.phase}</phase>
-            <goals><goal>jar</goal></goals>
-          </execution>
-        </executions>
       </plugin>
       <plugin>
         <artifactId>maven-invoker-plugin</artifactId>
@@ -1054,11 +1013,12 @@
           <execution>
             <!-- Builds and runs an application that has no BOM. -->
             <id>plain-consumer</id>
+            <phase>${grapevine.ci.phase}</phase>
             <goals><goal>run</goal></goals>
             <configuration>
               <projectsDirectory>${project.basedir}/src/it</projectsDirectory>
               <pomIncludes>pom.xml</pomIncludes>
-              <skipInvocation>${grapevine.special-tests.skip}</skipInvocation>
+              <skipInvocation>${grapevine.tests.skip}</skipInvocation>
               <logDirectory>${project.build.directory}/invoker</logDirectory>
               <goals>
                 <goal>--quiet</goal>
@@ -1089,7 +1049,8 @@
                 <quick>true</quick>
                 <maven.test.skip>true</maven.test.skip>
                 <spring-boot.run.main-class>${sample.main}</spring-boot.run.main-class>
-                <spring-boot.run.arguments>${sample.arguments}</spring-boot.run.arguments>
+                <!-- The sample inherits its input from this build, and so notices when Maven ends, even by a kill. -->
+                <spring-boot.run.arguments>--exit-with-parent ${sample.arguments}</spring-boot.run.arguments>
                 <spring-boot.run.jvmArguments>${sample.jvm}</spring-boot.run.jvmArguments>
               </properties>
               <logDirectory>${project.build.directory}/sample</logDirectory>
@@ -1120,20 +1081,181 @@
 
   <profiles>
     <profile>
-      <!-- mvn verify -Pfull: every test, with all seeds. -->
-      <id>full</id>
+      <!-- mvn -Pci verify: the tests that mvn verify leaves out, with few seeds, and the compatibility checks. -->
+      <id>ci</id>
       <properties>
-        <grapevine.excluded-tags/>
-        <grapevine.full>true</grapevine.full>
-        <grapevine.released.phase>process-test-classes</grapevine.released.phase>
-        <grapevine.vertx-suites.skip>${grapevine.special-tests.skip}</grapevine.vertx-suites.skip>
-        <javadoc.phase>verify</javadoc.phase>
+        <grapevine.tier>ci</grapevine.tier>
+        <grapevine.ci.phase>integration-test</grapevine.ci.phase>
+        <grapevine.released.phase>pre-integration-test</grapevine.released.phase>
+        <grapevine.brief>false</grapevine.brief>
       </properties>
     </profile>
     <profile>
-      <!-- Error Prone on the tests. .ci/lint-tests uses it, and decides which warnings fail the build. -->
-      <id>lint-tests</id>
+      <!-- mvn -Pfull verify: every test, with all seeds. -->
+      <id>full</id>
       <properties>
+        <grapevine.tier>any() | none()</grapevine.tier>
+        <grapevine.excluded-tags/>
+        <grapevine.full>true</grapevine.full>
+        <grapevine.ci.phase>integration-test</grapevine.ci.phase>
+        <grapevine.released.phase>pre-integration-test</grapevine.released.phase>
+        <grapevine.brief>false</grapevine.brief>
+      </properties>
+    </profile>
+    <profile>
+      <!-- mvn test -Dsimulations='Lease*:5000': the matching tests in virtual time, with that many seeds or else all. -->
+      <id>simulations</id>
+      <activation>
+        <property>
+          <name>simulations</name>
+        </property>
+      </activation>
+      <properties>
+        <grapevine.tier>any() | none()</grapevine.tier>
+        <grapevine.excluded-tags/>
+        <grapevine.full>true</grapevine.full>
+        <grapevine.real-time.phase>none</grapevine.real-time.phase>
+        <grapevine.brief>false</grapevine.brief>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>build-helper-maven-plugin</artifactId>
+            <version>3.6.1</version>
+            <executions>
+              <execution>
+                <!-- Surefire gets the patterns, and TestScale reads the number. -->
+                <id>select-simulations</id>
+                <goals><goal>regex-property</goal></goals>
+                <configuration>
+                  <name>surefire.includes</name>
+                  <value>${simulations}</value>
+                  <regex>^([^:]+)(:[1-9]\d*)?$</regex>
+                  <replacement>$1</replacement>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <id>newest-spring</id>
+      <properties>
+        <spring-boot.version>4.2.0</spring-boot.version>
+        <spring-cloud-bus.version>5.1.0</spring-cloud-bus.version>
+      </properties>
+    </profile>
+    <profile>
+      <!-- mvn -Pcoverage verify. The agent slows simulations by a third. -->
+      <id>coverage</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <version>0.8.14</version>
+            <executions>
+              <execution>
+                <id>coverage-agent</id>
+                <goals><goal>prepare-agent</goal></goals>
+                <configuration>
+                  <propertyName>jacoco.agent</propertyName>
+                  <includes>dev.grapevine.*</includes>
+                </configuration>
+              </execution>
+              <execution>
+                <id>coverage-report</id>
+                <goals><goal>report</goal></goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- mvn -Prelease verify: the jar, its sources and its Javadoc. With deploy, it uploads them to Maven Central. -->
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>publishable</id>
+                <phase>deploy</phase>
+                <goals><goal>enforce</goal></goals>
+                <configuration>
+                  <rules>
+                    <requireReleaseVersion/>
+                    <requireProperty><property>project.url</property></requireProperty>
+                    <requireProperty><property>project.scm.url</property></requireProperty>
+                    <requireEnvironmentVariable><variableName>MAVEN_GPG_KEY</variableName></requireEnvironmentVariable>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-source-plugin</artifactId>
+            <version>3.3.1</version>
+            <executions>
+              <execution>
+                <id>sources</id>
+                <goals><goal>jar-no-fork</goal></goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>javadoc</id>
+                <goals><goal>jar</goal></goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-gpg-plugin</artifactId>
+            <version>3.2.8</version>
+            <executions>
+              <execution>
+                <id>sign</id>
+                <goals><goal>sign</goal></goals>
+                <configuration>
+                  <!-- Reads the key from the environment, and needs no GnuPG. -->
+                  <signer>bc</signer>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.sonatype.central</groupId>
+            <artifactId>central-publishing-maven-plugin</artifactId>
+            <version>0.12.0</version>
+            <extensions>true</extensions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <id>signing-key</id>
+      <activation>
+        <property>
+          <name>env.MAVEN_GPG_KEY</name>
+        </property>
+      </activation>
+      <properties>
+        <gpg.skip>false</gpg.skip>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Error Prone and NullAway. .ci/lint uses it, and decides which warnings in tests fail the build. -->
+      <id>lint</id>
+      <properties>
+        <errorprone.disabled>-Xep:MissingSummary:OFF -Xep:InvalidBlockTag:OFF -Xep:EqualsGetClass:OFF -Xep:StringSplitter:OFF -Xep:AnnotateFormatMethod:OFF -Xep:InlineMeSuggester:OFF -Xep:UnnecessaryParentheses:OFF -Xep:EmptyBlockTag:OFF -Xep:EscapedEntity:OFF</errorprone.disabled>
+        <errorprone.main>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=dev.grapevine -XepOpt:NullAway:CheckOptionalEmptiness=true ${errorprone.disabled}</errorprone.main>
         <errorprone.tests>-Xplugin:ErrorProne -Xep:NullAway:OFF ${errorprone.disabled} -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:MissingOverride:ERROR</errorprone.tests>
       </properties>
     </profile>
@@ -1384,12 +1506,31 @@
         </property>
       </activation>
       <properties>
-        <grapevine.special-tests.skip>true</grapevine.special-tests.skip>
+        <grapevine.real-time.phase>none</grapevine.real-time.phase>
+        <grapevine.ci.phase>none</grapevine.ci.phase>
         <!-- A named test runs as it does with -Pfull. -->
         <grapevine.excluded-tags/>
         <grapevine.full>true</grapevine.full>
         <grapevine.released.phase>process-test-classes</grapevine.released.phase>
+        <grapevine.brief>false</grapevine.brief>
       </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-test</id>
+                <configuration>
+                  <forkCount>1</forkCount>
+                  <groups>any() | none()</groups>
+                  <includeJUnit5Engines>junit-jupiter,testng</includeJUnit5Engines>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- -Dquick: only the jar, as the samples need it. -->
@@ -1400,17 +1541,13 @@
         </property>
       </activation>
       <properties>
-        <!-- Maven does not recompile when only compiler arguments change, so later builds would accept unchecked classes. -->
+        <!-- Its own directory, so that other builds do not replace the classes of a running sample. -->
         <grapevine.build>target-quick</grapevine.build>
-        <errorprone.main/>
         <maven.test.skip>true</maven.test.skip>
-        <grapevine.special-tests.skip>true</grapevine.special-tests.skip>
         <forbiddenapis.skip>true</forbiddenapis.skip>
-        <maven.javadoc.skip>true</maven.javadoc.skip>
-        <maven.source.skip>true</maven.source.skip>
-        <spotless.check.skip>true</spotless.check.skip>
-        <maven.antrun.skip>true</maven.antrun.skip>
-        <japicmp.skip>true</japicmp.skip>
+        <grapevine.real-time.phase>none</grapevine.real-time.phase>
+        <grapevine.ci.phase>none</grapevine.ci.phase>
+        <grapevine.released.phase>none</grapevine.released.phase>
       </properties>
     </profile>
   </profiles>

@@ -12,18 +12,20 @@
 
   <groupId>dev.grapevine.samples</groupId>
   <artifactId>live</artifactId>
-  <version>0.4.0-SNAPSHOT</version>
+  <version>0.5.0-SNAPSHOT</version>
   <name>Grapevine live</name>
 
   <properties>
     <java.version>17</java.version>
+    <!-- The longest tests run only with -Pfull. -->
+    <excludedGroups>full</excludedGroups>
   </properties>
 
   <dependencies>
     <dependency>
       <groupId>dev.grapevine</groupId>
       <artifactId>grapevine</artifactId>
-      <version>0.4.0-SNAPSHOT</version>
+      <version>0.5.0-SNAPSHOT</version>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
@@ -58,4 +60,13 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>full</id>
+      <properties>
+        <excludedGroups/>
+      </properties>
+    </profile>
+  </profiles>
 </project>

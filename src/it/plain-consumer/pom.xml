@@ -5,7 +5,7 @@
   <!-- An application without any BOM: what it gets is what our own pom says. -->
   <groupId>dev.grapevine.it</groupId>
   <artifactId>plain-consumer</artifactId>
-  <version>0.4.0-SNAPSHOT</version>
+  <version>0.5.0-SNAPSHOT</version>
 
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
@@ -17,7 +17,7 @@
     <dependency>
       <groupId>dev.grapevine</groupId>
       <artifactId>grapevine</artifactId>
-      <version>0.4.0-SNAPSHOT</version>
+      <version>0.5.0-SNAPSHOT</version>
     </dependency>
   </dependencies>
 
@@ -62,6 +62,24 @@
                 <argument>-classpath</argument>
                 <classpath/>
                 <argument>consumer.PlainConsumer</argument>
+              </arguments>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- With every jar on the module path, so that nothing is found unless module-info.java leads to it. -->
+            <id>run-as-module</id>
+            <phase>package</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <executable>${java.home}/bin/java</executable>
+              <arguments>
+                <argument>-Xmx256m</argument>
+                <argument>--module-path</argument>
+                <modulepath/>
+                <argument>--module</argument>
+                <argument>consumer/consumer.PlainConsumer</argument>
               </arguments>
             </configuration>
           </execution>

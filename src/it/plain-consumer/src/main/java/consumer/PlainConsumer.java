@@ -80,7 +80,8 @@ public final class PlainConsumer {
 
     private static String nettyVersion() {
         TreeMap<String, TreeSet<String>> jarsByVersion = new TreeMap<>();
-        for (String entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
+        String path = System.getProperty("jdk.module.path", System.getProperty("java.class.path"));
+        for (String entry : path.split(File.pathSeparator)) {
             Matcher jar = JAR.matcher(new File(entry).getName());
             if (jar.matches()) {
                 jarsByVersion
