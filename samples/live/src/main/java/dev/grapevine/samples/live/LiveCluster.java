@@ -52,7 +52,9 @@ public final class LiveCluster {
         ExampleFlags examples = new ExampleFlags(DATA);
         LiveCluster cluster = new LiveCluster();
         Runtime.getRuntime().addShutdownHook(new Thread(cluster::stop, "stop"));
-        ParentProcessWatcher.startIfRequested(args);
+        if (List.of(args).contains("--exit-with-parent")) {
+            ParentProcessWatcher.start();
+        }
         for (int index = 0; index < SIZE; index++) {
             cluster.start(index);
         }

@@ -1,17 +1,13 @@
 package dev.grapevine.samples.live;
 
 import java.io.IOException;
-import java.util.List;
 
 /** Exits this process when its parent terminates for any reason, detected by the end of standard input. */
 final class ParentProcessWatcher implements Runnable {
 
     private ParentProcessWatcher() {}
 
-    static void startIfRequested(String[] args) {
-        if (!List.of(args).contains("--exit-with-parent")) {
-            return;
-        }
+    static void start() {
         Thread thread = new Thread(new ParentProcessWatcher(), "parent-watch");
         thread.setDaemon(true);
         thread.start();
