@@ -68,7 +68,9 @@
     <gpg.skip>true</gpg.skip>
     <javadoc.doclint>all</javadoc.doclint>
     <!-- Without C2, which occupies a second core and does not pay off in short tests. -->
-    <test.jvm>-Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MarkSweepDeadRatio=0 --enable-native-access=ALL-UNNAMED</test.jvm>
+    <test.jvm.light>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MarkSweepDeadRatio=0</test.jvm.light>
+    <test.jvm.tier>${test.jvm.light}</test.jvm.tier>
+    <test.jvm>-Xmx1g ${test.jvm.light} --enable-native-access=ALL-UNNAMED</test.jvm>
 
     <!-- The oldest supported version, which also manages Reactor, Netty, RSocket, Jackson and Micrometer. See also the profile newest-spring. -->
     <spring-boot.version>4.0.10</spring-boot.version>
@@ -658,7 +660,7 @@
             <phase>${grapevine.ci.phase}</phase>
             <goals><goal>test</goal></goals>
             <configuration>
-              <forkCount>3</forkCount>
+              <forkCount>4</forkCount>
               <includeJUnit5Engines>testng</includeJUnit5Engines>
               <includes>**/*TckTest.java</includes>
             </configuration>
@@ -798,13 +800,13 @@
             </configuration>
           </execution>
           <execution>
-            <!-- Vert.x's own suites, with Grapevine as their cluster manager. They mostly wait, so three JVMs run them. -->
+            <!-- Vert.x's own suites, with Grapevine as their cluster manager. They mostly wait, so four JVMs run them. -->
             <id>vertx-suites</id>
             <phase>${grapevine.ci.phase}</phase>
             <goals><goal>test</goal></goals>
             <configuration>
               <argLine>${test.jvm}</argLine>
-              <forkCount>3</forkCount>
+              <forkCount>4</forkCount>
               <includeJUnit5Engines>junit-vintage</includeJUnit5Engines>
               <includes>**/*VertxSuite.java</includes>
               <classpathDependencyExcludes>
@@ -1094,6 +1096,8 @@
       <!-- mvn -Pfull verify: every test, with all seeds. -->
       <id>full</id>
       <properties>
+        <!-- From JDK 24 on with C2 and G1, as in production, so that the two JDKs test both ways. -->
+        <test.jvm.tier/>
         <grapevine.tier>any() | none()</grapevine.tier>
         <grapevine.excluded-tags/>
         <grapevine.full>true</grapevine.full>
@@ -1493,8 +1497,7 @@
         <jdk>[24,)</jdk>
       </activation>
       <properties>
-        <!-- With C2 and G1, as in production, so that .ci/run tests both ways. -->
-        <test.jvm>-Xmx1g --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm>
+        <test.jvm>-Xmx1g ${test.jvm.tier} --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm>
       </properties>
     </profile>
     <profile>

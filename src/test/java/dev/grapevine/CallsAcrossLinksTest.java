@@ -28,6 +28,7 @@ class CallsAcrossLinksTest extends SecureNodes {
     private volatile boolean resting;
 
     @Test
+    @Tag("full")
     void callsInFlightSurviveTheRenewalOfACertificate() {
         AtomicReference<TlsMaterial> own = new AtomicReference<>(signedBy(ROOT));
         Grapevine first = start(Certificates.tls(Certificates.signed(ROOT, "all"), ROOT));

@@ -140,6 +140,7 @@ class LinkRenewalTest extends SecureNodes {
     }
 
     @Test
+    @Tag("full")
     void aLinkWithoutTlsIsSecuredAsSoonAsThePeerIsTrusted() {
         AtomicReference<TlsMaterial> own =
                 new AtomicReference<>(material(Certificates.signed(Certificates.authority("other"), "all"), ROOT));

@@ -1,16 +1,14 @@
 package dev.grapevine;
 
 import static dev.grapevine.Await.PATIENCE;
-import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.grapevine.codec.Codecs;
 import dev.grapevine.replicated.Replicas;
 import dev.grapevine.replicated.ReplicatedMap;
 import dev.grapevine.test.LoopbackCluster;
 import dev.grapevine.topic.SubscriberOptions;
+import dev.grapevine.topic.Topic;
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -28,11 +26,16 @@ class LoopbackCoordinationTest {
     /** Small, so that a short burst exceeds it. */
     private static final int BACKLOG_BYTES = 4 << 20;
 
+    /** Longer than a publisher waits for a subscriber without backpressure. */
+    private static final Duration STALL = Duration.ofSeconds(3);
+
     private final String name = LoopbackCluster.newName();
-    private final Supplier<GrapevineBuilder> builders =
-            () -> Grapevine.builder(name).bind("127.0.0.1:0").expectedMembers(3).backlogBytes(BACKLOG_BYTES);
-    private final Grapevine first = builders.get().build();
-    private final LoopbackCluster cluster = LoopbackCluster.around(first, builders);
+    private final Grapevine first = builder().build();
+    private final LoopbackCluster cluster = LoopbackCluster.around(first, this::builder);
+
+    private GrapevineBuilder builder() {
+        return Grapevine.builder(name).bind("127.0.0.1:0").expectedMembers(3).backlogBytes(BACKLOG_BYTES);
+    }
 
     @BeforeEach
     void start() {
@@ -62,22 +65,22 @@ class LoopbackCoordinationTest {
     }
 
     @Test
-    void aSlowSubscriberWithBackpressureReceivesABurstOfFiveTimesItsBacklog() {
+    void aPublisherWaitsForASubscriberWithBackpressureAndNothingIsLost() {
         String payload = "x".repeat(32 << 10);
-        int count = 5 * BACKLOG_BYTES / payload.length();
-        CompletableFuture<Long> received = cluster.node(1)
-                .topic("orders", Codecs.utf8())
-                .with(SubscriberOptions.defaults().withBackpressure(PATIENCE))
-                .messages()
-                .delayElements(Duration.ofMillis(2))
-                .takeUntil(message -> message.sequence() == count)
-                .count()
-                .toFuture();
-
-        first.topic("orders", Codecs.utf8())
+        int count = 2 * BACKLOG_BYTES / payload.length();
+        Mono<Void> burst = first.topic("orders", Codecs.utf8())
                 .publishAll(Flux.range(0, count).map(index -> payload))
-                .block(PATIENCE);
+                .cache();
+        Topic<String> orders = cluster.node(1)
+                .topic("orders", Codecs.utf8())
+                .with(SubscriberOptions.defaults().withBackpressure(PATIENCE));
 
-        assertThat(received).succeedsWithin(PATIENCE).isEqualTo((long) count);
+        StepVerifier.create(orders.messages(), 1)
+                .then(() -> StepVerifier.create(burst).verifyTimeout(STALL))
+                .thenRequest(count - 1L)
+                .expectNextCount(count)
+                .then(() -> burst.block(PATIENCE))
+                .thenCancel()
+                .verify(PATIENCE);
     }
 }

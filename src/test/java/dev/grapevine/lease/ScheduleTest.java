@@ -211,6 +211,7 @@ class ScheduleTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("full")
     void aChangedScheduleStartsWithItsFirstTimeAfterTheDeploy(boolean isDownAtThatTime) {
         Schedule hourly = Schedule.fixedRate(ofHours(1));
         schedule = hourly;

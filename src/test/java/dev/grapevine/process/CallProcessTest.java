@@ -21,6 +21,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -55,6 +56,7 @@ class CallProcessTest {
     }
 
     @Test
+    @Tag("full")
     void aRollingRestartUnderLoadFailsNoRequestAndRepeatsNoJob() throws Exception {
         startUnderLoad();
         for (int place = 0; place < SERVERS; place++) {

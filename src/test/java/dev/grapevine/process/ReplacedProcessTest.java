@@ -7,10 +7,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Processes replaced one after the other as Kubernetes does it: the next old one is ended by {@code SIGTERM} as soon as the new
@@ -33,8 +34,12 @@ class ReplacedProcessTest {
         cluster.close();
     }
 
+    static IntStream sizes() {
+        return IntStream.rangeClosed(2, TestScale.size(2, 3));
+    }
+
     @ParameterizedTest
-    @ValueSource(ints = {2, 3})
+    @MethodSource("sizes")
     void nothingIsLostWhileAllAreReplaced(int members) throws Exception {
         List<String> addresses = ProcessCluster.freeAddresses(members + ROUNDS * members);
         for (int i = 0; i < members; i++) {

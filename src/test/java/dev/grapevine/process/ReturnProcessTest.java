@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -25,6 +26,7 @@ class ReturnProcessTest {
     }
 
     @Test
+    @Tag("full")
     void ofTwoProcessesWithOneIdTheOneThatStartedLaterStaysAndTheOtherIsToldThatItsPlaceIsTaken() throws Exception {
         List<String> addresses = ProcessCluster.freeAddresses(5);
         for (int i = 0; i < 3; i++) {

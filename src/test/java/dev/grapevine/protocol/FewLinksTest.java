@@ -176,6 +176,7 @@ class FewLinksTest {
     }
 
     @Test
+    @Tag("full")
     void aSplitThatEndsWhileItIsFoundOutRemovesNobodyFromTheViewOfTheOwnSide() {
         for (long seed = 1; seed <= TestScale.seeds(3); seed++) {
             CoreNetwork network = converged(seed, 120);

@@ -42,7 +42,7 @@ class WriteSpreadTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("full")
     void whatEpidemicsMissAndTheNetworkLosesIsFoundByAntiEntropy() {
         WriteRace race = new WriteRace(MEMBERS, by("push"), true, 0.3, 1);
         for (int i = 0; i < 3; i++) {

@@ -49,6 +49,7 @@ class BroadcastTreeTest {
     }
 
     @Test
+    @Tag("full")
     void severalHotPublishersDoNotBreakEachOthersTrees() {
         TreeCosts.Cost cost = steady(simulation(1, Distances.MIXED), 5, 100);
         assertThat(cost.delivered()).isEqualTo(1);
@@ -82,6 +83,7 @@ class BroadcastTreeTest {
     }
 
     @Test
+    @Tag("full")
     void membersThatComeAndGoMakeNobodyMissAMessage() {
         for (long seed = 1; seed <= TestScale.seeds(2); seed++) {
             TreeSimulation simulation = simulation(seed, Distances.MIXED);

@@ -285,6 +285,7 @@ class LivePageTest {
 
     @Test
     @Order(11)
+    @Tag("full")
     void theFlagsSurviveTheDeathOfAllInstances() throws Exception {
         for (int index = 0; index < Cluster.SIZE; index++) {
             cluster.kill(index);

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
@@ -152,6 +153,7 @@ class StreamFailoverTest {
     /** Nobody can tell whether the instance had just published its first number. */
     @Test
     @Order(3)
+    @Tag("full")
     void aKillLosesNothingAndResetsEachTopicOnce() throws InterruptedException {
         failOver("second", "third", Process::destroyForcibly);
 
