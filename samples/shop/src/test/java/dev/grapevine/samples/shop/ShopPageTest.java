@@ -15,10 +15,10 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -87,21 +87,22 @@ class ShopPageTest {
         return options;
     }
 
-    /** All at once, so that no two are the same. */
-    private static List<Ports> freePorts() throws IOException {
-        List<ServerSocket> sockets = new ArrayList<>();
-        for (int i = 0; i < 2 * ALL.size(); i++) {
-            sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
+    /** Below the ephemeral range, from which the browser takes ports while the instances start. */
+    private static List<Ports> freePorts() {
+        return IntStream.range(10_000, 15_000)
+                .mapToObj(pair -> new Ports(2 * pair, 2 * pair + 1))
+                .filter(ports -> isFree(ports.web()) && isFree(ports.gossip()))
+                .limit(ALL.size())
+                .toList();
+    }
+
+    private static boolean isFree(int port) {
+        try {
+            new ServerSocket(port, 1, InetAddress.getLoopbackAddress()).close();
+            return true;
+        } catch (IOException inUse) {
+            return false;
         }
-        List<Ports> ports = new ArrayList<>();
-        for (int i = 0; i < sockets.size(); i += 2) {
-            ports.add(
-                    new Ports(sockets.get(i).getLocalPort(), sockets.get(i + 1).getLocalPort()));
-        }
-        for (ServerSocket socket : sockets) {
-            socket.close();
-        }
-        return ports;
     }
 
     @AfterAll
