@@ -26,19 +26,23 @@ final class Cluster implements AutoCloseable {
     Cluster(Path data) throws IOException, InterruptedException {
         this.data = data;
         DemoTls.prepare();
-        List<ServerSocket> sockets = new ArrayList<>();
-        for (int i = 0; i < 2 * SIZE; i++) {
-            sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
-        }
-        for (int i = 0; i < SIZE; i++) {
-            ports.add(new Ports(
-                    sockets.get(2 * i).getLocalPort(), sockets.get(2 * i + 1).getLocalPort()));
-        }
-        for (ServerSocket socket : sockets) {
-            socket.close();
+        // Below the ephemeral range, from which the browser takes ports while an instance starts or is down.
+        for (int port = 20_000; ports.size() < SIZE; port += 2) {
+            if (isFree(port) && isFree(port + 1)) {
+                ports.add(new Ports(port, port + 1));
+            }
         }
         for (int i = 0; i < SIZE; i++) {
             start(i);
+        }
+    }
+
+    private static boolean isFree(int port) {
+        try {
+            new ServerSocket(port, 1, InetAddress.getLoopbackAddress()).close();
+            return true;
+        } catch (IOException inUse) {
+            return false;
         }
     }
 
