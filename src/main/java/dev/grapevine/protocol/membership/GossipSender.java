@@ -157,8 +157,8 @@ final class GossipSender {
         }
     }
 
-    /** Notifies the peers that have left of a new member, which will not dial them but needs what they still send. */
-    void introduce(MemberRumor.Alive claim, Step step) {
+    /** Sends an admission or a death to the peers that have left, which take no part in gossip rounds. */
+    void notifyDeparting(MemberRumor claim, Step step) {
         for (Origin peer : departing) {
             if (!peer.id().equals(claim.subject().id())) { // it would reject a rumor about its own successor
                 send(peer, new MembershipFrame.Gossip(List.of(claim)), step);

@@ -86,13 +86,6 @@ final class Prober {
         nextPeriod = now + random.nextLong(settings.probeInterval().toNanos());
     }
 
-    void stop() {
-        started = false;
-        inFlight.clear();
-        sequenceOf.clear();
-        soon.clear();
-    }
-
     void watchNeighbours(boolean only) {
         onlyNeighbours = only;
     }

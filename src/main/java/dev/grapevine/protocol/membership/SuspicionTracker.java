@@ -115,7 +115,9 @@ final class SuspicionTracker {
         } else if (mayConfirm(suspicion)) {
             prober.probeSoon(record.origin, step.now());
         }
-        if (own && claim.evidence() == Evidence.REFUSED) {
+        if (own && !table.isPresent(self)) {
+            sender.sendAccusation(record.origin, step); // the others would reject an accuser that has left
+        } else if (own && claim.evidence() == Evidence.REFUSED) {
             sender.spreadUrgently(claim);
         } else if (own ? record.verdict() == null : isNews(suspicion)) {
             sender.spread(claim);
@@ -244,15 +246,15 @@ final class SuspicionTracker {
 
     private void judge(MemberRecord record, Step step) {
         Suspicion suspicion = record.suspicion;
-        if (suspicion == null || !table.isPresent(self)) {
-            return; // a node that has left declares no member dead
+        if (suspicion == null) {
+            return;
         }
         MemberRumor.Dead verdict = record.verdict();
         if (verdict != null && !isDirectlyReachable(record) && suspicion.mayEnd(step.now())) {
             believe(record, verdict, step);
             return;
         }
-        int heard = isIsolated() ? 2 : table.presentCount(); // an isolated node cannot receive confirmations
+        int heard = isIsolated() ? 2 : otherMembers() + 1; // an isolated node cannot receive confirmations
         boolean over = suspicion.isOver(step.now(), heard, settings);
         boolean silent = over && isAgreed(suspicion) && !isDirectlyReachable(record);
         if (silent || isRefused(suspicion, record, step.now())) {
@@ -302,8 +304,11 @@ final class SuspicionTracker {
     }
 
     private boolean noMemberCanConfirm() {
-        int others = table.presentCount() - table.suspectCount() - 1;
-        return others <= 0;
+        return otherMembers() <= table.suspectCount();
+    }
+
+    private int otherMembers() {
+        return table.presentCount() - (table.isPresent(self) ? 1 : 0);
     }
 
     /** Returns whether the link to the member is open and no local probe has failed. This outweighs any rumor. */

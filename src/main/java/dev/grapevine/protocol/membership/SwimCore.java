@@ -130,7 +130,7 @@ public final class SwimCore {
 
     /**
      * Announces a graceful leave. Emits {@link Effect.LeaveConfirmed} when all linked peers have acknowledged it, or
-     * after {@link MembershipSettings#leaveTimeout}. The node keeps answering pings but stops probing. Before the join,
+     * after {@link MembershipSettings#leaveTimeout}. The node keeps detecting failures. Before the join,
      * the leave is confirmed immediately. Further calls have no effect.
      *
      * @param now the current time
@@ -146,7 +146,6 @@ public final class SwimCore {
         }
         Step step = Step.at(now, out);
         MemberRumor.Left left = self.leave(step);
-        prober.stop();
         leaving = new LeaveAnnouncer(left, settings, sender, step);
     }
 
@@ -202,12 +201,11 @@ public final class SwimCore {
         relays.tick(step);
         if (leaving != null) {
             leaving.tick(step);
-        } else {
-            if (!pauseDetector.isDeaf()) {
-                suspicions.tick(step);
-            }
-            sync.tick(step);
         }
+        if (!pauseDetector.isDeaf()) {
+            suspicions.tick(step);
+        }
+        sync.tick(step);
         view.expireTombstones(step);
         metadata.tick(step);
         sender.tick(step);
@@ -302,9 +300,8 @@ public final class SwimCore {
         relays.linkUp(origin, step);
         if (leaving != null) {
             leaving.linkUp(origin, step);
-        } else {
-            sync.linkUp(origin, dialled, step);
         }
+        sync.linkUp(origin, dialled, step);
         sender.flush(step);
     }
 
@@ -324,7 +321,6 @@ public final class SwimCore {
         prober.linkDown(peer);
         if (leaving != null) {
             leaving.linkDown(peer, step);
-            return;
         }
         MemberRecord record = table.get(peer);
         if (record != null && record.isPresent()) {
@@ -351,7 +347,7 @@ public final class SwimCore {
      * @param out receives the effects
      */
     public void dialFailed(Address address, DialFailure cause, Time now, Effects out) {
-        if (!self.isPresent()) {
+        if (!self.hasJoined()) {
             return;
         }
         Step step = beginStep(now, out);

@@ -336,7 +336,12 @@ final class TableSync {
     }
 
     private void send(Origin peer, Lane lane, List<MemberRumor> rumors, Step step) {
-        for (List<MemberRumor> part : GossipSender.split(rumors)) {
+        List<MemberRumor> valid = rumors.stream()
+                .filter(rumor -> !(rumor instanceof MemberRumor.Suspect claim)
+                        || claim.subject().equals(peer)
+                        || table.isPresent(claim.accuser()))
+                .toList();
+        for (List<MemberRumor> part : GossipSender.split(valid)) {
             sender.send(peer, lane, new Sync(part), step);
         }
     }

@@ -86,7 +86,7 @@ final class ViewUpdater {
         turnover++;
         prober.admit(member.origin());
         sender.refresh(member.origin());
-        sender.introduce(claim, step);
+        sender.notifyDeparting(claim, step);
         unannounced.put(record.origin, step.now() + settings.probeTimeout().toNanos());
         if (record.hasMetadata()) {
             announce(record, step);
@@ -175,6 +175,7 @@ final class ViewUpdater {
         record.incarnation = incarnation;
         record.declaredDeadBy = accuser;
         remove(record, MemberStatus.DEAD, step);
+        sender.notifyDeparting(new MemberRumor.Dead(record.origin, incarnation, accuser), step);
         if (sender.isLinked(record.origin)) {
             step.emit(new Effect.Close(record.origin));
         }

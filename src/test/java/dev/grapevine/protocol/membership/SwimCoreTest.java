@@ -276,7 +276,7 @@ class SwimCoreTest {
     }
 
     @Test
-    void whoHasLeftAnswersButProbesAndAccusesNobody() {
+    void aMemberThatHasLeftAnswersAndStillDetectsFailures() {
         SwimScript script = linkedTo(two, three);
         script.leave();
         script.receive(two, new LeaveAck(List.of()));
@@ -284,9 +284,15 @@ class SwimCoreTest {
         List<Ack> acks = frames(script.receive(two, new Ping(5, script.self.origin(), List.of())), two, Ack.class);
         assertThat(acks).hasSize(1);
         assertThat(script.refused(two)).isEmpty();
+        script.linkDown(two, LinkLoss.LOCAL);
         List<Effect> later = script.run(60_000);
-        assertThat(frames(later, two, Ping.class)).isEmpty();
-        assertThat(later).doesNotContain(changed(two, MemberStatus.SUSPECT), changed(three, MemberStatus.SUSPECT));
+        assertThat(frames(later, three, Ping.class))
+                .isNotEmpty()
+                .flatExtracting(Ping::rumors)
+                .as("peers reject an accuser that has left")
+                .noneMatch(rumor ->
+                        rumor instanceof MemberRumor.Suspect && rumor.subject().equals(two.origin()));
+        assertThat(later).contains(changed(two, MemberStatus.DEAD));
     }
 
     @Test
